@@ -114,7 +114,7 @@ async function openLoop(call: () => unknown, rate: number, ms: number): Promise<
   }
   const calls: Promise<number>[] = []
   for (let due = now(), end = due + ms; due < end; due -= (1_000 * Math.log(1 - Math.random())) / rate) {
-    while (now() < due) await delay(due - now())
+    while (now() < due) await delay(Math.max(1, due - now()))
     calls.push(timed(Math.min(now(), due + TIMER_MS)))
   }
   return { rate, latencies: await Promise.all(calls) }

@@ -343,8 +343,9 @@ export class CollectionReplica<State> {
   }
 
   #onPosition(): void {
-    this.#init.metrics.size(this.machine.size, this.machine.bytes)
-    this.#init.memory.update(this)
+    const { size, bytes } = this.machine
+    this.#init.metrics.size(size, bytes)
+    this.#init.memory.update(this, bytes)
     this.#publishReset()
     const [before, cause] = [this.#lineage, this.#replacement]
     const { index } = this.group.position.value

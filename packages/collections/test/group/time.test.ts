@@ -57,9 +57,12 @@ function itemsMachine(options: MachineOptions): CollectionMachine<Items> {
     time,
     entries: mergeableKeyed({ tree: () => tree, draft, encode: (item) => canonical(item), decode, displaced: undefined }),
     size: () => tree.size,
+    heapBytes: () => 0,
+    grows: () => false,
     source: () => treeSource(tree, (item) => item),
     receiver: (replaced, _, stamps) =>
-      treeReceiver<number>(
+      treeReceiver(
+        createKeyTree<number>(),
         (aside, key, bytes, stamp) => aside.set(key, decode(key, bytes), stamp),
         (aside, dropped) => {
           tree = aside

@@ -44,7 +44,7 @@ function endStretch(): void {
  * @category Internal
  */
 export function callSite(entry: (...args: never[]) => unknown): CallSite | undefined {
-  if (calls++ === 0) queueMicrotask(endStretch)
+  if (calls++ === 0) void Promise.resolve().then(endStretch)
   if (calls > limit) return undefined
   const site: CallSite = {}
   Error.captureStackTrace(site, entry)

@@ -93,7 +93,8 @@ class Reader {
 
   #part(layout: Layout, depth: number): CanonicalValue {
     const start = this.position
-    if (layout === undefined || start === this.#end) return this.value(depth)
+    // The first item is usually the name of a method.
+    if (layout === undefined || start === this.#end) return start === 1 ? this.#key(depth) : this.value(depth)
     const initial = this.#bytes[start] as number
     if (layout === 'encoded') {
       if (isScalarHead(initial)) return this.value(depth)

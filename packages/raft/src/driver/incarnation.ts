@@ -1,4 +1,4 @@
-import { canonical, type CloseReason, CloseReasons, decodeCanonical, MosaikError, type PeerId } from '@mosaik/core'
+import { canonical, type CloseReason, CloseReasons, createSlabAllocator, decodeCanonical, MosaikError, type PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
@@ -78,6 +78,7 @@ class RunningIncarnation implements Incarnation {
   readonly membership: GroupTransport
   readonly fullPeers = new Set<PeerId>()
   readonly #context: IncarnationContext
+  readonly #slabs = createSlabAllocator()
   readonly #gaps = new LostProposals()
   #holdings: Holdings | undefined
   #isObserver: boolean
@@ -356,7 +357,7 @@ class RunningIncarnation implements Incarnation {
     const context = this.#context
     if (isSnapshotFrame(bytes)) return context.snapshots.receive(from, bytes)
     if (bytes[0] === NOTE_FRAME && context.office.onNote !== undefined) return context.office.onNote(from, bytes.subarray(1))
-    const message = readMessage(bytes)
+    const message = readMessage(bytes, this.#slabs)
     if (message?.type === 'departure' || message?.type === 'absences') this.#passNow()
     this.runner.submit(message === undefined ? { type: 'unknown-message' } : { type: 'message', from, message })
   }

@@ -31,15 +31,23 @@ function mergingOf(machine: AnyMachine): StateMerging<unknown, unknown> | undefi
   return typeof merging?.restamp === 'function' ? merging : undefined
 }
 
+/** A reply of up to this many bytes is kept as a string, which costs much less than a buffer of its own. */
+const MAX_TEXT_REPLY = 512
+
 /**
  * A reply that a client session remembers. It is stored as bytes, since the machine or the caller may later mutate the
  * reply object.
  */
 class KeptReply {
-  readonly bytes: Uint8Array
+  readonly #copy: Uint8Array | string
 
-  constructor(bytes: Uint8Array) {
-    this.bytes = new Uint8Array(bytes) // copied, since a view would keep the encoder's whole buffer alive
+  /** `isBuiltIn`: no program's codec gets `bytes`, so they may be a part of Node's pool. */
+  constructor(bytes: Uint8Array, isBuiltIn: boolean = false) {
+    this.#copy = isBuiltIn && bytes instanceof Buffer && bytes.length <= MAX_TEXT_REPLY ? bytes.toString('latin1') : new Uint8Array(bytes)
+  }
+
+  get bytes(): Uint8Array {
+    return typeof this.#copy === 'string' ? Buffer.from(this.#copy, 'latin1') : this.#copy
   }
 }
 
@@ -178,7 +186,7 @@ export class MachineHost {
   }
 
   #keep(reply: unknown): unknown {
-    return typeof reply === 'object' && reply !== null ? new KeptReply(this.#replies.encode(reply)) : reply
+    return typeof reply === 'object' && reply !== null ? new KeptReply(this.#replies.encode(reply), this.merging !== undefined) : reply
   }
 
   /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */

@@ -39,7 +39,9 @@ function quorumIndex({ options, peers, stored }: State): Index {
  */
 export function advanceCommit(s: State): void {
   if (s.leading === undefined) return
-  const index = Math.min(majorityIndex(matchesOf(s)), quorumIndex(s))
+  const stored = majorityIndex(matchesOf(s))
+  if (stored <= s.commit) return
+  const index = Math.min(stored, quorumIndex(s))
   if (index > s.commit && s.log.termAt(index) === s.term) commitTo(s, Math.min(index, yieldIndexOf(s)))
 }
 

@@ -1,4 +1,4 @@
-import { MosaikError } from '@mosaik/core'
+import { MosaikError, type SlabAllocator } from '@mosaik/core'
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const SMALLEST = 128
@@ -13,9 +13,9 @@ const WORD = 2 ** 32
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
-/** Copies the bytes into a buffer of their own, outside Node's shared buffer pool. */
-export function unpooledCopy(bytes: Uint8Array): Buffer {
-  const copy = Buffer.allocUnsafeSlow(bytes.length)
+/** Copies the bytes into `slabs` or a buffer of their own, outside Node's shared buffer pool. */
+export function unpooledCopy(bytes: Uint8Array, slabs?: SlabAllocator): Buffer {
+  const copy = slabs?.allocate(bytes.length) ?? Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
   return copy
 }

@@ -1,4 +1,4 @@
-import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical, type SlabAllocator } from '@mosaik/core'
 import type { Entry } from '../logic/entry.ts'
 import type { LineageSummary, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
 import type { AbsenceReport, MessageBody, Envelope, Message } from '../logic/messages.ts'
@@ -182,9 +182,9 @@ function contentOf(message: Message, fields: object): CanonicalValue {
 }
 
 /** Like `decodeMessage`, but returns undefined for a message that only a later version understands. */
-export function readMessage(frame: Uint8Array): Message | undefined {
+export function readMessage(frame: Uint8Array, slabs?: SlabAllocator): Message | undefined {
   try {
-    return decodeMessage(frame)
+    return decodeMessage(frame, slabs)
   } catch (error) {
     if (error instanceof UnsupportedError) return undefined
     throw error
@@ -195,9 +195,9 @@ export function readMessage(frame: Uint8Array): Message | undefined {
  * Decodes a message. Throws `ERR_PROTOCOL` if it is invalid; the error is an `UnsupportedError` if only a later version
  * understands the message.
  */
-export function decodeMessage(frame: Uint8Array): Message {
+export function decodeMessage(frame: Uint8Array, slabs?: SlabAllocator): Message {
   const kind = frame[0] ?? 0
-  if (isReplicationKind(kind)) return decodeReplication(frame)
+  if (isReplicationKind(kind)) return decodeReplication(frame, slabs)
   if (kind === 0) throw malformed('message: the first byte, which gives its kind, is missing or 0')
   if (kind !== PLAIN) throw new UnsupportedError(`a message of kind ${kind}`)
   const { type, content, ...envelope } = envelopeShape(decodeCanonical(frame.subarray(1)), 'message')

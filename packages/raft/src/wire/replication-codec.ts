@@ -1,3 +1,4 @@
+import type { SlabAllocator } from '@mosaik/core'
 import { idFromBytes } from '@mosaik/core'
 import { entryCountOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
 import type {
@@ -128,11 +129,11 @@ export function encodeReplication(message: Message): Uint8Array | undefined {
  * Decodes a replication or read message. The result shares no memory with `frame`. Throws `ERR_PROTOCOL` if the frame
  * is malformed.
  */
-export function decodeReplication(frame: Uint8Array): Message {
+export function decodeReplication(frame: Uint8Array, slabs?: SlabAllocator): Message {
   const type = TYPES[frame[0] ?? 0] as ReplicationType
   // Copy the frame once and let all its entries share that copy, since they stay adjacent in the log. A buffer per
   // entry would be much slower.
-  const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame
+  const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame, slabs) : frame
   const from = new FieldReader(bytes, type)
   const { lineage, incarnation } = from.cached(ID_BYTES + INCARNATION_BYTES, senders)
   const term = position(from, type)

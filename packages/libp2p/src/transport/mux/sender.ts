@@ -213,7 +213,7 @@ export class MuxSender {
   #schedule(): void {
     if (this.#scheduled || this.#writing || this.#stopped) return
     this.#scheduled = true
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       if (this.#scheduled) this.#flush()
     })
   }
