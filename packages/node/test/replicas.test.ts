@@ -195,16 +195,21 @@ describe('three replicas', () => {
       expect(changed.node.whyNotReady().join()).toContain('other settings')
     }))
 
-  it.each([0, 1, 2])('move to new volumes at full pace, although the old ones are killed: from %i', (first) =>
-    play({ replicas: 3 }, async ({ start, kill, three }) => {
-      const all = await three(true)
-      for (const i of [0, 1, 2]) {
-        all.push(await start({ volume: `new ${i}` }))
-        await ready(all.at(-1), 10_000)
-        kill(all[(first + i) % 3])
-      }
-      expect(await write(all.at(-1), '15s')).toBe(true)
-    }),
+  it.each([3, 5].flatMap((n) => [0, 1, 2].map((i) => [n, i])))(
+    '%i move to new volumes at full pace, by kills from number %i',
+    (replicas, first) =>
+      play({ replicas }, async ({ world, start, kill }) => {
+        const all = []
+        for (let i = 0; i < replicas; i++) all.push(await start({ volume: `old ${i}` }))
+        await all[0].orders.insert('first', 1)
+        await world.run('15s')
+        for (let i = 0; i < replicas; i++) {
+          all.push(await start({ volume: `new ${i}` }))
+          await ready(all.at(-1), 10_000)
+          kill(all[(first + i) % replicas])
+        }
+        expect(await write(all.at(-1), '15s')).toBe(true)
+      }),
   )
 
   it('recover() although the dead leader is not missed yet', () =>

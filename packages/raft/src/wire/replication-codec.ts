@@ -1,5 +1,4 @@
-import type { SlabAllocator } from '@mosaik/core'
-import { idFromBytes } from '@mosaik/core'
+import { idFromBytes, type SlabAllocator } from '@mosaik/core'
 import { entryCountOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
 import type {
   AppendRequest,

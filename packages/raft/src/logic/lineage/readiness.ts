@@ -103,11 +103,13 @@ export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
   return s.peers.values().some((peer) => mayJoin(s, peer)) || awaited.values().some(({ reason }) => reason === 'joining')
 }
 
-/** Whether a new learner finds only two voters on disk. A rollout that killed one of them now would stop the group. */
+/** Whether a new learner finds no voter on disk to spare. A rollout that killed one now would stop the group. */
 function awaitsSeat(s: State): boolean {
   const { durable, quorum, timing } = s.options
   if (!durable || quorum === 1 || s.now >= timing.memberGrace || standingOf(s) !== 'learner') return false
-  return countDurable(s.log.configuration) - missingVoters(s).filter((voter) => voter.durable).length === 2
+  const disks = countDurable(s.log.configuration)
+  const present = disks - missingVoters(s).filter((voter) => voter.durable).length
+  return disks >= 2 && present <= Math.max(quorum, Math.floor(disks / 2) + 1)
 }
 
 function lacksOutsiders(s: State, around: Surroundings): boolean {
