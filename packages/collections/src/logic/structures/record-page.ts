@@ -4,6 +4,7 @@ import type { RecordSlab } from './record-slab.ts'
 import { commonLength, headOf, SIGN } from './tree-node.ts'
 
 const CELLS = 3
+const STRIDE = 4
 
 /** A leaf of a `RecordTree`: the places and stamps of consecutive entries, in key order. */
 export class RecordPage {
@@ -24,7 +25,7 @@ export class RecordPage {
   }
 
   get size(): number {
-    return this.#cells.length / CELLS
+    return (this.#cells.length / CELLS) | 0
   }
 
   /** Returns the index of `key`, or the complement (`~`) of the index at which it belongs. */
@@ -32,6 +33,12 @@ export class RecordPage {
     const head = headOf(key, this.#skip)
     let low = 0
     let high = this.size
+    // The processor overlaps the cache misses of a scan, but not those of a binary search.
+    for (let at = STRIDE; at < high; at += STRIDE) {
+      const other = this.#headAt(at)
+      if (other < head) low = at + 1
+      else if (other > head) high = at
+    }
     while (low < high) {
       const middle = (low + high) >>> 1
       const other = this.#headAt(middle)

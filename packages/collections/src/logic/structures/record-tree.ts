@@ -60,8 +60,10 @@ export class RecordTree<V> implements StampedTree<V> {
   }
 
   get(key: string): V | undefined {
-    const page = this.#pageOf(key)
-    const index = page.find(key)
+    const guess = this.#pages.guessCeiling(key)
+    const found = guess?.find(key) ?? -1
+    const page = guess !== undefined && found >= 0 ? guess : this.#pageOf(key)
+    const index = page === guess ? found : page.find(key)
     return index < 0 ? undefined : (page.valueAt(index) as V)
   }
 

@@ -105,6 +105,13 @@ export class SortedTree<V> {
     return ceilingOf(this.#root, key, 0)
   }
 
+  /** Like `ceiling`, but compares no prefixes. The result is usually the same, and the caller must check it. */
+  guessCeiling(key: string): V | undefined {
+    let node: TreeNode<V> | undefined = this.#root
+    while (node?.children !== undefined) node = node.children[node.find(key)]
+    return node?.values[node.find(key)]
+  }
+
   first(): V | undefined {
     let node = this.#root
     while (node.children !== undefined) node = node.children[0] as TreeNode<V>
