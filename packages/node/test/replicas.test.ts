@@ -212,6 +212,24 @@ describe('three replicas', () => {
       }),
   )
 
+  it('have a surge replica ready at once while no voter is missing', () =>
+    play({ replicas: 3, quorum: 3 }, async ({ world, start, three }) => {
+      await three(true)
+      const { node } = await start({ volume: 'd' })
+      await world.run('2s')
+      expect(node.whyNotReady()).toEqual([])
+    }))
+
+  it('wait only 15 s for a voter that the leader still reaches', () =>
+    play({ replicas: 3 }, async ({ world, start, three }) => {
+      const follower = (await three(true)).find(({ orders }) => !orders.group.isLeader)
+      const d = await start({ volume: 'd' })
+      world.partition(d.endpoint, follower.endpoint)
+      await world.run('10s')
+      expect(d.node.whyNotReady().join()).toContain('the seat of a missing voter')
+      await ready(d, 12_000)
+    }))
+
   it('recover() although the dead leader is not missed yet', () =>
     play({ replicas: 3 }, async ({ world, start, kill, three }) => {
       const [a, ...lost] = await three(true)

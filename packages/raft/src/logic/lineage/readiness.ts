@@ -22,6 +22,8 @@ export interface Readiness {
   readonly phase: 'behind' | 'merging' | 'ready'
   /** The index that the member must apply. Ordinary writes do not raise it, so a busy group's members become ready too. */
   readonly target: Index | undefined
+  /** When the member first began `merging`. It waits for a seat for at most `memberGrace` from then. */
+  readonly caughtUpAt?: number
   /** Whether the member has been ready before. It then ignores merges, so a slow one takes no replica out of service. */
   readonly wasReady: boolean
   /** The last term in which the leader was known to wait as a founder does. The next leader inherits that wait. */
@@ -77,14 +79,19 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const wasMerging = before.phase === 'merging' && before.awaited.size > 0
   const target = wasMerging ? reached : Math.min(before.target ?? reached, reached)
   if (s.applied < target) return { ...next, target }
-  const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver || awaitsSeat(s))
-  return isMerging ? { ...next, target, phase: 'merging' } : { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
+  const { caughtUpAt = around.now } = before
+  const isSeatDue = awaitsSeat(s) && around.now - caughtUpAt < s.options.timing.memberGrace
+  const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver || isSeatDue)
+  return isMerging
+    ? { ...next, target, caughtUpAt, phase: 'merging' }
+    : { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
 }
 
 /** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */
 export function whyNotReady({ phase, awaited, unmet }: Readiness, s: State): string | undefined {
   if (phase === 'ready') return undefined
-  if (phase === 'merging' && awaitsSeat(s)) return 'waiting until the seat of a missing voter has passed to another member on disk'
+  if (phase === 'merging' && unmet.length + awaited.size === 0 && awaitsSeat(s))
+    return 'waiting until the seat of a missing voter has passed to another member on disk'
   if (phase === 'behind' || (unmet.length === 0 && awaited.size === 0))
     return `this member has applied ${s.applied} of ${applyPositionOf(s).reached} log entries`
   if (unmet.length > 0) return explainRefusal(s.refused) ?? `this member is waiting to connect or merge with ${unmet.join(', ')}`
@@ -105,11 +112,11 @@ export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
 
 /** Whether a new learner finds no voter on disk to spare. A rollout that killed one now would stop the group. */
 function awaitsSeat(s: State): boolean {
-  const { durable, quorum, timing } = s.options
-  if (!durable || quorum === 1 || s.now >= timing.memberGrace || standingOf(s) !== 'learner') return false
+  const { durable, quorum } = s.options
+  if (!durable || quorum === 1 || standingOf(s) !== 'learner') return false
   const disks = countDurable(s.log.configuration)
   const present = disks - missingVoters(s).filter((voter) => voter.durable).length
-  return disks >= 2 && present <= Math.max(quorum, Math.floor(disks / 2) + 1)
+  return disks >= 2 && (disks === 2 || present < disks) && present <= Math.max(quorum, Math.floor(disks / 2) + 1)
 }
 
 function lacksOutsiders(s: State, around: Surroundings): boolean {

@@ -61,8 +61,10 @@ function catchUp(s: State): void {
     recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
     return abandonFetch(s)
   }
-  if (s.log.lastIndex === 0 && !isRecoveryDue(s, 0)) return // it may still choose a longer lineage
   const peer = s.installing === undefined ? peerAhead(s) : undefined
+  // An empty member may still move to a longer lineage. An observer never does, and would draw it back each time.
+  const mayMove = peer?.mayVote === false || s.peers.values().some((other) => isOfOtherLineage(s, other))
+  if (s.log.lastIndex === 0 && mayMove && !isRecoveryDue(s, 0)) return
   if (peer !== undefined && (isLeaderless(s) || (!knowsVoters(s) && s.log.lastIndex > 0))) fetchFrom(s, peer.id.peerId)
 }
 
