@@ -3,6 +3,7 @@ import { MosaikError } from '../check/error.ts'
 import { CANONICAL_BIGINT_BYTES, CANONICAL_DEPTH } from './canonical-encode.ts'
 import type { CanonicalLimits, CanonicalValue } from './canonical-encode.ts'
 import { dateOfSeconds } from './dates.ts'
+import { endOfCommon } from './common-value.ts'
 import { Encoded, isScalarHead, type Layout } from './encoded.ts'
 import { MAX_SHORT_TEXT, shortName, shortText } from './short-text.ts'
 import { typedArrayOf } from './typed-arrays.ts'
@@ -111,6 +112,12 @@ class Reader {
 
   /** Passes over a value, and refuses what `value` would refuse. It builds no text, list or object. */
   #check(depth: number): void {
+    const end = endOfCommon(this.#bytes, this.position)
+    if (end >= 0 && end <= this.#end) this.position = end
+    else this.#checkAny(depth)
+  }
+
+  #checkAny(depth: number): void {
     this.#need(1)
     const major = (this.#bytes[this.position] as number) >> 5
     if (major < 2 || major > 5 || depth >= this.#depth) this.value(depth)

@@ -51,7 +51,9 @@ export class StoredBytes extends Encoded {
   /** Copies the value into `bytes`, and lets go of the buffer in which it has arrived. */
   moveTo(bytes: Buffer, start: number, home?: Readings, at: number = 0): void {
     const { reading } = this
-    this.end = start + this.bytes.copy(bytes, start, this.start, this.end)
+    if (this.length === this.bytes.length) bytes.set(this.bytes, start) // faster, and the case in a snapshot
+    else this.bytes.copy(bytes, start, this.start, this.end)
+    this.end = start + this.length
     this.bytes = bytes
     this.start = start
     this.#home = home
