@@ -95,7 +95,7 @@ export class StampReader {
    * Returns the stamp (write id) of the next entry. Call it once for every entry of the snapshot, including malformed
    * entries that are skipped.
    */
-  next([key, value]: SnapshotItem): PackedStamp {
+  next(entry: SnapshotItem): PackedStamp {
     if (this.#items === undefined) return NO_STAMP
     const at = this.#position % STAMPS_PER_ITEM
     if (at === 0) {
@@ -107,7 +107,7 @@ export class StampReader {
     const { stamp, swap, note } = this.#entries[at] ?? {}
     this.note = note
     this.swap = swap === undefined ? NO_STAMP : this.table.pack(swap.session, swap.number, 0, false)
-    if (stamp === undefined) return packContent(contentNumber(key, value))
+    if (stamp === undefined) return packContent(contentNumber(...entry))
     return this.table.pack(stamp.session, stamp.number, stamp.offset, stamp.isPlain)
   }
 }

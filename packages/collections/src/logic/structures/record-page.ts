@@ -11,7 +11,7 @@ export class RecordPage {
   /** Identifies the tree that may modify this page in place. */
   readonly owner: object
   /** No key of this page is greater, and every key of the next page is. */
-  readonly bound: string
+  bound: string
   stamps: PackedStamp[] = []
   /** For each entry its head (see `TreeNode`), slab and offset. One array costs a lookup fewer cache misses than three. */
   #cells: (number | RecordSlab)[] = []

@@ -74,15 +74,12 @@ export class RecordTree<V> implements StampedTree<V> {
   }
 
   set(key: string, value: V, stamp: PackedStamp): V | undefined {
-    const last = this.#end !== undefined && key > this.#end.key ? this.#end.page : undefined
-    const page = last ?? this.#editable(this.#pageOf(key))
-    const index = last === undefined ? page.find(key) : ~page.size
+    if (this.#end !== undefined && key > this.#end.key) return this.#append(this.#end, key, value, stamp)
+    const page = this.#editable(this.#pageOf(key))
+    const index = page.find(key)
     this.#end = page.bound === LAST && ~index === page.size && page.size < PAGE_ENTRIES ? { page, key } : undefined
     const slab = this.#slabFor(RecordSlab.roomFor(key, value))
-    const offset = slab.append(key, value)
-    this.#bytes += slab.used - offset
-    this.#size++
-    this.droppedStamp = NO_STAMP
+    const offset = this.#record(slab, key, value)
     const previous = index < 0 ? undefined : this.#drop(page, index)
     if (index < 0) {
       page.insert(~index, key, slab, offset, stamp)
@@ -140,6 +137,27 @@ export class RecordTree<V> implements StampedTree<V> {
 
   *#pagesFrom(from: string | undefined): Generator<readonly [RecordPage, number], undefined> {
     for (const [, page] of this.#pages.entries(from)) yield [page, from === undefined ? 0 : page.lowerBound(from)]
+  }
+
+  #append(end: { page: RecordPage; key: string }, key: string, value: V, stamp: PackedStamp): undefined {
+    if (end.page.size >= PAGE_ENTRIES) {
+      end.page.bound = end.key
+      this.#put(end.page)
+      end.page = this.#put(new RecordPage(this.#owner, LAST))
+    }
+    end.key = key
+    const slab = this.#slabFor(RecordSlab.roomFor(key, value))
+    end.page.insert(end.page.size, key, slab, this.#record(slab, key, value), stamp)
+    if (this.#touched.length > 0) this.#compact()
+  }
+
+  /** Stores and counts a new record, and returns its offset. */
+  #record(slab: RecordSlab, key: string, value: V): number {
+    const offset = slab.append(key, value)
+    this.#bytes += slab.used - offset
+    this.#size++
+    this.droppedStamp = NO_STAMP
+    return offset
   }
 
   #pageOf(key: string): RecordPage {
