@@ -82,7 +82,7 @@ export class RecordPage {
   insert(index: number, key: string, slab: RecordSlab, offset: number, stamp: PackedStamp): void {
     const { size, stamps } = this
     if (size === 0) this.#setPrefix(key)
-    else if ((index === 0 || index === size) && !key.startsWith(this.#prefix)) this.#shortenPrefix(commonLength(this.#prefix, key))
+    else if (index === 0 || index === size) this.#shortenPrefix(commonLength(this.#prefix, key))
     if (index === size) this.#cells.push(headOf(key, this.#skip), slab, offset)
     else this.#cells.splice(CELLS * index, 0, headOf(key, this.#skip), slab, offset)
     for (let i = size; i > index; i--) stamps[i] = stamps[i - 1] as PackedStamp
@@ -122,6 +122,7 @@ export class RecordPage {
 
   /** Moves the end of the prefix into the heads. That needs no key, and reading keys misses the processor's cache. */
   #shortenPrefix(length: number): void {
+    if (length === this.#skip) return
     const bits = 8 * (this.#skip - length)
     const front = headOf(this.#prefix, length)
     for (let i = 0; i < this.size; i++) this.#cells[CELLS * i] = bits >= 32 ? front : front | ((this.#headAt(i) ^ SIGN) >>> bits)

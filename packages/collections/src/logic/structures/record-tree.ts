@@ -140,7 +140,8 @@ export class RecordTree<V> implements StampedTree<V> {
   }
 
   #append(end: { page: RecordPage; key: string }, key: string, value: V, stamp: PackedStamp): undefined {
-    if (end.page.size >= PAGE_ENTRIES) {
+    // Full pages would all be split by the first inserts after a snapshot has been loaded.
+    if (end.page.size >= 0.7 * PAGE_ENTRIES) {
       end.page.bound = end.key
       this.#put(end.page)
       end.page = this.#put(new RecordPage(this.#owner, LAST))
