@@ -85,8 +85,11 @@ export interface StateMerging<Command, Reply> {
   restamp(): Steps<void>
   /** Returns an immutable view of the stamps of exactly those entries that the machine's `source` would return now. */
   stamps(): SnapshotSource
-  /** Like the machine's own `receiver`, but also installs the items that `stamps()` produced for the same snapshot. */
-  receiver(stamps: readonly SnapshotItem[]): SnapshotReceiver
+  /**
+   * Like the machine's own `receiver`, but also installs the items that `stamps()` produced for the same snapshot. With
+   * `isOwn`, this member has encoded the items itself, and their root hash is verified before the commit.
+   */
+  receiver(stamps: readonly SnapshotItem[], isOwn?: boolean): SnapshotReceiver
   /**
    * Returns the current entries and their stamps (write ids), encoded as a sequence of binary records. The sequence is
    * immutable and can be iterated many times. A record is limited to about 64 KiB, unless it holds a single larger

@@ -83,11 +83,14 @@ export class StampReader {
    * collection entry. An entry whose stamp is lost is identified by a hash of its content instead.
    */
   dropped = 0
+  /** See `StateMerging.receiver`. */
+  readonly isOwn: boolean
   readonly #items: readonly SnapshotItem[] | undefined
   #entries: readonly RecordEntry[] = []
   #position = 0
 
-  constructor(items?: readonly SnapshotItem[]) {
+  constructor(items?: readonly SnapshotItem[], isOwn: boolean = false) {
+    this.isOwn = isOwn
     this.#items = items
   }
 

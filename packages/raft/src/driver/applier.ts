@@ -148,10 +148,10 @@ export class Applier {
    * state is untouched until the receiver's `commit` is called. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items
    * that do not form a valid state.
    */
-  receiver(annex?: ReceivedAnnex): StateReceiver {
+  receiver(annex?: ReceivedAnnex, isOwn?: boolean): StateReceiver {
     const { host } = this.#env
     const sessions = new SessionReceiver(host)
-    const machine = host.receiver(annex?.stamps)
+    const machine = host.receiver(annex?.stamps, isOwn)
     let level = 0
     return {
       add: (section, items) => {

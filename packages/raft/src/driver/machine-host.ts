@@ -236,11 +236,11 @@ export class MachineHost {
    * Prepares to install a snapshot. The returned receiver builds a new state from the snapshot's items. The current
    * state is untouched until the receiver's `commit` is called. This method and the receiver throw `ERR_GROUP_FAILED`.
    */
-  receiver(stamps?: readonly SnapshotItem[]): SnapshotReceiver {
+  receiver(stamps?: readonly SnapshotItem[], isOwn?: boolean): SnapshotReceiver {
     const machine = this.#machine
     const doing = 'installing a snapshot'
     const receiver = this.#guarded(doing, () => {
-      if (stamps !== undefined && this.merging !== undefined) return this.merging.receiver(stamps)
+      if (stamps !== undefined && this.merging !== undefined) return this.merging.receiver(stamps, isOwn)
       return isKeyed(machine) ? machine.receiver() : this.#valueReceiver(machine)
     })
     return {

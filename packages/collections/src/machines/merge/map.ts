@@ -1,3 +1,4 @@
+import { Encoded, isScalarHead } from '@mosaik/core/internal'
 import { keyOfText } from '../../logic/keys/key-text.ts'
 import type { LeasedKeys } from '../../logic/map/leased-keys.ts'
 import type { RenewalReview } from '../../logic/map/renewals.ts'
@@ -54,9 +55,16 @@ export function mergeableMap<K, V>(entries: MapEntries<K, V>): Mergeable<Stored<
 }
 
 /** Decodes the value of an entry of a snapshot or merge. Throws if the key or the value is malformed. */
-export function decodeMapEntry<K, V>(entries: MapEntries<K, V>, text: string, bytes: Uint8Array, misfit: ReportMisfit): Stored<V> {
+export function decodeMapEntry<K, V>(
+  entries: MapEntries<K, V>,
+  text: string,
+  bytes: Uint8Array,
+  misfit: ReportMisfit,
+  isCanonical: boolean = false,
+): Stored<V> {
   receiveElement(entries.key, keyOfText(text), misfit)
-  return decodeElement(entries.value, bytes, misfit)
+  if (!isCanonical || !(bytes instanceof Buffer) || isScalarHead(bytes[0] as number)) return decodeElement(entries.value, bytes, misfit)
+  return receiveElement(entries.value, new Encoded(bytes, 0, bytes.length) as never, misfit)
 }
 
 function displacedOf<K, V>(entries: MapEntries<K, V>, text: string, kept: Stored<V> | undefined, lost: Stored<V>): Displaced {

@@ -127,9 +127,9 @@ export class SnapshotManager {
     return state === undefined ? [] : snapshotSources(state)
   }
 
-  #newInstaller(annex: ReceivedAnnex | undefined): SnapshotInstaller {
+  #newInstaller(annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(applier.receiver(annex), env.settings.sync.fetchBatchSize)
+    return new SnapshotInstaller(applier.receiver(annex, isOwn), env.settings.sync.fetchBatchSize)
   }
 
   /**
@@ -178,7 +178,7 @@ export class SnapshotManager {
     const annex = new AnnexReceiver()
     const unchunker = new Unchunker()
     let installer: SnapshotInstaller | undefined
-    const begin = (): SnapshotInstaller => (installer ??= this.#newInstaller(annex.annex()))
+    const begin = (): SnapshotInstaller => (installer ??= this.#newInstaller(annex.annex(), true))
     try {
       for await (const chunk of store.readSnapshot()) {
         await background.next()
