@@ -202,7 +202,7 @@ it('values that the lineage holds are not sent, and a state that adds nothing is
   const [a, , c] = nodes.map((node) => node.collections.writer(Files, { retention }))
   await fill(world, a!, 'shared', FILES, VALUE)
   await world.pass(3_000)
-  const entriesOfMerge = async (write: () => Promise<unknown>): Promise<number> => {
+  const merge = async (write: () => Promise<unknown>) => {
     const heal = world.partition(nodes[2]!)
     await world.until(
       () => c!.isOnline && c!.group.lineage !== a!.group.lineage,
@@ -217,13 +217,12 @@ it('values that the lineage holds are not sent, and a state that adds nothing is
     for (const node of nodes.slice(0, 2)) narrow(world, [nodes[2]!], node)
     const [index, since] = [a!.version.index, world.sim.now]
     await world.together(a!, c!)
-    expect(world.sim.now - since).toBeLessThan(2_000)
-    const entries = a!.version.index - index
+    const cost = { ms: world.sim.now - since, entries: a!.version.index - index }
     await world.pass(3_000)
-    return entries
+    return cost
   }
-  expect(await entriesOfMerge(async () => {})).toBeLessThan(3)
-  await entriesOfMerge(() => world.run(c!.insert('new', 'value')))
+  expect((await merge(async () => {})).entries).toBeLessThan(3)
+  expect((await merge(() => world.run(c!.insert('new', 'value')))).ms).toBeLessThan(2_000)
   expect(a!.get('new')).toBe('value')
 })
 

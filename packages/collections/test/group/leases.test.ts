@@ -20,6 +20,7 @@ describe('a lease', () => {
     expect(await entriesIn(30_750)).toBe(20)
     expect([a.locks.version, b.locks.version, held.filter(endOf), metric(a.node, 'leases.active')]).toEqual([version, version, [], 1])
     await world.run(Promise.all(held.map((lock) => lock.release())))
+    await world.level(b.locks, a.locks)
     expect([await entriesIn(2_000), await entriesIn(60_000), metric(a.node, 'leases.active')]).toEqual([1, 0, 0])
     expect(metric(b.node, 'leases.lost')).toBeUndefined()
     await world.run(b.locks.close())

@@ -20,6 +20,7 @@ export function appendEntry(s: State, entry: Span): void {
   const before = s.log.configuration
   s.log.append(entry)
   s.out.appended(entry.index)
+  if (s.leading !== undefined && entry.data.kind !== 'commands' && entry.data.kind !== 'run') s.leading.controlIndex = entry.index
   if (entry.data.kind !== 'configuration' && entry.data.kind !== 'founding') return
   noteVacancy(s, before)
   forgetFormerVoters(s)

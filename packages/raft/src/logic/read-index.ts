@@ -3,7 +3,7 @@ import { isVoter, majorityOf } from './configuration.ts'
 import type { Message, ReadResponse, ReadRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
 import { unquiesce } from './quiescence.ts'
-import { hasQuorumOf, isVoterPeer, type RemoteRead, type State } from './state.ts'
+import { hasQuorumOf, isMajorityWith, isVoterPeer, type RemoteRead, type State } from './state.ts'
 
 export function currentRound(s: State): number {
   return s.reads.round?.number ?? 0
@@ -57,6 +57,7 @@ export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
  */
 export function advanceReads(s: State): void {
   const { reads } = s
+  if (s.leading?.promised !== undefined) settleRound(s)
   if (s.leading !== undefined) beginRound(s)
   else if (s.leader !== undefined && reads.waiting.length > 0 && reads.asked === undefined && s.peers.has(s.leader)) {
     reads.tickets++
@@ -78,7 +79,12 @@ function beginRound(s: State): void {
   if (s.leading.isClosed === true) return
   unquiesce(s)
   reads.rounds++
-  reads.round = { number: reads.rounds, index: s.commit, local: reads.waiting, remote: reads.waitingRemote }
+  reads.round = {
+    number: reads.rounds,
+    index: Math.max(s.commit, s.leading.promised ?? 0),
+    local: reads.waiting,
+    remote: reads.waitingRemote,
+  }
   reads.waiting = []
   reads.waitingRemote = []
   for (const peer of s.peers.values()) {
@@ -105,7 +111,7 @@ export function confirmRound(s: State, peer: Peer, round: number): void {
 
 function settleRound(s: State): void {
   const { round } = s.reads
-  if (round === undefined) return
+  if (round === undefined || s.commit < round.index) return
   let confirmed = isVoter(s.log.configuration, s.options.me) ? 1 : 0
   for (const peer of s.peers.values())
     if (peer.progress !== undefined && peer.readRound >= round.number && isVoterPeer(s, peer)) confirmed++
@@ -132,10 +138,9 @@ export function onReadRequest(s: State, peer: Peer, m: Message & ReadRequest): v
  * response would. If it is a majority with this leader, no later leader can have committed before them.
  */
 function confirmsAlone(s: State, peer: Peer): boolean {
-  const { leading, log, options } = s
+  const { leading } = s
   if (leading === undefined || leading.isClosed === true || s.commit < leading.start || peer.progress === undefined) return false
-  const isMajority = majorityOf(log.configuration) <= 2 && isVoter(log.configuration, options.me) && isVoterPeer(s, peer)
-  return isMajority && hasQuorumOf(s, (each) => each === peer)
+  return s.commit >= (leading.promised ?? 0) && isMajorityWith(s, peer)
 }
 
 export function onReadResponse(s: State, m: ReadResponse): void {

@@ -1,10 +1,11 @@
 import { advanceCommit } from './commit.ts'
+import { countDurable } from './configuration.ts'
 import { tryQuiesce, isFullyReplicated, unquiesce } from './quiescence.ts'
 import type { AppendResponse, HeartbeatResponse } from './messages.ts'
 import type { Peer } from './peer.ts'
 import type { Progress } from './progress.ts'
 import { confirmRound, currentRound } from './read-index.ts'
-import type { State } from './state.ts'
+import { isMajorityWith, type Leadership, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
 /**
@@ -48,10 +49,22 @@ function sendAppend(s: State, peer: Peer, progress: Progress): void {
   const index = next - 1
   const term = s.log.termAt(index) as number
   const end = next > s.log.lastIndex ? index : s.log.frameEnd(next, frameEntries, Math.min(frameBytes, progress.room))
-  s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.spans(next, end), commit: s.commit })
+  const leading = s.leading as Leadership
+  const commit = end > s.commit && commitsOnReceipt(s, leading, peer) ? end : s.commit
+  if (commit > s.commit) leading.promised = Math.max(commit, leading.promised ?? 0)
+  s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.spans(next, end), commit })
   progress.sent(end, s.log.bytesBetween(index, end), s.now)
   if (end >= s.commit) progress.sentCurrent(end, s.now)
-  progress.commitSent = Math.min(s.commit, end)
+  progress.commitSent = Math.min(commit, end)
+}
+
+/**
+ * Whether the uncommitted entries are committed as soon as `peer` accepts them, so that it needs no second message. They
+ * must all be commands of this term, and the two members a majority that waits for no disk.
+ */
+function commitsOnReceipt(s: State, { start, controlIndex = 0 }: Leadership, peer: Peer): boolean {
+  const isSettled = s.commit >= Math.max(start, controlIndex) && s.log.yieldIndex === undefined
+  return isSettled && countDurable(s.log.configuration) === 0 && isMajorityWith(s, peer)
 }
 
 /**

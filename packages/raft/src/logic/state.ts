@@ -1,6 +1,6 @@
 import type { PeerId, Prng } from '@mosaik/core'
 import type { SessionOpenings } from './client-sessions.ts'
-import { isVoter } from './configuration.ts'
+import { isVoter, majorityOf } from './configuration.ts'
 import type { Role, Standing } from './effects.ts'
 import type { Lineage } from './lineage/lineage.ts'
 import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState } from './lineage/state.ts'
@@ -14,6 +14,10 @@ import type { Cursor, Index, MemberId, Term } from './types.ts'
 
 /** The state that exists only while this member is the leader. */
 export interface Leadership {
+  /** Index of the last entry of this term that holds no commands. */
+  controlIndex?: Index
+  /** The highest index that a follower may have committed ahead of this leader. See `commitsOnReceipt`. */
+  promised?: Index
   readonly since: number
   /** Index of this leader's first entry in its term: a `no-op` entry, or the `founding` entry of a new lineage. */
   readonly start: Index
@@ -198,6 +202,13 @@ export function countMembers({ options, peers }: State, holds: (peer: Peer) => b
  */
 export function isVoterPeer(s: State, peer: Peer): boolean {
   return isVoter(s.log.configuration, peer.id)
+}
+
+/** Whether this member and one peer are both a majority of the voters and a quorum. */
+export function isMajorityWith(s: State, peer: Peer): boolean {
+  const { configuration } = s.log
+  const isMajority = majorityOf(configuration) <= 2 && isVoter(configuration, s.options.me) && isVoterPeer(s, peer)
+  return isMajority && hasQuorumOf(s, (each) => each === peer)
 }
 
 /**

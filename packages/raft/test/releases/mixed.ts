@@ -221,7 +221,7 @@ function isSettled(places: readonly Place[], leader: Run): boolean {
     const standing = members.value.find(({ peerId }) => peerId === run.endpoint.id)?.standing
     if (standing === 'voter') voters += 1
     const follows = run.group.leader === leader.endpoint.id && run.group.lineage === lineage
-    return follows && standing !== undefined && (standing === 'observer') === reads && position.value.index >= committed.value
+    return follows && standing !== undefined && (standing === 'observer') === reads && position.value.index === committed.value
   })
   return follow && voters >= Math.min(5, writers === 4 ? 3 : writers)
 }

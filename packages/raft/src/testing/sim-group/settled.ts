@@ -41,12 +41,14 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
   // A new leader may hold entries from earlier terms that are not committed yet. Only when the leader has applied an
   // entry of its own term is it certain that those earlier entries are committed.
   if (group.position.value.term !== group.term) lacks.push(`${leader.name} has not yet applied an entry of its term ${group.term}`)
+  // A follower may commit an entry before its leader does.
+  const all = Math.max(group.committed.value, ...members.map((member) => member.group.committed.value))
   for (const member of members) {
-    const { lineage, position, committed } = member.group
+    const { lineage, position } = member.group
     if (lineage !== group.lineage) lacks.push(`${member.name} is in another lineage than its leader ${leader.name}`)
     else if (!standings.has(member.id)) lacks.push(`${member.name} is missing from the member list of its leader ${leader.name}`)
     if (member.group.isHandingOver) lacks.push(`${member.name} holds writes of another lineage`)
-    const [has, all] = [position.value.index, Math.max(group.committed.value, committed.value)]
+    const has = position.value.index
     if (has !== all) lacks.push(`${member.name} has applied ${has} of ${all} log entries`)
   }
   return lacks

@@ -324,6 +324,8 @@ export abstract class MemberRun {
       this.#sim.notify((probe) => probe.onState?.(this, before, state))
     }
     const holder = this.memberId
+    // An entry in memory lasts as long as the process, whether or not the store has confirmed it.
+    if (!this.store.durable) for (const entry of added) entry.holders.add(holder)
     const done = this.#pend(true, (holding) => {
       if (reset !== undefined) holding.log.restart({ ...reset, lineage: undefined })
       if (truncateFrom !== undefined) holding.log.cut(truncateFrom)
