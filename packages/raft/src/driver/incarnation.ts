@@ -403,7 +403,7 @@ class RunningIncarnation implements Incarnation {
    */
   #encodeAppend(message: Message & AppendRequest): Uint8Array {
     const last = message.entries.at(-1)
-    if (last !== undefined && lastIndexOf(last) <= message.commit) return encodeAppend(message, allocateSingleUse)
+    if (last !== undefined && lastIndexOf(last) <= this.core.state.commit) return encodeAppend(message, allocateSingleUse)
     const known = this.#lastAppend
     if (known !== undefined && isSameAppend(known.message, message)) return known.bytes
     const bytes = encodeAppend(message)
