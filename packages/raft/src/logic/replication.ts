@@ -8,6 +8,9 @@ import { confirmRound, currentRound } from './read-index.ts'
 import { isMajorityWith, type Leadership, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
+/** Most entries that a follower commits on receipt. Applying more would delay its response, and with that the leader. */
+const MAX_EARLY = 16
+
 /**
  * Starts replicating to a peer, unless it belongs to another lineage. `last` is the position at which the search for
  * matching logs begins. Pass the end of the peer's log if it is known; the default is the end of the leader's.
@@ -50,7 +53,7 @@ function sendAppend(s: State, peer: Peer, progress: Progress): void {
   const term = s.log.termAt(index) as number
   const end = next > s.log.lastIndex ? index : s.log.frameEnd(next, frameEntries, Math.min(frameBytes, progress.room))
   const leading = s.leading as Leadership
-  const commit = end > s.commit && commitsOnReceipt(s, leading, peer) ? end : s.commit
+  const commit = end > s.commit && end - s.commit <= MAX_EARLY && commitsOnReceipt(s, leading, peer) ? end : s.commit
   if (commit > s.commit) leading.promised = Math.max(commit, leading.promised ?? 0)
   s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.spans(next, end), commit })
   progress.sent(end, s.log.bytesBetween(index, end), s.now)
