@@ -44,3 +44,19 @@ test('that batch follows the commands which had reached the second lineage', () 
 
   expect(proposed.map(({ number }) => number)).toEqual([29, 30, 31])
 })
+
+test('a batch that the third lineage had already is resubmitted to a fourth', () => {
+  const { resubmission, enqueue, proposed } = interrupted()
+  resubmission.enqueue(
+    () => true,
+    [],
+    () => {},
+  )
+  resubmission.leaderChanged(true)
+  expect([resubmission.isBusy, proposed]).toEqual([false, []])
+
+  resubmission.leave()
+  enqueue(31)
+  resubmission.tick()
+  expect(proposed.map(({ number }) => number)).toEqual([30, 31])
+})

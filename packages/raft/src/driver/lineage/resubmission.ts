@@ -39,6 +39,8 @@ export class Resubmission {
    * batches that still wait in `#batches`.
    */
   readonly #awaited = new Map<string, CommandsData>()
+  /** Batches that the current lineage had already. They may be the last copy, so they are queued again if it ends too. */
+  #inherited: CommandsData[] = []
   #triedAt: number | undefined
   #hasLeader = false
   #onDone: (() => void)[] = []
@@ -87,7 +89,9 @@ export class Resubmission {
     onDone: () => void,
     covered: readonly StampRange[] = [],
   ): void {
-    const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
+    const held = [...this.#inherited, ...this.#awaited.values(), ...this.#batches]
+    this.#inherited = held.filter(isNative).map(withoutLowWater)
+    const queued = held.filter((data) => !isNative(data))
     // The proposals may be older than the queue: they come from an earlier lineage in the store, or from a lineage that
     // ended when the first part of the queue had been resubmitted to it.
     const isOlder = fills([...(this.#earlier?.ranges ?? []), ...before(wholeSessionsOf(queued), queued)], proposals)
@@ -95,7 +99,7 @@ export class Resubmission {
     this.#awaited.clear()
     this.#triedAt = undefined
     this.#onDone.push(onDone)
-    const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
+    const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, this.#batches)]
     this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
     if (proposals.length > 0)
       this.#context.env.logger.info('resubmitting %d batches of commands from an ended Raft log (lineage)', proposals.length)
