@@ -20,8 +20,8 @@ export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || hasRecentAbsence(s) || s.writes.length > 0 || s.heard === undefined) return false
-  // A quiescent group gets few ticks, so the timeout of a promised merge would fire late.
-  if (log.binding.bound !== undefined) return false
+  // A quiescent group gets few ticks, so the steps and timeouts of a merge would come late.
+  if (log.binding.bound !== undefined || log.yieldIndex !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
     if (progress === undefined || isLeaving || progress.state !== 'replicate') return false
