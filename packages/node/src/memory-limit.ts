@@ -1,6 +1,8 @@
 import { MosaikError } from '@mosaik/core'
 
 const MIN_BYTES = 2 ** 20
+/** What a process takes before it holds any data. */
+const RUNTIME_BYTES = 128 * 2 ** 20
 const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i
 
 /** Parses a number of bytes, or text such as `200MiB`, `200Mi` or `1.5 GB`. Throws `ERR_INVALID_OPTION`. */
@@ -18,6 +20,6 @@ export function memoryLimitOf(name: string, value: unknown): number | undefined 
  * logs, the previous snapshot and a transfer.
  */
 export function memoryLimits(given: unknown, memory: { total: number; heap: number }): { memoryLimit: number; heapLimit: number } {
-  const memoryLimit = memoryLimitOf('memoryLimit', given) ?? Math.floor(memory.total / 4)
+  const memoryLimit = memoryLimitOf('memoryLimit', given) ?? Math.floor(Math.max(memory.total - RUNTIME_BYTES, memory.total / 2) / 4)
   return { memoryLimit, heapLimit: given === Infinity ? Infinity : Math.floor(memory.heap / 2) }
 }

@@ -127,7 +127,7 @@ export interface NetworkOptions {
   /**
    * The memory that this node's collections may take together, in bytes or as text such as `200MiB`. Beyond the limit of
    * any voter, writes that add data reject with `ERR_FULL`. At least 1 MiB; `Infinity` lifts the limit. Default:
-   * `MOSAIK_MEMORY_LIMIT`, or a quarter of the container's or machine's memory.
+   * `MOSAIK_MEMORY_LIMIT`, or a quarter of the container's or machine's memory beyond 128 MiB.
    */
   memoryLimit?: number | string
   /**

@@ -108,5 +108,6 @@ it('the limit comes from the variable or the machine, and a bad value is named',
   const limitOf = (value) => withEnvironment({}, { MOSAIK_MEMORY_LIMIT: value }).memoryLimit
   expect(['2MiB', '2Mi', ' 1.5 GB\n', '3000000', ''].map(limitOf)).toEqual([2 ** 21, 2 ** 21, 1.5e9, 3e6, undefined])
   for (const bad of ['200', 'much', '-5MiB', '1,5GB']) expect(() => limitOf(bad)).toThrow(`MOSAIK_MEMORY_LIMIT is "${bad}"`)
-  expect(memoryLimits(undefined, { total: 2 ** 29, heap: 2 ** 28 })).toEqual({ memoryLimit: 2 ** 27, heapLimit: 2 ** 27 })
+  expect(memoryLimits(undefined, { total: 2 ** 29, heap: 2 ** 28 })).toEqual({ memoryLimit: 96 * 2 ** 20, heapLimit: 2 ** 27 })
+  expect(memoryLimits(undefined, { total: 2 ** 27, heap: 2 ** 26 }).memoryLimit).toBe(2 ** 24)
 })

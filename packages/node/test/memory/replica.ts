@@ -4,12 +4,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork, defineLocks, defineMap, defineTopic, defineWorkQueue } from '../../src/index.ts'
 
 const BATCH = 200
+/** With values of this size, each log fills and drops a segment several times in a quarter of the soak. */
+const WORK_BYTES = 10_000
 const network = await createNetwork(`memory-${process.ppid}`, { ...JSON.parse(process.argv[2]), closeOnSignal: true })
 const { collections } = network
 const orders = collections.writer(defineMap('orders'))
 const done = { jobs: 0, ttls: 0, locks: 0, entries: 0 }
 const keyOf = (n) => (Math.imul(n, 2_654_435_761) >>> 0).toString(36)
-const orderOf = (n) => ({ n, lines: [{ sku: `sku-${n}`, quantity: 1 }], note: `${n}`.padEnd(940, '.') })
+const orderOf = (n, length = 940) => ({ n, lines: [{ sku: `sku-${n}`, quantity: 1 }], note: `${n}`.padEnd(length, '.') })
 
 async function repeat(step) {
   for (;;) await Promise.allSettled([step(), delay(200)])
@@ -46,9 +48,9 @@ const methods = {
     const locks = collections.writer(defineLocks('locks'))
     jobs.work(() => ++done.jobs)
     topic.consume('audit', () => void done.entries++)
-    void repeat(() => jobs.add(orderOf(done.jobs)))
-    void repeat(() => topic.append(orderOf(done.entries)))
-    void repeat(() => orders.insert(randomUUID(), orderOf(0), { ttl: '30s' }).then(() => done.ttls++))
+    void repeat(() => jobs.add(orderOf(done.jobs, WORK_BYTES)))
+    void repeat(() => topic.append(orderOf(done.entries, WORK_BYTES)))
+    void repeat(() => orders.insert(randomUUID(), orderOf(0, WORK_BYTES), { ttl: '30s' }).then(() => done.ttls++))
     void repeat(() =>
       locks
         .acquire(`lock ${done.locks % 20}`)
