@@ -112,7 +112,7 @@ export class ReleasesOracle {
     const isDiskAwaited =
       this.#platform.ended.some(({ pod }) => pod.release.hasDataDir) &&
       pods.some(({ release }) => !release.hasDataDir) &&
-      pods.some((pod) => pod.release.hasDataDir && !isIntact(pod))
+      pods.some((pod) => pod.release.hasDataDir && majority?.includes(pod) !== true)
     if (majority === undefined || isDiskAwaited || this.#isSplitInSurge || this.mayNeedRecovery) this.#dueSince = run.now
     else if (run.now - this.#dueSince > RESUME_MS) {
       const cause = majority[0]?.process?.network.whyNotReady()
