@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
+import { appendOwn } from '../../src/logic/append.ts'
 import { canQuiesce } from '../../src/logic/quiescence.ts'
 import { Cluster } from './cluster.ts'
 
@@ -119,4 +120,10 @@ test('a member may skip ticks while the bonds that it depends on are active and 
   expect(canQuiesce(one.core.state, heard([leader.name, 10]), 50)).toBe(false)
   cluster.step(other, { type: 'close' })
   expect(canQuiesce(other.core.state, heard([leader.name, 10]), 50)).toBe(false)
+})
+
+test('a lineage that has yielded stays awake, since its members ask for the new state on ticks', () => {
+  appendOwn(cluster.leader().core.state, { kind: 'yield', to: 'f'.repeat(64) })
+  cluster.tick(1_500)
+  expect(cluster.live.map(({ core: { state } }) => [state.ended !== undefined, state.isQuiescent])).toEqual(Array(3).fill([true, false]))
 })

@@ -278,8 +278,8 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'low-water-outlives-its-lineage',
     file: 'raft/src/driver/lineage/resubmission.ts',
-    find: '.map(withoutLowWater)',
-    replacement: '',
+    find: '].map(withoutLowWater)',
+    replacement: ']',
     also: [
       { file: 'raft/src/driver/lineage/resubmission.ts', find: ' || this.#context.migration.hasFormerLineages', replacement: '' },
       { file: 'raft/src/driver/lineage/resubmission.ts', find: ', ...before(wholeSessionsOf(queued), queued)', replacement: '' },
