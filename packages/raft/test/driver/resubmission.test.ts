@@ -1,3 +1,4 @@
+import { silentLogger } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { Resubmission } from '../../src/driver/lineage/resubmission.ts'
 import { ClientSessions } from '../../src/logic/client-sessions.ts'
@@ -6,17 +7,25 @@ import { stubContext } from './context.ts'
 /** Returns a resubmission whose lineage has ended while the client's batch 30 was still queued. */
 function interrupted() {
   const proposed = []
-  const env = { clock: { monotonic: () => 0 }, host: { levelOfEncoded: () => 0 }, settings: { forwardTimeout: 1 } }
+  let now = 0
+  const applier = { merger: { covers: () => false, coverage: { countMissing: () => 1 } } }
+  const env = {
+    clock: { monotonic: () => now++ },
+    logger: silentLogger,
+    host: { levelOfEncoded: () => 0 },
+    settings: { forwardTimeout: 1 },
+  }
   const state = { term: 1, applied: 1, log: { termAt: () => 1, lastIndex: 1 } }
   const incarnation = { runner: { propose: (proposals) => proposed.push(...proposals.flatMap(({ data }) => data.caller ?? [])) } }
   const migration = { hasFormerLineages: false }
-  const resubmission = new Resubmission(stubContext(env, { state, incarnation, migration, gate: { level: 0 } }))
-  const enqueue = (number) => {
+  const resubmission = new Resubmission(stubContext(env, { state, incarnation, migration, applier, gate: { level: 0 } }))
+  const enqueue = (number, covered) => {
     const caller = { session: 'client', number, lowWater: number }
     resubmission.enqueue(
       () => false,
       [{ kind: 'commands', session: 'term', number: number + 11, lowWater: 0, payloads: [], caller }],
       () => {},
+      covered,
     )
   }
   enqueue(30)
@@ -45,7 +54,7 @@ test('that batch follows the commands which had reached the second lineage', () 
   expect(proposed.map(({ number }) => number)).toEqual([29, 30, 31])
 })
 
-test('a batch that the third lineage had already is resubmitted to a fourth', () => {
+test('a batch that the third lineage had already is resubmitted to a fourth, if no log supplies it', () => {
   const { resubmission, enqueue, proposed } = interrupted()
   resubmission.enqueue(
     () => true,
@@ -56,7 +65,9 @@ test('a batch that the third lineage had already is resubmitted to a fourth', ()
   expect([resubmission.isBusy, proposed]).toEqual([false, []])
 
   resubmission.leave()
-  enqueue(31)
+  enqueue(31, [{ session: 'client', from: 30, to: 31 }])
   resubmission.tick()
+  expect(proposed).toEqual([])
+  for (let i = 0; i < 5; i++) resubmission.tick()
   expect(proposed.map(({ number }) => number)).toEqual([30, 31])
 })

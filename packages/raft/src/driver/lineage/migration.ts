@@ -228,6 +228,8 @@ export class LineageMigration {
       contributor.hold([contribution])
       contributor.start()
     } else if (contribution !== 'pending' && env.settings.resubmit) {
+      if (contribution === undefined)
+        resubmission.keep(unmergedCommandsOf(line, { ...by, terms: [] }, entries).proposals.filter(containmentTestOf(by)))
       resubmission.enqueue(containmentTestOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
     if (unreported === undefined || legacy.entries.length === 0) return

@@ -15,6 +15,8 @@ const CHUNK_BYTES = 1024 * 1024
  * How long a member waits for its peers to resubmit one more of the older commands, in multiples of `forwardTimeout`.
  */
 const EARLIER_TRIES = 5
+/** Maximum size of the spare batches. Older ones are dropped, and then count as pruned. */
+const SPARE_BYTES = 8 * 1024 * 1024
 
 interface ResubmissionContext extends DriverContext {
   readonly applier: Applier
@@ -39,8 +41,8 @@ export class Resubmission {
    * batches that still wait in `#batches`.
    */
   readonly #awaited = new Map<string, CommandsData>()
-  /** Batches that the current lineage had already. They may be the last copy, so they are queued again if it ends too. */
-  #inherited: CommandsData[] = []
+  /** See `keep`. */
+  #spares: CommandsData[] = []
   #triedAt: number | undefined
   #hasLeader = false
   #onDone: (() => void)[] = []
@@ -89,8 +91,8 @@ export class Resubmission {
     onDone: () => void,
     covered: readonly StampRange[] = [],
   ): void {
-    const held = [...this.#inherited, ...this.#awaited.values(), ...this.#batches]
-    this.#inherited = held.filter(isNative).map(withoutLowWater)
+    const held = [...this.#awaited.values(), ...this.#batches]
+    this.keep(held.filter(isNative))
     const queued = held.filter((data) => !isNative(data))
     // The proposals may be older than the queue: they come from an earlier lineage in the store, or from a lineage that
     // ended when the first part of the queue had been resubmitted to it.
@@ -99,11 +101,21 @@ export class Resubmission {
     this.#awaited.clear()
     this.#triedAt = undefined
     this.#onDone.push(onDone)
-    const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, this.#batches)]
+    const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
     this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
     if (proposals.length > 0)
       this.#context.env.logger.info('resubmitting %d batches of commands from an ended Raft log (lineage)', proposals.length)
     if (!this.isBusy) this.#finish()
+  }
+
+  /**
+   * Keeps batches that the new lineage has already, perhaps only in its snapshot. They are resubmitted if that lineage ends
+   * too, and no member's log supplies them.
+   */
+  keep(batches: readonly CommandsData[]): void {
+    const all = this.#spares.concat(batches)
+    let bytes = 0
+    this.#spares = all.slice(1 + all.findLastIndex((data) => (bytes += sizeOf(data)) > SPARE_BYTES))
   }
 
   /** Called when this member leaves the lineage that the queued batches were meant for. */
@@ -175,6 +187,8 @@ export class Resubmission {
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
     if (missing > 0 && now - earlier.since < EARLIER_TRIES * settings.forwardTimeout) return true
+    const isNeeded = (data: CommandsData): boolean => !this.#context.applier.merger.covers(data) && fills(earlier.ranges, [data])
+    if (missing > 0) this.#batches = this.#spares.filter(isNeeded).map(withoutLowWater).concat(this.#batches)
     if (missing > 0)
       logger.warn(
         'up to %d commands of an ended Raft log (lineage) cannot be resubmitted to the current one, since no log holds them any more; see the "superseded" event',
