@@ -9,7 +9,7 @@ import type { Holdings } from '../logic/lineage/state.ts'
 import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import { LostProposals } from '../logic/proposals.ts'
-import { canQuiesce } from '../logic/quiescence.ts'
+import { canQuiesce, knowsOtherLineage } from '../logic/quiescence.ts'
 import { RESUBMIT_BYTES } from '../options.ts'
 import { allocateSingleUse } from '../wire/frame-pool.ts'
 import { encodeAppend } from '../wire/replication-codec.ts'
@@ -201,7 +201,7 @@ class RunningIncarnation implements Incarnation {
     this.#admission.tick(now, heard)
     const { state } = this.core
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
-    if (state.isQuiescent) {
+    if (state.isQuiescent && !knowsOtherLineage(state)) {
       const { heartbeatInterval } = this.#context.env.settings.timing
       if (elapsed < IDLE_TICK_INTERVALS * heartbeatInterval) return
       if (elapsed < QUIESCENT_TICK_INTERVALS * heartbeatInterval && this.canQuiesce(heard)) return

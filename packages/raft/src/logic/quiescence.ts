@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { hasRecentAbsence } from './membership/absence.ts'
+import { isOfOtherLineage } from './membership/reachability.ts'
 import type { Peer } from './peer.ts'
 import { isVoterPeer, type State } from './state.ts'
 
@@ -62,10 +63,16 @@ export function tryQuiesce(s: State): void {
  */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
+  if (knowsOtherLineage(s)) return false
   const isOnTime = (peerId: PeerId): boolean => (heard.get(peerId) ?? Infinity) < ms
   if (s.leading === undefined) return s.leader !== undefined && isOnTime(s.leader)
   for (const peerId of s.peers.keys()) if (!isOnTime(peerId)) return false
   return true
+}
+
+/** Whether a merge is due. Its negotiation advances on ticks, also in a quiescent group. */
+export function knowsOtherLineage(s: State): boolean {
+  return s.merge.heard.size > 0 || s.peers.values().some((peer) => isOfOtherLineage(s, peer))
 }
 
 /**

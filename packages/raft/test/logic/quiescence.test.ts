@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
 import { appendOwn } from '../../src/logic/append.ts'
+import { onSighting } from '../../src/logic/lineage/merge.ts'
 import { canQuiesce } from '../../src/logic/quiescence.ts'
 import { Cluster } from './cluster.ts'
 
@@ -126,4 +127,12 @@ test('a lineage that has yielded stays awake, since its members ask for the new 
   appendOwn(cluster.leader().core.state, { kind: 'yield', to: 'f'.repeat(64) })
   cluster.tick(1_500)
   expect(cluster.live.map(({ core: { state } }) => [state.ended !== undefined, state.isQuiescent])).toEqual(Array(3).fill([true, false]))
+})
+
+test('a quiescent member needs its ticks once it hears of another lineage', () => {
+  const { state } = cluster.leader().core
+  const heard = new Map([...state.peers.keys()].map((peerId) => [peerId, 0]))
+  expect(canQuiesce(state, heard, 100)).toBe(true)
+  onSighting(state, [...state.peers.values()][0], { other: 'f'.repeat(64) })
+  expect(canQuiesce(state, heard, 100)).toBe(false)
 })
