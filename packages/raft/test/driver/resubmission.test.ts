@@ -1,4 +1,3 @@
-import { silentLogger } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { Resubmission } from '../../src/driver/lineage/resubmission.ts'
 import { ClientSessions } from '../../src/logic/client-sessions.ts'
@@ -11,7 +10,7 @@ function interrupted() {
   const applier = { merger: { covers: () => false, coverage: { countMissing: () => 1 } } }
   const env = {
     clock: { monotonic: () => now++ },
-    logger: silentLogger,
+    logger: { info() {}, warn: expect.fail },
     host: { levelOfEncoded: () => 0 },
     settings: { forwardTimeout: 1 },
   }

@@ -187,15 +187,28 @@ export class Resubmission {
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
     if (missing > 0 && now - earlier.since < EARLIER_TRIES * settings.forwardTimeout) return true
-    const isNeeded = (data: CommandsData): boolean => !this.#context.applier.merger.covers(data) && fills(earlier.ranges, [data])
-    if (missing > 0) this.#batches = this.#spares.filter(isNeeded).map(withoutLowWater).concat(this.#batches)
-    if (missing > 0)
+    const lost = missing === 0 ? 0 : missing - this.#queueSpares(earlier.ranges)
+    if (lost > 0)
       logger.warn(
         'up to %d commands of an ended Raft log (lineage) cannot be resubmitted to the current one, since no log holds them any more; see the "superseded" event',
-        missing,
+        lost,
       )
     this.#earlier = undefined
     return false
+  }
+
+  /** Queues the spare batches that the lineage lacks, up to the ends of `ranges`. Returns their number. */
+  #queueSpares(ranges: readonly StampRange[]): number {
+    const ends = new Map<string, number>()
+    for (const { session, to } of ranges) ends.set(session, Math.max(to, ends.get(session) ?? 0))
+    const needed = new Map<string, CommandsData>()
+    for (const data of this.#spares) {
+      const { session, number } = data.caller ?? data
+      if (number <= (ends.get(session) ?? 0) && !this.#context.applier.merger.covers(data))
+        needed.set(keyOf(session, number), withoutLowWater(data))
+    }
+    this.#batches = [...needed.values(), ...this.#batches]
+    return needed.size
   }
 
   #finish(): void {
