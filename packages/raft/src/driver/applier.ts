@@ -14,7 +14,7 @@ import { LEVELS } from '../logic/level.ts'
 import type { Index } from '../logic/types.ts'
 import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
-import { NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
+import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
@@ -39,8 +39,10 @@ export interface ApplyListener {
    * reported the new table's content by then:
    * - `opened` was called for each session in the snapshot.
    * - `applied` was called for each batch of commands whose result the snapshot holds.
+   *
+   * See `ClientSessions.evictedUpTo` for the argument.
    */
-  restored(): void
+  restored(evictedUpTo: Index): void
   /** Called when a {@link PieceData piece} has been applied. */
   staged?(piece: PieceData): void
   /** Called when an `upgrade` entry has been applied, or a snapshot that includes one has been installed. */
@@ -143,12 +145,18 @@ export class Applier {
     return [...sections, singleItem(new Uint8Array())]
   }
 
+  /** Returns the annex that belongs to the current `view`, if there is one. */
+  annex(): AnnexView | undefined {
+    const view = this.merger.view()
+    return view && { ...view, evictedUpTo: this.#sessions.evictedUpTo }
+  }
+
   /**
-   * Prepares to install a snapshot. The returned receiver builds a new state from the snapshot's items. The current
+   * Prepares to install the snapshot at `index`. The receiver builds a new state from the snapshot's items. The current
    * state is untouched until the receiver's `commit` is called. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items
    * that do not form a valid state.
    */
-  receiver(annex?: ReceivedAnnex, isOwn?: boolean): StateReceiver {
+  receiver(index: Index, annex?: ReceivedAnnex, isOwn?: boolean): StateReceiver {
     const { host } = this.#env
     const sessions = new SessionReceiver(host)
     const machine = host.receiver(annex?.stamps, isOwn)
@@ -163,7 +171,7 @@ export class Applier {
         machine.commit()
         this.#level = level
         this.merger.restore(annex)
-        this.#restore(sessions.sessions, this.#listener)
+        this.#restore(sessions.sessions, annex?.evictedUpTo ?? index, this.#listener)
         return this.view()
       },
     }
@@ -179,15 +187,15 @@ export class Applier {
     this.#sessions.restore([])
   }
 
-  #restore(stored: readonly StoredSession[], listener: ApplyListener): void {
-    this.#sessions.restore(stored)
+  #restore(stored: readonly StoredSession[], evictedUpTo: Index, listener: ApplyListener): void {
+    this.#sessions.restore(stored, evictedUpTo)
     // Report the sessions and command results in the snapshot to the listener. This member may still be waiting for
     // some of those commands, and will never apply them itself, because the snapshot replaces their log entries.
     for (const { session, outcomes } of stored) {
       listener.opened(session)
       for (const { number, outcome } of outcomes) listener.applied(session, number, outcome)
     }
-    listener.restored()
+    listener.restored(evictedUpTo)
     if (this.#level > 0) listener.upgraded?.()
   }
 

@@ -8,17 +8,17 @@ export interface ApplyPosition {
   readonly isCurrent: boolean
   /** Highest index known to exist in this lineage's log, on this member or on the leader. */
   readonly reached: Index
-  /** Index of the snapshot that is being installed, or 0 if there is none. */
-  readonly installing: Index
+  /** Highest index known to be committed, on this member or on the leader. */
+  readonly committed: Index
 }
 
 export function applyPositionOf(s: Readonly<State>): ApplyPosition {
-  const installing = s.installing?.index ?? 0
   const introduction = s.leader === undefined ? undefined : s.peers.get(s.leader)?.introduction
+  const committed = Math.max(s.commit, s.installing?.index ?? 0, introduction?.committed.index ?? 0)
   return {
     term: s.term,
     isCurrent: s.log.termAt(s.applied) === s.term,
-    reached: Math.max(s.log.lastIndex, installing, introduction?.committed.index ?? 0),
-    installing,
+    reached: Math.max(s.log.lastIndex, committed),
+    committed,
   }
 }

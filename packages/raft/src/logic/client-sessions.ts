@@ -59,6 +59,12 @@ export interface StoredSession {
 export class ClientSessions {
   readonly #sessions = new Map<string, ClientSession>()
   #outcomes = 0
+  #evictedUpTo: Index = 0
+
+  /** No session that was opened or used after this index has been evicted. */
+  get evictedUpTo(): Index {
+    return this.#evictedUpTo
+  }
 
   get size(): number {
     return this.#sessions.size
@@ -105,7 +111,7 @@ export class ClientSessions {
       found.lowWater = lowWater
     }
     if (outcomes.size > MAX_SESSION_OUTCOMES) {
-      this.expire(session)
+      this.#evict(session, found.lastUsed)
       return session
     }
     return this.#outcomes > MAX_OUTCOMES ? this.#forgetSilent() : undefined
@@ -143,8 +149,13 @@ export class ClientSessions {
     let silent: string | undefined
     let least = Number.POSITIVE_INFINITY
     for (const [name, { lastUsed }] of this.#sessions) if (lastUsed < least) [silent, least] = [name, lastUsed]
-    if (silent !== undefined) this.expire(silent)
+    if (silent !== undefined) this.#evict(silent, least)
     return silent
+  }
+
+  #evict(session: string, lastUsed: Index): void {
+    this.#evictedUpTo = Math.max(this.#evictedUpTo, lastUsed)
+    this.expire(session)
   }
 
   /** Returns all sessions for a snapshot, sorted so that every member produces the same list. */
@@ -159,7 +170,8 @@ export class ClientSessions {
       .sort((a, b) => (a.session < b.session ? -1 : 1))
   }
 
-  restore(stored: readonly StoredSession[]): void {
+  restore(stored: readonly StoredSession[], evictedUpTo: Index = 0): void {
+    this.#evictedUpTo = evictedUpTo
     this.#sessions.clear()
     this.#outcomes = 0
     for (const { session, lastUsed, lowWater, outcomes } of stored) {

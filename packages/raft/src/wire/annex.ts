@@ -95,6 +95,8 @@ export interface Annex<Stamps> {
   readonly staged: readonly Staged[]
   /** Ids of the most recent states that were received from other lineages and merged into this state, oldest first. */
   readonly merged: readonly string[]
+  /** See `ClientSessions.evictedUpTo`. Releases before 0.6 do not record it. */
+  readonly evictedUpTo?: number
 }
 
 export type AnnexView = Annex<SnapshotSource>
@@ -102,12 +104,14 @@ export type ReceivedAnnex = Annex<readonly SnapshotItem[]>
 
 interface Head {
   readonly hasStamps: boolean
+  readonly evictedUpTo?: number
   readonly merged: readonly string[]
   readonly staged: readonly { readonly id: string; readonly coverage: number; readonly entries: number }[]
 }
 
 const headShape: Shape<Head> = struct<Head>({
   hasStamps: flag,
+  evictedUpTo: optional(count),
   merged: listOf(text, MAX_IDS),
   staged: listOf(struct<Head['staged'][number]>({ id: text, coverage: count, entries: count }), MAX_IDS),
 })
@@ -157,9 +161,9 @@ export function annexSections(annex: AnnexView | undefined, contributions: reado
     return [NO_ITEMS, numbered(positions.length, (number) => Uint8Array.of(positions[number] as number))]
   })
   if (annex === undefined) return [NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, own, ...lists]
-  const { coverage, stamps, staged, merged } = annex
+  const { coverage, stamps, staged, ...rest } = annex
   const sizes = staged.map((each) => ({ id: each.id, coverage: each.coverage.length, entries: each.entries.length }))
-  const head = canonical({ hasStamps: stamps !== undefined, merged, staged: sizes })
+  const head = canonical({ hasStamps: stamps !== undefined, ...rest, staged: sizes })
   const pieces = staged.flatMap((each) => [...each.coverage, ...each.entries])
   const covered = numbered(1 + recordsOf(coverage), (number) => (number === 0 ? head : coverageRecord(coverage, number - 1)))
   return [NO_ITEMS, NO_ITEMS, covered, stamps ?? NO_ITEMS, numbered(pieces.length, (number) => pieces[number] as Uint8Array), own, ...lists]
@@ -242,13 +246,13 @@ export class AnnexReceiver {
    */
   annex(): ReceivedAnnex | undefined {
     if (this.#head === undefined) return undefined
-    const { hasStamps, merged } = this.#head
+    const { hasStamps, ...rest } = this.#head
     let at = 0
     const take = (length: number): Uint8Array[] => this.#pieces.slice(at, (at += length))
     const staged = this.#head.staged.map(({ id, coverage, entries }) => ({ id, coverage: take(coverage), entries: take(entries) }))
     if (at !== this.#pieces.length)
       throw malformed('merge metadata of a snapshot: the number of records differs from the number that its header declares')
-    return { coverage: this.#coverage, stamps: hasStamps ? this.#stamps : undefined, staged, merged }
+    return { ...rest, coverage: this.#coverage, stamps: hasStamps ? this.#stamps : undefined, staged }
   }
 
   contributions(): Contribution[] {

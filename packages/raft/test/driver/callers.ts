@@ -9,6 +9,7 @@ import type { Proposal } from '../../src/logic/messages.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { SnapshotItem } from '../../src/types.ts'
 import { Journal } from '../group/world.ts'
+import { AnnexReceiver, annexSections } from '../../src/wire/annex.ts'
 import { Cluster, LINEAGE, type Node, type NodeOptions } from '../logic/cluster.ts'
 import { stubContext } from './context.ts'
 
@@ -49,7 +50,7 @@ export class Caller {
       opened: (session: string) => this.calls.opened(session),
       applied: (...given: Parameters<PendingProposals['applied']>) => this.calls.applied(...given),
       expired: (session: string) => this.calls.expired(session),
-      restored: () => this.calls.restored(),
+      restored: (evictedUpTo: number) => this.calls.restored(evictedUpTo),
     }
     this.applier = new Applier({ host: this.#host, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId }, listener)
   }
@@ -81,6 +82,8 @@ export class Caller {
  */
 export class Callers extends Cluster {
   now = 0
+  /** The annex of each snapshot. Without this map, snapshots say as little about evictions as those of 0.5. */
+  annexes = new Map()
   readonly #callers = new Map<Node, Caller>()
   /** The state at each snapshot, from which nodes install it. */
   readonly #states = new Map<string, readonly (readonly SnapshotItem[])[]>()
@@ -99,6 +102,9 @@ export class Callers extends Cluster {
     }
     if (effect.type === 'take-snapshot') {
       const { index, hash } = effect.snapshot
+      const annex = new AnnexReceiver()
+      for (const [section, source] of annexSections(applier.annex()).entries()) annex.add(section, [...source.items()])
+      this.annexes?.set(index, annex.annex())
       this.#states.set(
         `${index} ${hash}`,
         applier.view().map((source) => [...source.items()]),
@@ -121,7 +127,7 @@ export class Callers extends Cluster {
   override install(node: Node, snapshot: SnapshotMeta): void {
     const state = this.#states.get(`${snapshot.index} ${snapshot.hash}`)
     if (state !== undefined) {
-      const receiver = this.of(node).applier.receiver()
+      const receiver = this.of(node).applier.receiver(snapshot.index, this.annexes?.get(snapshot.index))
       for (const [section, items] of state.entries()) receiver.add(section, items)
       receiver.commit()
     }

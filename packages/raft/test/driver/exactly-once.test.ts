@@ -88,11 +88,13 @@ test.each(Array.from({ length: sized(6, 24) }, (_, i) => i))(
 test.each([
   { how: 'by the log', limits: {}, fate: 1 },
   { how: 'by a snapshot, which does not say', limits: LIMITS, fate: 'ERR_UNKNOWN' },
+  { how: 'by a snapshot of 0.5', limits: LIMITS, fate: 'ERR_UNKNOWN', isOld: true },
 ])(
   'a member that was away while its session was opened, used and forgotten learns of it $how, and sends nothing again',
-  async ({ limits, fate }) => {
+  async ({ limits, fate, isOld }) => {
     const group = groupOf('away', VOTERS, { limits })
     const { cluster } = group
+    if (isOld) cluster.annexes = undefined
     const client = cluster.add('client', { limits, timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false })
     await rest(cluster, 3_000)
     for (const name of VOTERS) cluster.blocked.add(`${name}>client`)
@@ -112,6 +114,31 @@ test.each([
     const next = cluster.of(client).execute('next', 1_000)
     await rest(cluster, 1_000)
     expect(next.fate).toBe(2)
+  },
+)
+
+test.each([0, MAX_SESSIONS])(
+  'a first call that a new leader and a snapshot overtake is applied, after %i older sessions',
+  async (older) => {
+    const group = groupOf('overtaken', VOTERS, { limits: LIMITS })
+    const { cluster } = group
+    const client = cluster.add('client', { limits: LIMITS, timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false })
+    await rest(cluster, 3_000)
+    cluster.flood(cluster.leader()!, 'older', older)
+    await rest(cluster, 1_000)
+    for (const name of VOTERS) cluster.blocked.add(`${name}>client`).add(`client>${name}`)
+    const paid = cluster.of(client).execute('pay', 600_000)
+    cluster.of(cluster.leader()!).execute('other', 1_000)
+    await rest(cluster, 3_000)
+    cluster.flood(cluster.leader()!, 'newer', 2_500)
+    await rest(cluster, 1_000)
+    cluster.step(cluster.leader()!, { type: 'transfer' })
+    await rest(cluster, 1_000)
+    expect(cluster.leader()!.core.state.log.first).toBeGreaterThan(client.core.state.log.lastIndex + 1)
+    cluster.blocked.clear()
+    await rest(cluster, 10_000)
+    expect(paid.fate).toBe(2)
+    judge(group, [paid])
   },
 )
 

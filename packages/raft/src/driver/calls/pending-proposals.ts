@@ -268,9 +268,8 @@ export class PendingProposals {
   }
 
   /** See `ApplyListener.restored`. */
-  restored(): void {
-    const { state } = this.#context
-    if (state !== undefined) this.#session.skipped(applyPositionOf(state))
+  restored(evictedUpTo: Index): void {
+    this.#session.skipped(evictedUpTo)
   }
 
   /**
@@ -441,7 +440,7 @@ export class PendingProposals {
    * this method also replaces it with a new one.
    */
   #isAdmitted(): boolean {
-    // A member that is behind may install a snapshot, which would hide whether its session was opened.
+    // A member that is behind may install a snapshot, which can hide whether its session was opened.
     const isTooEarly = !this.#session.isOpen && this.#context.readiness.phase === 'behind'
     const state = isTooEarly || this.#context.isHandingOver ? undefined : this.#context.state
     const admission = state === undefined ? 'later' : this.#session.admits(applyPositionOf(state))
@@ -512,13 +511,10 @@ class ClientSession {
    * This member's latest attempt to open the client session by proposing a `session-open` log entry. Undefined before
    * the first attempt.
    * - `term`: the term of that attempt.
-   * - `reached`: the log's last index when the member first proposed the entry in that term.
-   *
-   * `reached` shows whether the member may have missed the entry. The entry gets an index above `reached`, so
-   * installing a snapshot beyond that index may skip it.
+   * - `committed`: the commit index when the member first proposed the entry in that term. The entry gets a higher one.
    */
-  #asked: { readonly term: Term; readonly reached: Index } | undefined
-  /** Whether an installed snapshot may have skipped the session's `session-open` entry. */
+  #asked: { readonly term: Term; readonly committed: Index } | undefined
+  /** Whether an installed snapshot may hide that the session was opened and then evicted. */
   #isDoubtful = false
 
   constructor(name: string) {
@@ -539,21 +535,21 @@ class ClientSession {
    * - `now`: the session is open, or this member may ask the leader to open it.
    * - `later`: this member asked in an earlier term to open the session, and does not know yet whether that succeeded.
    *   It finds out by applying the log entries of earlier terms.
-   * - `never`: this member cannot find that out, because a snapshot has replaced those entries. The caller must start a
-   *   new session.
+   * - `never`: this member cannot find that out, because a snapshot has replaced those entries, and they may have
+   *   evicted the session. The caller must start a new session.
    */
-  admits({ term, isCurrent, reached }: ApplyPosition): 'now' | 'later' | 'never' {
+  admits({ term, isCurrent, committed }: ApplyPosition): 'now' | 'later' | 'never' {
     if (this.#isOpen || this.#asked?.term === term) return 'now'
     if (this.#asked !== undefined) {
       if (!isCurrent) return 'later'
       if (this.#isDoubtful) return 'never'
     }
-    this.#asked = { term, reached }
+    this.#asked = { term, committed }
     return 'now'
   }
 
   /** Called after this member has installed a snapshot. */
-  skipped({ installing }: ApplyPosition): void {
-    if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true
+  skipped(evictedUpTo: Index): void {
+    if (!this.#isOpen && this.#asked !== undefined && evictedUpTo > this.#asked.committed) this.#isDoubtful = true
   }
 }

@@ -127,9 +127,9 @@ export class SnapshotManager {
     return state === undefined ? [] : snapshotSources(state)
   }
 
-  #newInstaller(annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
+  #newInstaller({ index }: SnapshotMeta, annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(applier.receiver(annex, isOwn), env.settings.sync.fetchBatchSize)
+    return new SnapshotInstaller(applier.receiver(index, annex, isOwn), env.settings.sync.fetchBatchSize)
   }
 
   /**
@@ -151,7 +151,7 @@ export class SnapshotManager {
     this.#waiting++
     this.#shrinkage.reset(this.#context.env.host.bytes)
     const { signal } = this.#aborter
-    const annex = this.#context.applier.merger.view()
+    const annex = this.#context.applier.annex()
     const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
     this.#hashing = work.catch(() => {}) // the caller receives the error through `work`
     return work
@@ -178,7 +178,7 @@ export class SnapshotManager {
     const annex = new AnnexReceiver()
     const unchunker = new Unchunker()
     let installer: SnapshotInstaller | undefined
-    const begin = (): SnapshotInstaller => (installer ??= this.#newInstaller(annex.annex(), true))
+    const begin = (): SnapshotInstaller => (installer ??= this.#newInstaller(meta, annex.annex(), true))
     try {
       for await (const chunk of store.readSnapshot()) {
         await background.next()
@@ -189,7 +189,7 @@ export class SnapshotManager {
       }
       const { root } = begin()
       if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}`)
-      this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.merger.view() })
+      this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.annex() })
       this.#shrinkage.reset(this.#context.env.host.bytes)
       return annex.contributions()
     } catch (cause) {
@@ -220,7 +220,7 @@ export class SnapshotManager {
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
-    const held = { state, annex: this.#context.applier.merger.view() }
+    const held = { state, annex: this.#context.applier.annex() }
     this.#offer(meta, held)
     const at = { term: meta.term, index: meta.index }
     const snapshot = { at, meta: canonical(toCanonical({ incarnation, snapshot: meta })), ...(await this.#chunksOf(held)) }
@@ -259,7 +259,7 @@ export class SnapshotManager {
     if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isOtherLineage)
     const onDone = (annex: ReceivedAnnex | undefined): void => {
       try {
-        this.#fetchState(meta, { installer: this.#newInstaller(annex), hashes: undefined }, listener, isOtherLineage)
+        this.#fetchState(meta, { installer: this.#newInstaller(meta, annex), hashes: undefined }, listener, isOtherLineage)
       } catch (error) {
         listener.onError(failure(meta, error))
       }
@@ -387,7 +387,7 @@ export class SnapshotManager {
   }
 
   async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
-    const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
+    const snapshot = { state: installer.commit(), annex: this.#context.applier.annex() }
     this.counts.installed++
     this.#shrinkage.reset(this.#context.env.host.bytes)
     listener.onSwapped()
