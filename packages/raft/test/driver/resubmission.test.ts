@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest'
 import { Resubmission } from '../../src/driver/lineage/resubmission.ts'
 import { ClientSessions } from '../../src/logic/client-sessions.ts'
+import { CoverageSet } from '../../src/logic/lineage/coverage.ts'
 import { stubContext } from './context.ts'
 
 /** Returns a resubmission whose lineage has ended while the client's batch 30 was still queued. */
 function interrupted() {
   const proposed = []
   let now = 0
-  const applier = { merger: { covers: () => false, coverage: { countMissing: () => 1 } } }
+  const applier = { merger: { covers: () => false, coverage: new CoverageSet([]) } }
   const env = {
     clock: { monotonic: () => now++ },
     logger: { info() {}, warn: expect.fail },
@@ -22,7 +23,7 @@ function interrupted() {
     const caller = { session: 'client', number, lowWater: number }
     resubmission.enqueue(
       () => false,
-      [{ kind: 'commands', session: 'term', number: number + 11, lowWater: 0, payloads: [], caller }],
+      [{ kind: 'commands', session: 'term', number: number + 11, lowWater: 0, payloads: [Buffer.of(1), Buffer.of(2)], caller }],
       () => {},
       covered,
     )
@@ -64,9 +65,9 @@ test('a batch that the third lineage had already is resubmitted to a fourth, if 
   expect([resubmission.isBusy, proposed]).toEqual([false, []])
 
   resubmission.leave()
-  enqueue(31, [{ session: 'client', from: 30, to: 31 }])
+  enqueue(32, [{ session: 'client', from: 30, to: 33 }])
   resubmission.tick()
   expect(proposed).toEqual([])
   for (let i = 0; i < 5; i++) resubmission.tick()
-  expect(proposed.map(({ number }) => number)).toEqual([30, 31])
+  expect(proposed.map(({ number }) => number)).toEqual([30, 32])
 })

@@ -1,6 +1,6 @@
 import { applyPositionOf } from '../../logic/apply-position.ts'
 import { type CommandsData, sizeOf } from '../../logic/entry.ts'
-import type { StampRange } from '../../logic/lineage/coverage.ts'
+import { CoverageSet, type StampRange } from '../../logic/lineage/coverage.ts'
 import { MAX_AWAITED, withoutLowWater } from '../../logic/lineage/unmerged.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Applier } from '../applier.ts'
@@ -187,7 +187,7 @@ export class Resubmission {
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
     if (missing > 0 && now - earlier.since < EARLIER_TRIES * settings.forwardTimeout) return true
-    const lost = missing === 0 ? 0 : missing - this.#queueSpares(earlier.ranges)
+    const lost = missing === 0 ? 0 : this.#queueSpares(earlier.ranges)
     if (lost > 0)
       logger.warn(
         'up to %d commands of an ended Raft log (lineage) cannot be resubmitted to the current one, since no log holds them any more; see the "superseded" event',
@@ -197,7 +197,7 @@ export class Resubmission {
     return false
   }
 
-  /** Queues the spare batches that the lineage lacks, up to the ends of `ranges`. Returns their number. */
+  /** Queues the spare batches that the lineage lacks, up to the ends of `ranges`. Returns how many commands are still missing. */
   #queueSpares(ranges: readonly StampRange[]): number {
     const ends = new Map<string, number>()
     for (const { session, to } of ranges) ends.set(session, Math.max(to, ends.get(session) ?? 0))
@@ -208,7 +208,12 @@ export class Resubmission {
         needed.set(keyOf(session, number), withoutLowWater(data))
     }
     this.#batches = [...needed.values(), ...this.#batches]
-    return needed.size
+    const expected = new CoverageSet(this.#context.applier.merger.coverage.ranges())
+    for (const data of needed.values()) {
+      const { session, number } = data.caller ?? data
+      for (const offset of data.payloads.keys()) expected.add(session, number + offset)
+    }
+    return expected.countMissing(ranges)
   }
 
   #finish(): void {
