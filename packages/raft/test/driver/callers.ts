@@ -29,6 +29,7 @@ export interface Called {
 /** The driver components on top of one node's core: its pending calls, client sessions and state machine. */
 export class Caller {
   readonly journal = new Journal()
+  readonly view = { lineage: 'first', role: { value: 'follower' } }
   readonly calls: PendingProposals
   readonly applier: Applier
   readonly #host = new MachineHost(this.journal)
@@ -41,11 +42,14 @@ export class Caller {
         return node.core.state
       },
       newId: () => node.name,
+      view: this.view,
       isHandingOver: false,
       gate: { level: Infinity },
       missing: () => 'a leader',
     }
-    this.calls = new PendingProposals(stubContext({ clock, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS } }, parts))
+    this.calls = new PendingProposals(
+      stubContext({ clock, host: this.#host, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS } }, parts),
+    )
     const listener = {
       opened: (session: string) => this.calls.opened(session),
       applied: (...given: Parameters<PendingProposals['applied']>) => this.calls.applied(...given),

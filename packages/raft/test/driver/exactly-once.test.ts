@@ -142,6 +142,24 @@ test.each([0, MAX_SESSIONS])(
   },
 )
 
+test.each([
+  { first: 'the merge', fate: 'ERR_SUPERSEDED' },
+  { first: 'the retry', fate: 1 },
+])('a call that is retried in another lineage and resubmitted by a merge is applied once, with $first first', async ({ first, fate }) => {
+  const { cluster } = groupOf('moved', VOTERS, {})
+  const client = cluster.add('client', { timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false })
+  await rest(cluster, 3_000)
+  const paid = cluster.of(client).execute('pay', 600_000)
+  const { session, number, payloads } = cluster.packets.pop().message.proposals.at(-1).data
+  cluster.of(client).view.lineage = 'child'
+  if (first === 'the retry') await rest(cluster, 10_000)
+  const copy = { kind: 'commands', session: 'term', number: 9, lowWater: 0, payloads, caller: { session, number, lowWater: 0 } }
+  const proposals = [{ kind: 'session-open', session: 'term' }, copy].map((data) => ({ id: 0, data }))
+  cluster.step(cluster.leader()!, { type: 'propose', proposals })
+  await rest(cluster, 10_000)
+  expect([paid.fate, cluster.of(client).journal.lines]).toEqual([fate, ['pay']])
+})
+
 /** Makes a node leave gracefully. Its earlier messages may still be in flight, and its bonds close later. */
 function leave(cluster: Callers, name: string): void {
   const node = cluster.node(name)

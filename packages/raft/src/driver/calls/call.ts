@@ -49,6 +49,8 @@ export class PendingCall<Result> {
   accepted = false
   /** Whether any leader may have received the call. */
   sent = false
+  /** The lineage to which the call was first sent, or `several`. */
+  sentTo: string | undefined
   isOver = false
   earlier: PendingCall<unknown> | undefined
   later: PendingCall<unknown> | undefined

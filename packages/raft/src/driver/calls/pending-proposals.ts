@@ -1,13 +1,14 @@
 import { AbortTracker, type CallSite, type Clock, createFifo, MosaikError, type PeerId } from '@mosaik/core'
-import { type ApplyPosition, applyPositionOf } from '../../logic/apply-position.ts'
-import { entryCountOf } from '../../logic/entry.ts'
+import { applyPositionOf } from '../../logic/apply-position.ts'
+import { type CommandsData, entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import { SequenceMap } from '../../logic/sequence-map.ts'
-import type { Index, Term } from '../../logic/types.ts'
+import type { Index } from '../../logic/types.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
 import { CallLevels } from './call-levels.ts'
 import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from './call.ts'
+import { ClientSession } from './client-session.ts'
 
 /** Maximum number of pending calls on one member. Further calls are refused. */
 export const MAX_CALLS = 65_536
@@ -453,12 +454,17 @@ export class PendingProposals {
     if (calls.length === 0) return
     const { env, view, incarnation } = this.#context
     const now = this.#clock.monotonic()
+    let hasMoved = false
     const batches = calls.map((call) => {
       call.triedAt = now
+      call.sentTo = !call.sent || call.sentTo === view.lineage ? view.lineage : 'several'
+      hasMoved ||= call.sentTo === 'several'
       call.sent = true
       return call.data
     })
-    const proposals = gatherRuns(batches).map((data): Proposal => {
+    // A machine that merges states recognizes such a call by its stamp.
+    const entries = hasMoved && env.host.merging === undefined ? batches.map((batch) => withCaller(batch.open())) : gatherRuns(batches)
+    const proposals = entries.map((data): Proposal => {
       if (data.kind === 'run') env.metrics.count('raft.calls.gathered', entryCountOf(data))
       return { id: data.number, data }
     })
@@ -471,6 +477,11 @@ export class PendingProposals {
   #offline({ commands }: AnyCall): MosaikError {
     return new MosaikError('ERR_OFFLINE', `the group is unavailable, so nothing was sent: ${this.#context.missing()}`, { commands })
   }
+}
+
+/** Marks a batch that was sent to another lineage before, so that the group skips it if a merge has resubmitted that copy. */
+function withCaller({ kind, session, number, lowWater, payloads }: CommandsData): CommandsData {
+  return { kind, session, number, lowWater, payloads, caller: { session, number, lowWater: 0 } }
 }
 
 /** Returns the approximate size of a call on the wire, in bytes. */
@@ -487,69 +498,4 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
   const message =
     'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat the command'
   return new MosaikError('ERR_SUPERSEDED', message, { commands })
-}
-
-/**
- * The client session in which a member numbers its commands. The group uses these numbers to avoid applying a command
- * twice.
- *
- * A `session-open` log entry opens the session. The member keeps sending that entry along with its commands until it
- * sees the entry applied. The entry may thus be proposed several times, which creates a risk:
- * 1. The group eventually forgets the session, and with it which of its commands were applied.
- * 2. A repeated `session-open` opens the session again.
- * 3. The same commands can now be applied a second time.
- *
- * Two rules prevent that:
- * - A leader never opens the same session twice in its term.
- * - Before the member repeats `session-open` in a later term, it applies the entries of earlier terms. They show
- *   whether the session was already opened.
- */
-class ClientSession {
-  readonly name: string
-  #isOpen = false
-  /**
-   * This member's latest attempt to open the client session by proposing a `session-open` log entry. Undefined before
-   * the first attempt.
-   * - `term`: the term of that attempt.
-   * - `committed`: the commit index when the member first proposed the entry in that term. The entry gets a higher one.
-   */
-  #asked: { readonly term: Term; readonly committed: Index } | undefined
-  /** Whether an installed snapshot may hide that the session was opened and then evicted. */
-  #isDoubtful = false
-
-  constructor(name: string) {
-    this.name = name
-  }
-
-  get isOpen(): boolean {
-    return this.#isOpen
-  }
-
-  opened(): void {
-    this.#isOpen = true
-  }
-
-  /**
-   * Returns whether commands may be sent in this client session. A session must be opened by a log entry, and must
-   * never be opened twice.
-   * - `now`: the session is open, or this member may ask the leader to open it.
-   * - `later`: this member asked in an earlier term to open the session, and does not know yet whether that succeeded.
-   *   It finds out by applying the log entries of earlier terms.
-   * - `never`: this member cannot find that out, because a snapshot has replaced those entries, and they may have
-   *   evicted the session. The caller must start a new session.
-   */
-  admits({ term, isCurrent, committed }: ApplyPosition): 'now' | 'later' | 'never' {
-    if (this.#isOpen || this.#asked?.term === term) return 'now'
-    if (this.#asked !== undefined) {
-      if (!isCurrent) return 'later'
-      if (this.#isDoubtful) return 'never'
-    }
-    this.#asked = { term, committed }
-    return 'now'
-  }
-
-  /** Called after this member has installed a snapshot. */
-  skipped(evictedUpTo: Index): void {
-    if (!this.#isOpen && this.#asked !== undefined && evictedUpTo > this.#asked.committed) this.#isDoubtful = true
-  }
 }

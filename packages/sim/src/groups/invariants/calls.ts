@@ -40,9 +40,9 @@ export const callOrder: MemberInvariant = {
         const { change, entry } = applied
         const caller = sim.callOf(change.id)?.run
         // When two lineages merge, commands of the absorbed lineage may be proposed again in the surviving one. Such
-        // commands may be applied out of order, so this check skips them. They are recognized by the `caller` field,
-        // which other log entries do not have.
-        const isHandedOver = entry.data.kind === 'commands' && entry.data.caller !== undefined
+        // commands may be applied out of order, so this check skips them. They are recognized by a `caller` field
+        // that names another session.
+        const isHandedOver = entry.data.kind === 'commands' && entry.data.session !== (entry.data.caller ?? entry.data).session
         if (first !== undefined || caller === undefined || lineage === undefined || isHandedOver) return
         const before = newest.get(caller)
         if (before !== undefined && before.change.id > change.id && oracle.isCommittedIn(lineage, before.entry))
