@@ -147,8 +147,11 @@ export class Applier {
 
   /** Returns the annex that belongs to the current `view`, if there is one. */
   annex(): AnnexView | undefined {
-    const view = this.merger.view()
-    return view && { ...view, evictedUpTo: this.#sessions.evictedUpTo }
+    const { evictedUpTo } = this.#sessions
+    // A member that lacks stamps, or has installed a snapshot without an annex, lets the others supply one.
+    const isKnownEmpty = !this.merger.mergesStates && evictedUpTo === 0
+    const view = this.merger.view() ?? (isKnownEmpty ? { coverage: [], stamps: undefined, staged: [], merged: [] } : undefined)
+    return view && { ...view, evictedUpTo }
   }
 
   /**

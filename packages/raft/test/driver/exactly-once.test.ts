@@ -1,3 +1,4 @@
+import { MosaikError } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { MAX_SESSIONS } from '../../src/logic/client-sessions.ts'
@@ -124,11 +125,11 @@ test.each([0, MAX_SESSIONS])(
     const { cluster } = group
     const client = cluster.add('client', { limits: LIMITS, timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false })
     await rest(cluster, 3_000)
+    if (older > 0) cluster.of(cluster.leader()!).execute('earlier', 1_000)
     cluster.flood(cluster.leader()!, 'older', older)
     await rest(cluster, 1_000)
     for (const name of VOTERS) cluster.blocked.add(`${name}>client`).add(`client>${name}`)
     const paid = cluster.of(client).execute('pay', 600_000)
-    cluster.of(cluster.leader()!).execute('other', 1_000)
     await rest(cluster, 3_000)
     cluster.flood(cluster.leader()!, 'newer', 2_500)
     await rest(cluster, 1_000)
@@ -137,7 +138,7 @@ test.each([0, MAX_SESSIONS])(
     expect(cluster.leader()!.core.state.log.first).toBeGreaterThan(client.core.state.log.lastIndex + 1)
     cluster.blocked.clear()
     await rest(cluster, 10_000)
-    expect(paid.fate).toBe(2)
+    expect(paid.fate).toBe(older > 0 ? 2 : 1)
     judge(group, [paid])
   },
 )
@@ -158,6 +159,19 @@ test.each([
   cluster.step(cluster.leader()!, { type: 'propose', proposals })
   await rest(cluster, 10_000)
   expect([paid.fate, cluster.of(client).journal.lines]).toEqual([fate, ['pay']])
+})
+
+test('when a lineage ends without them, a call that an earlier lineage may have fails, and the others continue', async () => {
+  const { cluster } = groupOf('ended', VOTERS, {})
+  const client = cluster.of(cluster.add('client', { timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false }))
+  await rest(cluster, 3_000)
+  const early = client.execute('early', 600_000)
+  client.view.lineage = 'child'
+  const late = client.execute('late', 600_000)
+  cluster.packets.length = 0
+  client.calls.supersede(new MosaikError('ERR_SUPERSEDED', 'it has ended'), 'child', () => false)
+  await rest(cluster, 10_000)
+  expect([early.fate, late.fate, client.journal.lines]).toEqual(['ERR_SUPERSEDED', 1, ['late']])
 })
 
 /** Makes a node leave gracefully. Its earlier messages may still be in flight, and its bonds close later. */

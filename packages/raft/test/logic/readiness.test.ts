@@ -31,6 +31,7 @@ function stateOf({ leader, term, start, last, applied, peers, refused }) {
     leader,
     term,
     applied,
+    commit: applied,
     lineage: { id: 'ours' },
     leading: leader === 'me' ? { start } : undefined,
     log: { configuration: { voters: [] }, lastIndex: last, termAt: (index) => (index >= start ? term : term - 1) },

@@ -334,12 +334,13 @@ export class PendingProposals {
    * A call that continues can still arrive twice: a deposed leader may hold a copy of it, and bring that copy in with a
    * later merge. The group can recognize the copy as a duplicate only if the call has kept its id.
    *
+   * @param left the old lineage. Its log says nothing about a call that an earlier lineage has received.
    * @param mayHave returns whether the old lineage may contain a call that was sent
    * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
    * even if a deposed leader later brings a copy of it into a merge.
    */
-  supersede(error: Error, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
-    for (const call of this.#calls.values()) call.sent &&= mayHave(call.data.session, call.data.number)
+  supersede(error: Error, left: string, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
+    for (const call of this.#calls.values()) call.sent &&= call.sentTo !== left || mayHave(call.data.session, call.data.number)
     for (const call of keepsStamps ? this.#reopenSession() : this.#beginSession()) this.#reject(call, error)
   }
 
@@ -462,8 +463,7 @@ export class PendingProposals {
       call.sent = true
       return call.data
     })
-    // A machine that merges states recognizes such a call by its stamp.
-    const entries = hasMoved && env.host.merging === undefined ? batches.map((batch) => withCaller(batch.open())) : gatherRuns(batches)
+    const entries = hasMoved ? batches.map((batch) => withCaller(batch.open())) : gatherRuns(batches)
     const proposals = entries.map((data): Proposal => {
       if (data.kind === 'run') env.metrics.count('raft.calls.gathered', entryCountOf(data))
       return { id: data.number, data }
