@@ -169,9 +169,29 @@ test('when a lineage ends without them, a call that an earlier lineage may have 
   client.view.lineage = 'child'
   const late = client.execute('late', 600_000)
   cluster.packets.length = 0
-  client.calls.supersede(new MosaikError('ERR_SUPERSEDED', 'it has ended'), 'child', () => false)
+  client.calls.supersede(new MosaikError('ERR_SUPERSEDED', 'it has ended'), {
+    id: 'child',
+    lastTerm: cluster.leader().core.state.term,
+    mayHave: () => false,
+  })
   await rest(cluster, 10_000)
   expect([early.fate, late.fate, client.journal.lines]).toEqual(['ERR_SUPERSEDED', 1, ['late']])
+})
+
+test.each([
+  { keepsStamps: false, timeout: 600_000, fate: 'ERR_SUPERSEDED' },
+  { keepsStamps: true, timeout: 600_000, fate: 1 },
+  { keepsStamps: true, timeout: 1, fate: 'ERR_UNKNOWN' },
+])('a call that a deposed leader of an ended lineage may hold never counts as unsent: %o', async ({ keepsStamps, timeout, fate }) => {
+  const { cluster } = groupOf('deposed', VOTERS, {})
+  const client = cluster.of(cluster.add('client', { timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false }))
+  await rest(cluster, 3_000)
+  const paid = client.execute('pay', timeout)
+  cluster.packets.length = 0
+  const left = { id: 'first', lastTerm: cluster.leader().core.state.term + 1, mayHave: () => false }
+  client.calls.supersede(new MosaikError('ERR_SUPERSEDED', 'it has ended'), left, keepsStamps)
+  await rest(cluster, 10_000)
+  expect(paid.fate).toBe(fate)
 })
 
 /** Makes a node leave gracefully. Its earlier messages may still be in flight, and its bonds close later. */

@@ -51,6 +51,8 @@ export class PendingCall<Result> {
   sent = false
   /** The lineage to which the call was first sent, or `several`. */
   sentTo: string | undefined
+  /** The term in which the call was sent, or -1 if there were several. */
+  sentIn = -1
   isOver = false
   earlier: PendingCall<unknown> | undefined
   later: PendingCall<unknown> | undefined

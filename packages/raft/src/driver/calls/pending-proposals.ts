@@ -33,6 +33,14 @@ const MAX_STALE_CALLS = 1_024
 
 type AnyCall = PendingCall<unknown>
 
+interface LeftLineage {
+  readonly id: string
+  /** The term of the leader that has ended the lineage, if one has. All that this leader has appended is in the log. */
+  readonly lastTerm: number | undefined
+  /** Returns whether the lineage's log may contain a call. */
+  mayHave(session: string, number: number): boolean
+}
+
 /**
  * Tracks the commands that this member submits, until their outcome is known. Commands are proposed in order, and
  * retried until they are applied. Each command gets a number within a client session, so that the group recognizes a
@@ -328,32 +336,25 @@ export class PendingProposals {
   }
 
   /**
-   * Called when this member has left its lineage for a new one. A pending call continues in
-   * the new lineage only if the old lineage certainly does not contain it. All other calls fail with `error`.
+   * Called when this member has left its lineage for a new one. A call that was sent continues there only if the old
+   * lineage's log lacks it, and it cannot take effect twice. All other calls that were sent fail with `error`.
    *
-   * A call that continues can still arrive twice: a deposed leader may hold a copy of it, and bring that copy in with a
-   * later merge. The group can recognize the copy as a duplicate only if the call has kept its id.
-   *
-   * @param left the old lineage. Its log says nothing about a call that an earlier lineage has received.
-   * @param mayHave returns whether the old lineage may contain a call that was sent
-   * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
-   * even if a deposed leader later brings a copy of it into a merge.
+   * A deposed leader may hold a copy that the log lacks, and bring it in with a later merge. With `keepsStamps`, each call
+   * keeps its session and number, so the group recognizes that copy.
    */
-  supersede(error: Error, left: string, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
-    for (const call of this.#calls.values()) call.sent &&= call.sentTo !== left || mayHave(call.data.session, call.data.number)
-    for (const call of keepsStamps ? this.#reopenSession() : this.#beginSession()) this.#reject(call, error)
-  }
-
-  /**
-   * Prepares the client session for use in another lineage. The session keeps its name, but has to be opened again
-   * there. Calls that were never sent stay pending. Calls that were already sent are removed and returned.
-   */
-  #reopenSession(): readonly AnyCall[] {
-    const sent = this.#calls.values().filter((call) => call.sent)
-    for (const { data } of sent) this.#calls.delete(data.number)
+  supersede(error: Error, left: LeftLineage, keepsStamps = false): void {
+    for (const call of this.#calls.values()) {
+      if (!call.sent) continue
+      const isAbsent = call.sentTo === left.id && !left.mayHave(call.data.session, call.data.number)
+      if (isAbsent && call.sentIn === left.lastTerm) call.sent = false
+      else if (!isAbsent || !keepsStamps) {
+        this.#forget(call.data.number)
+        this.#reject(call, error)
+      }
+    }
+    if (!keepsStamps) return void this.#beginSession()
     this.#session = new ClientSession(this.#session.name)
     this.#requeue()
-    return sent
   }
 
   /**
@@ -455,10 +456,12 @@ export class PendingProposals {
     if (calls.length === 0) return
     const { env, view, incarnation } = this.#context
     const now = this.#clock.monotonic()
+    const term = this.#context.state?.term ?? -1
     let hasMoved = false
     const batches = calls.map((call) => {
       call.triedAt = now
       call.sentTo = !call.sent || call.sentTo === view.lineage ? view.lineage : 'several'
+      call.sentIn = !call.sent || call.sentIn === term ? term : -1
       hasMoved ||= call.sentTo === 'several'
       call.sent = true
       return call.data

@@ -318,8 +318,7 @@ export class LineageMigration {
         'ERR_SUPERSEDED',
         `the outcome of the call is unknown: its Raft log (lineage ${own.id}) was superseded by lineage ${by.id} in a merge; read the merged state before you repeat the call`,
       ),
-      own.id,
-      mayContainTest(state, held),
+      { id: own.id, lastTerm: state.ended && state.log.termAt(state.ended.last), mayHave: mayContainTest(state, held) },
       contribution === 'pending',
     )
     view.events.publish(lineageEvent(by))
