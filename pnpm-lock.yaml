@@ -299,6 +299,9 @@ importers:
       '@mosaik/cli':
         specifier: workspace:^
         version: link:../../packages/cli
+      '@mosaik/collections':
+        specifier: workspace:^
+        version: link:../../packages/collections
       '@mosaik/core':
         specifier: workspace:^
         version: link:../../packages/core

@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config'
 import { recycledForks } from './tools/test/pool.ts'
 import { SlowestFirst } from './tools/test/sequencer.ts'
 import { slowestFiles } from './tools/test/slowest-files.ts'
-import { filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
+import { filesInBothForms, filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
 import { TIME_FACTOR } from './tools/test/time.ts'
 
 // Node loads the tests and the sources itself, as it does for programs. That is faster than Vite's module runner.
@@ -29,6 +29,13 @@ function project(name: string, include: string[], groupOrder: number, maxWorkers
   return { test: { ...shared, name, include, env: { ...env, ...variables }, maxWorkers, sequence: { groupOrder } } }
 }
 
+function simulated(name: string, include: string[], variables: Record<string, string> = {}) {
+  const setupFiles = [...shared.setupFiles, 'tools/test/setup-shared.ts']
+  return {
+    test: { ...shared, name, include, env: { ...env, ...variables }, setupFiles, isolate: false, pool: recycledForks, maxWorkers: '100%' },
+  }
+}
+
 const isAskedFor = (name: string): boolean => process.argv.some((word) => word === name || word === `--project=${name}`)
 
 export default defineConfig({
@@ -37,18 +44,7 @@ export default defineConfig({
     sequence: { sequencer: SlowestFirst },
     ...(process.env['CI'] ? { reporters: ['default', slowestFiles] } : {}),
     projects: [
-      {
-        test: {
-          ...shared,
-          name: 'deterministic',
-          include: PROJECTS.deterministic,
-          env,
-          setupFiles: [...shared.setupFiles, 'tools/test/setup-shared.ts'],
-          isolate: false,
-          pool: recycledForks,
-          maxWorkers: '100%',
-        },
-      },
+      simulated('deterministic', PROJECTS.deterministic),
       // These files need fresh modules. Only Vite's module runner can replace a module and load its importers again.
       {
         ssr: { resolve: { conditions: ['@mosaik/source'] } },
@@ -60,6 +56,7 @@ export default defineConfig({
       project('system', PROJECTS.system, 2, 2),
       project('campaign', PROJECTS.campaign, 3, 1),
       // These projects repeat files of the others, so they exist only when they are asked for.
+      ...(process.argv.join(' ').match(/--project[ =]database/) ? [simulated('database', filesInBothForms(), { FORM: 'database' })] : []),
       ...(isAskedFor('full-size') ? [project('full-size', sizedFiles(), 4, 1, { FULL_SIZE: '1' })] : []),
       ...(isAskedFor('latency') ? [project('latency', filesWithLatencyBounds(), 5, 1, { FULL_SIZE: '1', LATENCY_BOUNDS: '1' })] : []),
     ],

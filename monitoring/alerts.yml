@@ -12,6 +12,11 @@ groups:
         expr: topk by (network, stream) (1, max by (network, stream, name) (last_over_time(mosaik_streams_info[1h])))
       - record: mosaik:group:name
         expr: topk by (network, group) (1, max by (network, group, name, kind) (last_over_time(mosaik_groups_info[1h])))
+      # The collections of a database share a group. A series without `store` gets the name of its group.
+      - record: mosaik:store:name
+        expr: |
+          topk by (network, group, store) (1, max by (network, group, store, name, kind) (last_over_time(mosaik_collections_info[1h])))
+          or mosaik:group:name
 
       # Events that matter even if they happen once. Their counters do not exist before the first event, and increase() cannot see
       # the step from nothing to 1. So these series are 0 while the group exists and the counter does not.
@@ -42,7 +47,7 @@ groups:
           (
             increase(mosaik:group:events[15m]) > 0
             or (mosaik:group:events > 0 unless last_over_time(mosaik:group:events[1h] offset 15m))
-          ) * on (network, group) group_left (name, kind) mosaik:group:name
+          ) * on (network, group, store) group_left (name, kind) mosaik:store:name
 
       # A store that fails again soon after each reopening counts as failed throughout.
       - alert: MosaikGroupFailed
@@ -155,7 +160,7 @@ groups:
         expr: |
           (
             increase(mosaik_collections_misfits_total[10m]) > 0 or increase(mosaik_collections_misfits[10m]) > 0
-          ) * on (network, group) group_left (name, kind) mosaik:group:name
+          ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -166,9 +171,9 @@ groups:
       - alert: MosaikJobsFailed
         expr: |
           (
-            max by (network, group) (mosaik_collections_jobs{state="failed"}) > 0
-            or max by (network, group) (mosaik:group:recent_events{event="job_failed"})
-          ) * on (network, group) group_left (name, kind) mosaik:group:name
+            max by (network, group, store) (mosaik_collections_jobs{state="failed"}) > 0
+            or max by (network, group, store) (mosaik:group:recent_events{event="job_failed"})
+          ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -178,9 +183,9 @@ groups:
       - alert: MosaikJobsWaiting
         expr: |
           (
-            max by (network, group) (mosaik_collections_jobs_oldest_waiting_seconds) > 900
-            unless on (network, group) mosaik_collections_jobs_paused == 1
-          ) * on (network, group) group_left (name, kind) mosaik:group:name
+            max by (network, group, store) (mosaik_collections_jobs_oldest_waiting_seconds) > 900
+            unless on (network, group, store) mosaik_collections_jobs_paused == 1
+          ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -190,8 +195,8 @@ groups:
       - alert: MosaikCursorLagging
         expr: |
           (
-            max by (network, group, cursor) (mosaik_collections_topic_lag) > 1000
-          ) * on (network, group) group_left (name, kind) mosaik:group:name
+            max by (network, group, store, cursor) (mosaik_collections_topic_lag) > 1000
+          ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -24,11 +24,12 @@ const network = await createNetwork('shop', {
   env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET, MOSAIK_REPLICAS, MOSAIK_DATA_DIR
   closeOnSignal: { drain },
 })
-const orders = network.collections.writer(Orders)
-const logins = network.collections.writer(Logins)
-const requests = network.collections.writer(Requests, { storage: memoryLog() }) // these counts need no disk
-const mails = network.collections.writer(Mails)
-const reports = network.collections.writer(Reports)
+const db = network.database('shop')
+const orders = db.writer(Orders)
+const logins = db.writer(Logins)
+const requests = network.database('limits', { storage: memoryLog() }).writer(Requests) // these counts need no disk
+const mails = db.writer(Mails)
+const reports = db.writer(Reports)
 
 network.functions.serve(Status, () => ({ pid: process.pid, orders: orders.size }))
 const status = network.functions.caller(Status)
@@ -66,8 +67,10 @@ app.get('/orders', () => Object.fromEntries(orders))
 app.put<{ Params: { id: string } }>('/orders/:id', async ({ params, body }, reply) => {
   const { data, error } = Order.safeParse(body)
   if (error !== undefined) return reply.code(400).send({ error: z.prettifyError(error) })
-  await orders.insert(params.id, data)
-  await mails.add({ subject: `order ${params.id} is confirmed` }, { id: params.id }) // a repeated request adds no second mail
+  await db.transaction((tx) => {
+    tx.in(orders).insert(params.id, data)
+    tx.in(mails).add({ subject: `order ${params.id} is confirmed` }, { id: params.id }) // a repeated request adds no second mail
+  })
   return data
 })
 
@@ -90,7 +93,7 @@ createServer((request, response) => {
   else health(request, response)
 }).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
 // pm2 starts one process at a time, but a new service needs all three.
-setTimeout(() => orders.group.lineage === undefined && process.send?.('ready'), 5_000).unref()
+setTimeout(() => db.group.lineage === undefined && process.send?.('ready'), 5_000).unref()
 await network.ready()
 
 mails.work(({ data }) => console.log(`mail: ${data.subject}`), { concurrency: 8 }) // call your mail service here

@@ -57,6 +57,7 @@ export const PARTS: readonly Part[] = [
   world('locks', 2),
   world('jobs', 2),
   world('topic', 2),
+  world('database', 3),
   {
     name: 'explorer',
     least: 20,
@@ -130,6 +131,7 @@ export const PARTS: readonly Part[] = [
   },
   { name: 'memory-cap', least: 120, weight: 0, command: () => node('packages/node/test/memory/cap.ts'), covered: /^(held .+)$/m },
   { name: 'large-merge', least: 90, weight: 0, command: () => node('packages/node/test/large-merge/main.ts'), covered: /^(merged .+)$/m },
+  { name: 'both-forms', least: 60, weight: 0, command: () => vitest('database'), covered: TESTS },
   { name: 'suites', least: 300, weight: 0, command: () => vitest('campaign'), covered: TESTS },
   { name: 'full-size', least: 960, weight: 0, command: () => vitest('full-size'), covered: TESTS },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },

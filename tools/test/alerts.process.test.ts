@@ -21,6 +21,7 @@ const BACKGROUND: Samples = {
   [`mosaik_network_info{${NETWORK},name="shop"}`]: '1x120',
   [`mosaik_streams_info{${NETWORK},stream="s",name="orders"}`]: '1x120',
   [`mosaik_groups_info{${GROUP},name="invoices",kind="map"}`]: '1x120',
+  [`mosaik_collections_info{${GROUP},store="c",name="mails",kind="work-queue"}`]: '1x120',
   [`mosaik_groups_raft_term{${GROUP}}`]: '1x120',
   [`mosaik_groups_disk_size_bytes{${GROUP}}`]: '100x120',
 }
@@ -60,7 +61,7 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikMemberLagging: ofGroup('mosaik_groups_raft_lag', '0+100x120', '5x20 90000x5 5x90'),
   MosaikLeaderUnstable: ofGroup('mosaik_groups_raft_leader_changes*', '0+1x120', '1x20 2+1x9 11x90'),
   MosaikCommitsSlow: { ...ofGroup('', '0+90x120', '0+100x120'), series: `mosaik_groups_raft_commit_seconds_bucket{${GROUP},le="0.5"}` },
-  MosaikSchemaMismatch: steady(`mosaik_collections_misfits*{${GROUP},store="c"}`, 'invoices'),
+  MosaikSchemaMismatch: steady(`mosaik_collections_misfits*{${GROUP},store="c"}`, 'mails'),
   MosaikJobsFailed: { ...ofGroup('', '0x50 1x70', '0x20 1 1 0x90'), series: `mosaik_collections_jobs{${GROUP},state="failed"}` },
   MosaikJobsWaiting: ofGroup('mosaik_collections_jobs_oldest_waiting_seconds', '0+60x120', '0+60x14 0x100'),
   MosaikCursorLagging: { ...ofGroup('', '0+100x120', '5x20 90000x5 5x90'), series: `mosaik_collections_topic_lag{${GROUP},cursor="c"}` },
@@ -141,6 +142,18 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
       [`mosaik_collections_jobs_paused{${GROUP}}`]: '1x120',
     }
     expect(problemsOf(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'invoices'])))).toBeUndefined()
+  })
+
+  it('a queue of a database fires under its own name, although another is paused', () => {
+    const samples = {
+      ...BACKGROUND,
+      [`mosaik_collections_jobs_failures*{${GROUP},store="c"}`]: '0x50 1x70',
+      [`mosaik_collections_jobs_oldest_waiting_seconds{${GROUP},store="c"}`]: '0+60x120',
+      [`mosaik_collections_jobs_paused{${GROUP},store="d"}`]: '1x120',
+    }
+    expect(
+      problemsOf(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'mails'], ['MosaikJobsWaiting', 'mails']))),
+    ).toBeUndefined()
   })
 
   it('an old event does not fire again after scrapes have failed', () => {

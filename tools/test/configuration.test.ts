@@ -22,7 +22,7 @@ const SECTIONS: readonly (readonly [heading: string, name: string, source: strin
   ['Sync', 'SyncOptions', 'packages/raft/src/group-id.ts'],
   ['Log on disk', 'FileLogOptions', 'packages/raft/src/storage/file-log.ts'],
   ['Collection definition', 'CollectionOptions', 'packages/collections/src/types/collection.ts'],
-  ['Collection handle', 'OpenOptions', 'packages/collections/src/collections.ts'],
+  ['Collection handle', 'OpenOptions', 'packages/collections/src/types/collections.ts'],
   ['JWT validator', 'JwtValidatorOptions', 'packages/core/src/jwt/types.ts'],
   ['Issuing a JWT', 'JwtIssueOptions', 'packages/core/src/jwt/types.ts'],
 ]

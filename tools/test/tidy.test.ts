@@ -12,7 +12,7 @@ const bundled: Readonly<Record<string, RegExp>> = { '@mosaik/core': /^cbor-x$/, 
 const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {
   Criteria: ['packages/streams/src/types.ts', 'packages/tee/src/types.ts'],
   Group: ['packages/core/src/testing/sim/world-types.ts', 'packages/node/src/testing/sim-world.ts', 'packages/raft/src/types.ts'],
-  OpenOptions: ['packages/collections/src/collections.ts', 'packages/raft/src/storage/types.ts'],
+  OpenOptions: ['packages/collections/src/types/collections.ts', 'packages/raft/src/storage/types.ts'],
   SimWorld: ['packages/core/src/testing/sim/world-types.ts', 'packages/node/src/testing/sim-world.ts'],
   simWorld: ['packages/core/src/testing/sim/world.ts', 'packages/node/src/testing/sim-world.ts'],
 }

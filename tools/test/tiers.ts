@@ -22,3 +22,11 @@ export function filesWithLatencyBounds(): string[] {
 export function sizedFiles(): string[] {
   return tests.filter((path) => /^import .*\bsized\b.*\/time\.ts'$/m.test(read(path)))
 }
+
+/** Returns the tests of how collections behave. The project `database` runs them again, with the collections in databases. */
+export function filesInBothForms(): string[] {
+  // `time.test.ts` defines a kind of its own, which no database knows.
+  return PROJECTS.deterministic.filter((path) =>
+    /^packages\/collections\/test\/(?:group|jobs|map)\/(?!time\.)|\/every-command\./.test(path),
+  )
+}

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { referenceOf } from '../src/monitor/collections.ts'
 import type { PageState } from '../src/ui/types.ts'
 import { DetailsPanel } from './details/details.tsx'
 import { Headline } from './headline.tsx'
@@ -109,7 +110,8 @@ function focusOn(selection: Selection | undefined, page: PageState, search: stri
   }
   const { kind, id } = selection
   if (kind === 'group') return { peers: peersOf(groups.find((group) => group.id === id)?.members ?? none), hasLine: never }
-  if (kind === 'collection') return { peers: peersOf(collections.find(({ group }) => group === id)?.replicas ?? none), hasLine: never }
+  if (kind === 'collection')
+    return { peers: peersOf(collections.find((each) => referenceOf(each) === id)?.replicas ?? none), hasLine: never }
   const isChosen = (conduit: { readonly kind: string; readonly id: string }): boolean => conduit.kind === kind && conduit.id === id
   const edges = conduitsOf(page).flatMap((conduit) => (kind === 'node' || isChosen(conduit) ? conduit.edges : none))
   const touching = kind === 'node' ? edges.filter(({ from, to }) => from === id || to === id) : edges

@@ -81,7 +81,11 @@ export function List<T>({ title, kind, rows, columns, idOf, selection, empty, om
         </button>
       )}
       {rows.length > shown.length && isWhole && <p class="empty">{rows.length - shown.length} more. Search for what you need.</p>}
-      {omitted > 0 && <p class="empty">{omitted} more are left out of this page; mosaik ls lists them.</p>}
+      {omitted > 0 && (
+        <p class="empty">
+          {omitted} more are left out of this page; {kind === 'collection' ? 'db.list()' : 'mosaik ls'} lists them.
+        </p>
+      )}
     </section>
   )
 }

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import { activityOf } from '../src/monitor/collections.ts'
+import { activityOf, referenceOf } from '../src/monitor/collections.ts'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import type { PageFunction, PageNode, PageState, PageStream } from '../src/ui/types.ts'
 import { formatBytes, formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
@@ -52,11 +52,12 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
       <List
         title="Collections"
         kind="collection"
-        rows={collections.filter(({ name, kind }) => fits(name, kind))}
+        rows={collections.filter(({ name, kind, database }) => fits(name, kind, database?.name))}
         columns={COLLECTION_COLUMNS}
-        idOf={({ group }) => group}
+        idOf={referenceOf}
         selection={selection}
         empty="No node has a collection open."
+        omitted={page.omitted.collections}
       />
       <List
         title="Nodes"
@@ -128,7 +129,7 @@ const FUNCTION_COLUMNS: readonly ListColumn<PageFunction>[] = [
 ]
 
 const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
-  { title: 'Name', cell: displayName },
+  { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + displayName(each) },
   { title: 'Kind', cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
   { title: 'Memory', isNumber: true, cell: ({ bytes }) => (bytes === undefined ? '–' : formatBytes(bytes)) },

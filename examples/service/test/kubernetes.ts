@@ -40,7 +40,7 @@ async function roll(): Promise<void> {
 async function killLeader(): Promise<void> {
   const leads = async (pod: Pod): Promise<Pod> => {
     const metrics = await send('GET', `http://${pod.address}:9090/metrics`)
-    const [, group] = /^mosaik_groups_info(?=.*name="orders").*(group="\w+")/m.exec(metrics) ?? assert.fail(metrics)
+    const [, group] = /^mosaik_groups_info(?=.*name="shop").*(group="\w+")/m.exec(metrics) ?? assert.fail(metrics)
     assert.match(metrics, new RegExp(`^mosaik_groups_raft_role\\{.*${group}.*\\} 3$`, 'm'))
     return pod
   }

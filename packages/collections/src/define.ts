@@ -1,8 +1,8 @@
 import type { Datum, DatumWithInput, ExtraInput } from '@mosaik/core'
-import { define, type Definition } from './definition.ts'
-import { lockDetails, topicDetails } from './driver/details.ts'
+import { define } from './definition.ts'
+import type { Definition } from './types/definition.ts'
 import { driveLocks, MAX_LOCK_LEASE_MS } from './driver/lock-gate.ts'
-import { driveQueue, queueDetails } from './driver/jobs/queue-driver.ts'
+import { driveQueue } from './driver/jobs/queue-driver.ts'
 import { driveMap } from './driver/map/driver.ts'
 import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles/cell-and-once.ts'
 import { LocksReaderHandle, LocksWriterHandle } from './handles/locks.ts'
@@ -177,7 +177,6 @@ export function defineLocks(name: string, options?: CollectionOptions): Definiti
     maxLeaseTimeout: `${MAX_LOCK_LEASE_MS / 1_000}s`,
     machine: locksMachine,
     driver: driveLocks,
-    details: lockDetails,
     reader: (context): LocksReader => new LocksReaderHandle(context),
     writer: (context): LocksWriter => new LocksWriterHandle(context),
   })
@@ -198,7 +197,6 @@ export function defineTopic<T, Input = never>(
     optionNames: ['retention'],
     machine: (machine) => topicMachine<T>(machine, type),
     driver: driveTopic,
-    details: topicDetails,
     reader: (context): TopicReader<T> => new TopicReaderHandle(context),
     writer: (context) => new TopicWriterHandle(context, retention) as TopicWriter<T, ExtraInput<T, Input>>,
   })
@@ -228,7 +226,6 @@ export function defineWorkQueue<T, R = void, Input = never>(
     optionNames: ['attempts', 'backoff', 'retention', 'failedRetention', 'concurrency', 'rateLimit'],
     machine: (machine) => workQueueMachine<T, R>(machine, types),
     driver: driveQueue,
-    details: queueDetails,
     reader: (context) => new WorkQueueReaderHandle(context),
     writer: (context) => new WorkQueueWriterHandle(context, settings) as WorkQueueWriter<T, R, ExtraInput<T, Input>>,
   })

@@ -4,8 +4,9 @@ import { groupKey } from '@mosaik/raft'
 import type { GroupKey, JoinOptions, ReplicaOptions } from '@mosaik/raft'
 import type { CollectionReplica } from './driver/replica.ts'
 import type { HandleContext } from './handles/collection.ts'
-import type { CollectionMachine, MachineOptions } from './machines/index.ts'
-import type { CollectionDetails, CollectionOptions } from './types/index.ts'
+import type { CollectionKind, KindMachine, MachineOptions } from './machines/types.ts'
+import type { Definition } from './types/definition.ts'
+import type { CollectionOptions } from './types/index.ts'
 
 /**
  * The hidden property in which a definition keeps its factories and options. It is a registered symbol, so all copies
@@ -13,22 +14,6 @@ import type { CollectionDetails, CollectionOptions } from './types/index.ts'
  */
 const PARTS: unique symbol = Symbol.for('mosaik.collection') as never
 const MAX_NAME = 1_024
-
-/**
- * A collection's name and types, which every node must share. Created by `defineMap` and the other `define…` functions.
- */
-export interface Definition<Reader, Writer> {
-  readonly id: StoreId
-  readonly name: string
-  readonly '~reader'?: Reader
-  readonly '~writer'?: Writer
-}
-
-/** The type of the handle that `reader(definition)` returns. */
-export type ReaderOf<D> = D extends Definition<infer R, unknown> ? R : never
-
-/** The type of the handle that `writer(definition)` returns. */
-export type WriterOf<D> = D extends Definition<unknown, infer W> ? W : never
 
 /** Creates the state machine and the handles of one kind of collection. */
 export interface KindFactory<State, Reader, Writer> {
@@ -49,15 +34,14 @@ export interface KindFactory<State, Reader, Writer> {
   readonly maxLeaseTimeout?: Duration
   /** Starts the kind's work for one replica, such as its metrics. The work must end when `replica.signal` aborts. */
   driver?(replica: CollectionReplica<State>): void
-  /** Describes the state for operators, with at most `limit` items in a list. */
-  details?(state: State, limit: number): CollectionDetails
-  machine(options: MachineOptions): CollectionMachine<State>
+  machine(options: MachineOptions): KindMachine<State>
   reader(context: HandleContext<State>): Reader
   writer(context: HandleContext<State>): Writer
 }
 
 /** The factories and options of a definition. */
 export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFactory<State, Reader, Writer> {
+  readonly kind: CollectionKind
   /** The options as the caller passed them. */
   readonly options: CollectionOptions
   readonly joining: Pick<JoinOptions, keyof ReplicaOptions | 'consensus' | 'requireTicket' | 'storage' | 'sync'> & {
@@ -75,19 +59,20 @@ export function define<State, Reader, Writer>(
   options: CollectionOptions | undefined,
   kind: KindFactory<State, Reader, Writer>,
 ): Definition<Reader, Writer> {
-  const plain = uniqueId(check.text<string>('name', name, { max: MAX_NAME }))
+  checkName(name)
   const checked = check.options('options', options)
   check.guard(checked, 'secret')
   check.guard(checked, 'requireTicket')
   for (const guard of ['secret', 'requireTicket']) if (Object.hasOwn(kind.named ?? {}, guard)) throw misplaced(guard)
   const { version: given, secret, consensus, requireTicket, storage, sync } = checked
   const version = check.integer('version', given, { min: 0, default: undefined })
-  const id = version === undefined ? plain : deriveId(plain, `v${version}`)
+  const id = storeIdOf(name, version)
   const parts: CollectionDefinitionParts<State, Reader, Writer> = {
     ...kind,
+    kind: kind.machine({ id }).kind, // this throwaway machine makes invalid types throw now and not at first use
     options: checked,
     joining: {
-      key: keyOf(id, secret),
+      key: groupKeyOf(id, secret),
       ...(consensus !== undefined && { consensus }),
       ...replicaOptionsOf(checked),
       ...(requireTicket !== undefined && { requireTicket }),
@@ -95,10 +80,17 @@ export function define<State, Reader, Writer>(
       ...(sync !== undefined && { sync }),
     },
   }
-  parts.machine({ id }) // builds a throwaway machine, so that invalid types throw now and not at first use
   const definition: Definition<Reader, Writer> = { id, name }
   Object.defineProperty(definition, PARTS, { value: parts })
   return Object.freeze(definition)
+}
+
+export function checkName(name: string): string {
+  return check.text<string>('name', name, { max: MAX_NAME })
+}
+
+export function storeIdOf(name: string, version: number | undefined): StoreId {
+  return version === undefined ? uniqueId(name) : deriveId(uniqueId(name), `v${version}`)
 }
 
 /** Returns the factories and options of a definition. Throws `ERR_INVALID_OPTION` if `define` did not create it. */
@@ -132,7 +124,7 @@ function misplaced(guard: string): MosaikError {
  * The id is included so that two collections with the same secret get different keys. Otherwise their groups would have
  * the same key but different group ids, which nodes report as a configuration mismatch.
  */
-function keyOf(id: StoreId, secret: string | undefined): GroupKey {
+export function groupKeyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))
   if (typeof secret === 'string' && secret.length > 0) return groupKey(deriveId(uniqueId(secret), id))
   throw new MosaikError('ERR_INVALID_OPTION', 'secret must be a non-empty string') // the error must not include the secret

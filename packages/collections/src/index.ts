@@ -20,13 +20,22 @@
  *
  * @module
  */
-export { createCollections } from './collections.ts'
-export type { Collections, OpenOptions } from './collections.ts'
+export { createCollections, openDatabase } from './collections.ts'
+export type { Collections, OpenOptions } from './types/collections.ts'
+export type {
+  CollectionInfo,
+  Database,
+  DatabaseOptions,
+  Transaction,
+  TransactionMap,
+  TransactionQueue,
+  TransactionTopic,
+} from './types/database.ts'
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from './types/index.ts'
 export {
   defineCell, defineLocks, defineMap, defineOnce, definePriorityQueue, defineRegister, defineSet, defineTopic, defineVec, defineWorkQueue,
 } from './define.ts' // prettier-ignore
-export type { Definition, ReaderOf, WriterOf } from './definition.ts'
+export type { Definition, ReaderOf, WriterOf } from './types/definition.ts'
 export type {
   CellChange, CellReader, CellWriter, Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, Committed, Displaced,
   Lagged, MapChange, MapReader, MapWriter, OnceChange, OnceReader, OnceWriter, Priority, PriorityEntry, PriorityQueueChange,
@@ -40,6 +49,6 @@ export type {
 export type { KeyRange, Lifetime, MapEvent, MapTransaction } from './types/index.ts'
 
 // Internals that releases have exported. They keep working, but programs should not use them.
-export type { /** @deprecated */ CollectionDescription } from './collections.ts'
+export type { /** @deprecated */ CollectionDescription } from './types/collections.ts'
 export type { /** @deprecated */ CollectionDetails } from './types/index.ts'
 export type { /** @deprecated */ DisplacedSummary, /** @deprecated */ DisplacedText } from './driver/displaced-values.ts'

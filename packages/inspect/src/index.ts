@@ -19,7 +19,7 @@ export { createInspector } from './inspector.ts'
 export { sumCalls } from './logic/calls.ts'
 export { withRates } from './logic/rates.ts'
 export type {
-  CallCounts, CallPeerReport, CallTraffic, ChannelReport, CollectionDefinition, CollectionReport, DiskReport, FunctionReport,
+  CallCounts, CallPeerReport, CallTraffic, ChannelReport, CollectionDefinition, CollectionReport, DatabaseReport, DiskReport, FunctionReport,
   GroupEventReport, GroupReport, HistoryEvent, LinkReport, MemberReport, NodeEventReport, NodeFacts, NodeReport, ReportList, StreamReport,
   Traffic, WarningReport,
 } from './report.ts' // prettier-ignore

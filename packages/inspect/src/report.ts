@@ -18,7 +18,10 @@ export interface NodeReport {
    */
   readonly functions?: readonly FunctionReport[]
   readonly groups: readonly GroupReport[]
+  /** The standalone collections. */
   readonly collections: readonly CollectionReport[]
+  /** Missing if the node has none. */
+  readonly databases?: readonly DatabaseReport[]
   /** Warnings and errors of the last hour, latest first. */
   readonly warnings: readonly WarningReport[]
   /** One item for each file system that holds a log store of this node. */
@@ -29,7 +32,7 @@ export interface NodeReport {
    */
   readonly history?: readonly HistoryEvent[]
   /** For each list that was truncated to fit the report's limits, the number of omitted items. */
-  readonly omitted: Readonly<Partial<Record<ReportList | 'functions', number>>>
+  readonly omitted: Readonly<Partial<Record<ReportList | 'functions' | 'databases', number>>>
 }
 
 export type ReportList = 'links' | 'streams' | 'groups' | 'collections' | 'warnings' | 'disks'
@@ -242,6 +245,12 @@ export interface CollectionReport {
    * or another define function.
    */
   readonly definition: CollectionDefinition
+}
+
+/** One node's replica of a database. `size` is its number of collections, and `id` is `uniqueId(name)`. */
+export interface DatabaseReport extends Omit<CollectionReport, 'kind' | 'details'> {
+  /** The largest collections. All databases of a report share a limit of 256. */
+  readonly collections: readonly CollectionReport[]
 }
 
 /**

@@ -15,7 +15,7 @@ export interface Inspected extends Inspectable {
   readonly streams: Pick<Streams, 'describe'>
   readonly functions?: Pick<Functions, 'describe'>
   readonly groups: Pick<Groups, 'describe' | 'onTransition'>
-  readonly collections: Pick<Collections, 'describe'>
+  readonly collections: Pick<Collections, 'describe' | 'describeDatabases'>
 }
 
 export interface InspectOptions extends WaitOptions {

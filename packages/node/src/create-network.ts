@@ -30,7 +30,7 @@ export function createNetwork(name: string, options?: NetworkOptions): Promise<N
 }
 
 const ofNetwork = mustAwait('createNetwork', [
-  ...['id', 'local', 'discovery', 'streams', 'functions', 'groups', 'collections', 'metrics'],
+  ...['id', 'local', 'discovery', 'streams', 'functions', 'groups', 'collections', 'database', 'metrics'],
   ...['isReady', 'ready', 'whyNotReady', 'close'],
   Symbol.asyncDispose,
 ])

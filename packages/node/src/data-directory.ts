@@ -26,9 +26,10 @@ export async function openDataDirectory(disk: Disk, path: string, given: SecretK
     await disk.makeDirectory(directory)
     const lock = await disk.lock(`${directory}/lock`)
     try {
+      const stored = (await disk.list(directory)).includes('groups') ? await disk.list(`${directory}/groups`) : []
       return {
         secretKey: given ?? (await readKey(disk, directory)) ?? (await createKey(disk, directory)),
-        storage: (group) => fileLog(`${directory}/groups/${group}`, { disk }),
+        storage: Object.assign((group: GroupId) => fileLog(`${directory}/groups/${group}`, { disk }), { stored }),
         close: () => lock.unlock(),
       }
     } catch (error) {

@@ -24,6 +24,15 @@ export { inThreads } from './threads/in-threads.ts'
 export type { ThreadOptions } from './threads/in-threads.ts'
 export type { CloseOnSignalOptions, Network, NetworkOptions } from './types.ts'
 
+export type {
+  CollectionInfo,
+  Database,
+  DatabaseOptions,
+  Transaction,
+  TransactionMap,
+  TransactionQueue,
+  TransactionTopic,
+} from '@mosaik/collections'
 export { defineLocks } from '@mosaik/collections'
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from '@mosaik/collections'
 export {

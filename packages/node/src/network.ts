@@ -1,4 +1,4 @@
-import { createCollections } from '@mosaik/collections'
+import { createCollections, openDatabase } from '@mosaik/collections'
 import { createClosing, explained, MosaikError, waitNames, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint, WaitOptions } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
@@ -101,6 +101,7 @@ export async function buildNetwork(
     functions,
     groups,
     collections,
+    database: (name, given) => openDatabase(collections, name, given),
     metrics: endpoint.metrics,
     get isReady() {
       return reasons().length === 0

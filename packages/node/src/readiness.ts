@@ -11,11 +11,15 @@ export function unreadyReasons({
   collections,
 }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
   const unready = groups.unready()
-  const behind = collections.describe().filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
+  const behind = (noun: string, all: readonly Omit<ReturnType<typeof collections.describe>[number], 'kind'>[] = []): string[] =>
+    all
+      .filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
+      .map(({ name, options }) => `${options.secret === undefined ? `${noun} ${name}` : `a ${noun}`} is catching up`)
   return [
     ...(discovery.isBootstrapping === true && discovery.catalog.value.size === 0 ? ['no bootstrap node has responded yet'] : []),
     ...unready.filter(({ isExcused }) => isExcused !== true).map(({ reason }) => reason),
-    ...behind.map(({ name, options }) => `${options.secret === undefined ? `collection ${name}` : 'a collection'} is catching up`),
+    ...behind('collection', collections.describe()),
+    ...behind('database', collections.describeDatabases?.()),
   ]
 }
 

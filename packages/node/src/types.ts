@@ -1,4 +1,4 @@
-import type { Collections } from '@mosaik/collections'
+import type { Collections, Database, DatabaseOptions } from '@mosaik/collections'
 import type { Duration, Logger, Metrics, NetworkId, NetworkSecret, PeerId, SecretKey, TicketValidator, WaitOptions } from '@mosaik/core'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
 import type { Functions, FunctionsOptions } from '@mosaik/functions'
@@ -164,6 +164,11 @@ export interface Network extends AsyncDisposable {
   readonly functions: Functions
   readonly groups: Groups
   readonly collections: Collections
+  /**
+   * Joins a database: any number of collections on one log. Returns at once, and returns the same object for the same
+   * name until that is closed. Later calls may omit options, but not change them. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   */
+  database(name: string, options?: DatabaseOptions): Database
   /** The node's metrics registry: the one passed in the option `metrics`, or else one that the node has created. */
   readonly metrics: Metrics
   /**

@@ -1,5 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 
+interface Items {
+  readonly count: number
+  items(): Iterable<readonly [key: Uint8Array, value: Uint8Array]>
+}
+
 /**
  * The part of a group with which a collection keeps time. A new leader may need to bring the state up to date before it
  * serves calls, using what the other members know outside the log.
@@ -28,6 +33,8 @@ export interface GroupOffice<Command> {
   readonly fullVoter: PeerId | undefined
   /** Called before each of a new member's first commands is sent, once it has caught up. If it throws, the call rejects. */
   onFirstSend?(command: Command): void
+  /** Returns the response to a node outside the group that has its key and tickets. It must read the state at once. */
+  onQuestion?(question: Uint8Array): Promise<Items>
   /** Sends a note outside the log. It may be lost, and releases up to 0.5 ignore it. */
   send(peer: PeerId, note: Uint8Array): void
   /** Called with each note, whose bytes are valid only during the call. Throws `ERR_PROTOCOL` if it is malformed. */

@@ -5,7 +5,7 @@ import type { GroupKey } from './group-key.ts'
 import { checkGroupId, errorOf, openSteering } from './steer.ts'
 import { decodePiece, decodeStateHead, MAX_PIECE_BYTES } from './wire/state-copy.ts'
 import type { StateHead } from './wire/state-copy.ts'
-import { encodeSteerRequest, steerProof } from './wire/steering.ts'
+import { ASK_PROTOCOL, encodeSteerRequest, steerProof } from './wire/steering.ts'
 
 /** Maximum time to wait for the member's next message, ms. The copy then fails with `ERR_TIMEOUT`. */
 const SILENCE_MS = 30_000
@@ -21,6 +21,8 @@ export interface ReadStateOptions extends WaitOptions {
    * copy may lack acknowledged commands. Default false, which makes the read linearizable.
    */
   stale?: boolean
+  /** @internal Copies the response of `GroupOffice.onQuestion` instead of the state. */
+  question?: Uint8Array
   /** Called with the number of items received so far and the total number of items. */
   onProgress?: (received: number, count: number) => void
 }
@@ -39,6 +41,7 @@ const READ = optionNames<ReadStateOptions>('readGroupState', {
   group: true,
   key: true,
   stale: true,
+  question: true,
   onProgress: true,
   signal: true,
 })
@@ -53,7 +56,7 @@ const READ = optionNames<ReadStateOptions>('readGroupState', {
 export async function readGroupState(endpoint: Endpoint, options: ReadStateOptions): Promise<GroupStateCopy> {
   const { signal } = check.options('options', options)
   warnUnknownOptions(endpoint.logger, READ, options)
-  const { member, group, key, stale, onProgress } = options
+  const { member, group, key, stale, question, onProgress } = options
   check.peerId('member', member)
   checkGroupId(group)
   const instruction = { group, action: stale === true ? 'read-stale' : 'read', to: undefined } as const
@@ -62,10 +65,11 @@ export async function readGroupState(endpoint: Endpoint, options: ReadStateOptio
     new MosaikError('ERR_TIMEOUT', `copying the group's state timed out: ${member} has sent nothing for ${SILENCE_MS} ms`)
   const inTime = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
     deadline(endpoint.clock, SILENCE_MS, work, silent, signal === undefined ? {} : { signal })
-  const link = await inTime((within) => openSteering(endpoint, member, MAX_PIECE_BYTES, within))
+  const link = await inTime((within) => openSteering(endpoint, member, MAX_PIECE_BYTES, within, question && ASK_PROTOCOL))
   const receive = (): Promise<Uint8Array> => inTime((within) => link.receive({ signal: within }))
   try {
     link.send(encodeSteerRequest({ ...instruction, proof }))
+    if (question !== undefined) link.send(question)
     const head = decodeStateHead(await receive())
     const pieces: Uint8Array[] = []
     for (let received = 0; received < head.count;) {

@@ -71,11 +71,19 @@ export function checkGroupId(group: GroupId): void {
   if (!isUniqueId(group)) throw new MosaikError('ERR_INVALID_OPTION', `group is ${String(group)}; give the group's id, 64 hex digits`)
 }
 
-export async function openSteering(endpoint: Endpoint, member: PeerId, maxMessageBytes: number, signal: AbortSignal): Promise<Link> {
+export async function openSteering(
+  endpoint: Endpoint,
+  member: PeerId,
+  maxMessageBytes: number,
+  signal: AbortSignal,
+  protocol: string = STEER_PROTOCOL,
+): Promise<Link> {
   try {
-    const stream = await endpoint.open(member, STEER_PROTOCOL, { signal })
+    const stream = await endpoint.open(member, protocol, { signal })
     return createLink(stream, { clock: endpoint.clock, maxMessageBytes, firstMessageMs: 0 })
   } catch (cause) {
+    if (protocol !== STEER_PROTOCOL && !signal.aborted)
+      throw new MosaikError('ERR_NOT_SERVED', `${member} has stopped or cannot be reached, so nothing was sent; try again`, { cause })
     if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(member)) throw cause
     const advice = 'upgrade it to 0.5.1 first, or call transferLeadership() or recover() in its program'
     throw new MosaikError(

@@ -1,6 +1,6 @@
 import type { Datum, Duration, Endpoint, GroupId, NetworkId, PeerId, TicketValidator, WaitOptions, Watch } from '@mosaik/core'
 import type { Bond } from './bond/types.ts'
-import type { ConsensusOptions, SyncOptions } from './group-id.ts'
+import type { ConsensusOptions, GroupIdParts, SyncOptions } from './group-id.ts'
 import type { GroupKey } from './group-key.ts'
 import type { Standing } from './logic/effects.ts'
 import type { Preference } from './logic/options.ts'
@@ -428,6 +428,8 @@ export interface Groups extends AsyncDisposable {
   readonly endpoint: Endpoint
   /** The `quorum` of groups that are joined without one. */
   readonly quorum?: number
+  /** @internal Tells whether a peer has a group with this key open, or this node's data directory has the group's store. */
+  traceOf?(group: GroupIdParts): 'peer' | 'disk' | undefined
   /**
    * Joins a group, and returns a handle at once. Throws `ERR_INVALID_OPTION`, `ERR_MACHINE_MISMATCH` and `ERR_CLOSED`.
    * The handle reports all later errors.

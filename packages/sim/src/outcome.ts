@@ -1,4 +1,15 @@
-export type WorldName = 'collections' | 'functions' | 'groups' | 'jobs' | 'locks' | 'map' | 'network' | 'operations' | 'releases' | 'topic'
+export type WorldName =
+  | 'collections'
+  | 'database'
+  | 'functions'
+  | 'groups'
+  | 'jobs'
+  | 'locks'
+  | 'map'
+  | 'network'
+  | 'operations'
+  | 'releases'
+  | 'topic'
 
 export interface Violation {
   readonly invariant: string

@@ -1,4 +1,5 @@
 import { runCollectionsSeed } from './collections/run-seed.ts'
+import { DATABASE_WORLD } from './coordination/database/workload.ts'
 import { seedRunnerOf } from './coordination/harness/run-seed.ts'
 import { JOBS_WORLD } from './coordination/jobs/workload.ts'
 import { LOCKS_WORLD } from './coordination/locks/workload.ts'
@@ -14,6 +15,7 @@ import { runReleasesSeed } from './releases/run-seed.ts'
 /** For each kind of simulation (world), the function that runs it for one seed. */
 export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
   collections: runCollectionsSeed,
+  database: seedRunnerOf(DATABASE_WORLD),
   functions: runFunctionsSeed,
   groups: runGroupsSeed,
   jobs: seedRunnerOf(JOBS_WORLD),

@@ -67,6 +67,7 @@ async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
 
 it.each([
   ['network', []],
+  ['database', ['transfers', 'completions', 'drops']],
   ['groups', GATHERED],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { activityOf, displacedLines, queueFacts } from '../../src/monitor/collections.ts'
+import { activityOf, displacedLines, queueFacts, referenceOf } from '../../src/monitor/collections.ts'
 import type { CollectionState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
@@ -27,6 +27,7 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
     <Sheet kind={kind} title={displayName(collection)} state={<StatusLabel tone={health.tone}>{health.text}</StatusLabel>}>
       <FactList
         facts={{
+          Database: collection.database && displayName(collection.database),
           Entries: formatCount(size),
           Positions: topic && topic.end > topic.start ? `${topic.start} to ${topic.end - 1}` : undefined,
           Activity: activityOf(collection) || undefined,
@@ -58,7 +59,9 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
 }
 
 function Contents({ collection, page }: CollectionProps): VNode {
-  const { group, kind, size, definition, details: { locks, jobs, topic } = {} } = collection
+  const group = referenceOf(collection)
+  const { kind, definition, details: { locks, jobs, topic } = {} } = collection
+  const size = page.collections.reduce((sum, each) => sum + (each.group === collection.group ? each.size : 0), 0)
   const [isWanted, setWanted] = useState(size <= LARGE)
   if (definition.hasSecret || definition.validators > 0)
     return (
@@ -71,7 +74,8 @@ function Contents({ collection, page }: CollectionProps): VNode {
   if (!isWanted)
     return (
       <p class="empty">
-        Reading copies all entries to the machine of this page. <button onClick={() => setWanted(true)}>Read {formatCount(size)}</button>
+        Reading copies all entries{collection.database && ' of the database'} to the machine of this page.{' '}
+        <button onClick={() => setWanted(true)}>Read {formatCount(size)}</button>
       </p>
     )
   if (jobs === undefined) return <Entries group={group} kind={kind} canWrite={page.canWrite} />

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact'
+import { referenceOf } from '../../src/monitor/collections.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import type { Selection } from '../route.ts'
 import { CollectionDetails } from './collection.tsx'
@@ -32,7 +33,7 @@ export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): V
     const state = functions.find((each) => each.id === id)
     return state === undefined ? <Gone kind={kind} /> : <FunctionDetails key={id} state={state} page={page} />
   }
-  const collection = collections.find(({ group }) => group === id)
+  const collection = collections.find((each) => referenceOf(each) === id)
   return collection === undefined ? <Gone kind={kind} /> : <CollectionDetails key={id} collection={collection} page={page} />
 }
 

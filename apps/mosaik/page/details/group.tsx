@@ -13,7 +13,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
   const { id, kind, health, term, committed, voters, mayLose, members, missing } = group
   const { tone, text } = HEALTH[health]
   const advice = groupAdvice(group, page.now)
-  const collection = page.collections.find((each) => each.group === id)
+  const collection = page.collections.find((each) => each.group === id && each.database === undefined)
   return (
     <Sheet
       kind={kind === 'group' ? 'group' : `group of a ${kind}`}

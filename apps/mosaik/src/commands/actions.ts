@@ -1,11 +1,11 @@
 /** The parts that the commands for collections share: `mosaik KIND NAME ACTION WORDS…`. */
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { check, type Duration } from '@mosaik/core'
-import { type Collection, type Definition, MosaikError } from '@mosaik/node'
+import { type Collection, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
-import { commandNameOf, definitionOf } from '../data/collections/find.ts'
+import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import type { AnyKindName } from '../data/collections/kinds.ts'
-import { openCollection } from '../data/collections/open.ts'
+import { openFound } from '../data/collections/open.ts'
 import { reportOutages } from '../terminal/outages.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -16,6 +16,7 @@ export interface ActionFlags {
   readonly words: readonly string[]
   readonly collectionSecret?: string
   readonly group?: string
+  readonly database?: string
 }
 
 export interface ActionRun<Handle, Flags> extends Run<ActionFlags & Flags> {
@@ -29,6 +30,8 @@ export interface Action<Handle, Flags> {
   readonly usage: string
   /** The command's own flags that this action reads. The others are refused. */
   readonly flags?: readonly (keyof Flags)[]
+  /** Whether the action follows later changes, or takes a lease. */
+  isLive?(flags: ActionFlags & Flags): boolean
   run(run: ActionRun<Handle, Flags>): Promise<void> | void
 }
 
@@ -39,7 +42,7 @@ interface ActionCommand<Handle, Flags> {
   readonly actions: Readonly<Record<string, Action<Handle, Flags>>>
 }
 
-/** Creates a command that opens a running program's collection as an observer, and runs one action on it. */
+/** Creates a command that opens a running program's collection, and runs one action on it. */
 export function actionCommand<Handle, Flags extends object>({
   kind,
   description,
@@ -52,10 +55,10 @@ export function actionCommand<Handle, Flags extends object>({
     description: `${description}: ${takes.join(', ')}.`,
     json: 'values',
     operands: operandsOf(Object.keys(actions)),
-    flags: [...flags, secretFlag(), groupFlag()],
+    flags: [...flags, secretFlag(), databaseFlag(), groupFlag()],
     async main(run) {
       const { options, output, signal } = run
-      const { name, words, collectionSecret: secret, group } = options
+      const { name, words, collectionSecret: secret, group, database } = options
       const action = actions[options.action] as Action<Handle, Flags>
       checkWords(options.action, action.usage, words)
       for (const flag of flags) {
@@ -64,9 +67,8 @@ export function actionCommand<Handle, Flags extends object>({
           throw new MosaikError('ERR_INVALID_OPTION', `${flag.long} does not apply to the action ${options.action}; leave it out`)
       }
       using client = await connectToNetwork(run, 'acting')
-      const overview = await client.monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
-      const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
-      const handle = await openCollection(client, definition, run)
+      const found = await locateCollection(client, { name, kind, secret, group, database }, signal)
+      const handle = await openFound(client, found, { secret, signal, isLive: action.isLive?.(options) === true })
       using _outages = reportLeaderless(run, client, handle)
       await action.run({ ...run, client, handle: handle as Handle, screen: createScreen(output, options) })
     },
@@ -83,6 +85,10 @@ export function operandsOf(actions: readonly string[]): readonly Argument[] {
 
 export function secretFlag(): Option {
   return new Option('--collection-secret <text>', 'the secret that the collection is defined with')
+}
+
+export function databaseFlag(): Option {
+  return new Option('--database <name>', 'the database that holds the collection, if several collections have the same name')
 }
 
 export function groupFlag(): Option {

@@ -18,7 +18,12 @@ interface Flags extends CollectionFilter {
   readonly collectionSecret: readonly string[]
 }
 type BackupFlags = Flags & { readonly stale?: boolean }
-type RestoreFlags = Flags & { readonly replace?: boolean; readonly check?: boolean }
+type RestoreFlags = Flags & {
+  readonly replace?: boolean
+  readonly check?: boolean
+  readonly database?: string
+  readonly standalone?: boolean
+}
 
 /**
  * Creates a flag that is repeated to give several values. A comma-separated list would not work, because names and
@@ -28,14 +33,14 @@ const repeatable = (flags: string, description: string): Option =>
   new Option(flags, `${description}, repeatable`).argParser((word, all: readonly string[]) => [...all, word]).default([], 'none')
 
 const sharedFlags = (): readonly Option[] => [
-  repeatable('--only <name>', 'include only this collection'),
-  repeatable('--exclude <name>', 'skip this collection'),
+  repeatable('--only <name>', 'include only this collection or database'),
+  repeatable('--exclude <name>', 'skip this collection or database'),
   repeatable('--collection-secret <text>', 'a secret that collections are defined with'),
 ]
 
 export const backup: ProgramCommand<BackupFlags> = {
   name: 'backup',
-  description: 'Saves a consistent copy of each collection to a file. Fails if one of them cannot be saved.',
+  description: 'Saves a consistent copy of each collection and database to a file. Fails if one of them cannot be saved.',
   json: 'values',
   operands: [new Argument('<file>', 'gzip file to write; - for the standard output')],
   flags: [...sharedFlags(), new Option('--stale', 'if a collection has no majority, save the best remaining copy')],
@@ -50,6 +55,8 @@ export const restore: ProgramCommand<RestoreFlags> = {
   flags: [
     ...sharedFlags(),
     new Option('--replace', 'also change collections that have entries: overwrite them, and remove those that are not in the file'),
+    new Option('--database <name>', 'restore all collections into this database').conflicts('standalone'),
+    new Option('--standalone', 'restore the collections of a database into standalone collections'),
     new Option('--check', 'only verify the file and list its collections; needs no network'),
   ],
   main: (run) => failIfStopped(run, 'the restore was stopped before its first write', () => load(run)),
@@ -132,9 +139,16 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
   using client = await connectToNetwork(run, 'acting')
   await restoreCollections(client, collections, {
     replace: options.replace === true,
+    database: options.standalone === true ? false : options.database,
+    names: options.only,
     secrets: options.collectionSecret,
     signal,
     onProgress: progress.show,
+    onOthers: (names) => {
+      if (names.length === 0 || options.replace !== true) return
+      const which = `${plural(names.length, 'other collection')}, such as ${sanitize(names.slice(0, 5).join(', '))}`
+      logger.warn('the database also has %s, which the restore leaves unchanged; clear those that must match the backup', which)
+    },
     onRestored: (each, { written, removed, differing, hasOtherOptions }) => {
       progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed`)
       output.value({ ...factsOf(each), written, removed, differing })
@@ -202,6 +216,6 @@ function createProgress({ options, output }: Run): Progress {
   }
 }
 
-function factsOf({ name, kind, group, entries, version, isStale }: SavedCollection): object {
-  return { name, kind, group, entries, version: version.index, isStale }
+function factsOf({ name, kind, group, entries, version, isStale, database }: SavedCollection): object {
+  return { name, kind, group, entries, version: version.index, isStale, ...(database && { database: database.name ?? database.id }) }
 }

@@ -1,14 +1,15 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { type Collection, type Definition, generateSecretKey, MosaikError } from '@mosaik/node'
+import { generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
-import { definitionOf } from '../data/collections/find.ts'
+import { findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { hasAdapter } from '../data/collections/kinds.ts'
-import { openCollection } from '../data/collections/open.ts'
+import { openFound } from '../data/collections/open.ts'
 import { shortPeer, VISITOR } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, formatLatency, plural } from '../terminal/units.ts'
+import { databaseFlag } from './actions.ts'
 import { BENCH, CONCURRENT_WRITES, measureStream, measureWrites } from './measure.ts'
 
 const WHAT = ['stream', 'write'] as const
@@ -18,6 +19,7 @@ interface BenchFlags {
   readonly name?: string
   readonly seconds: number
   readonly size: number
+  readonly database?: string
   readonly collectionSecret?: string
 }
 
@@ -31,6 +33,7 @@ export const bench: ProgramCommand<BenchFlags> = {
     new Option('--seconds <number>', 'duration of the measurement').argParser(wholeNumber(1)).default(3),
     new Option('--size <bytes>', 'size of a stream item').argParser(wholeNumber(1)).default(1_024),
     new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
+    databaseFlag(),
   ],
   async main(run) {
     using client = await connectToNetwork(run, 'acting')
@@ -77,7 +80,8 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const known = overview.collections.flatMap(({ name }) => name ?? [])
   const { name = '', collectionSecret: secret } = options
   if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
-  const kind = overview.collections.find((each) => each.name === name)?.kind
+  const candidates = await searchCollections(client, overview, { name, secret, database: options.database }, signal)
+  const kind = candidates.find((each) => isCalled(each, name))?.kind
   if (kind === undefined)
     throw new MosaikError(
       'ERR_NOT_FOUND',
@@ -85,8 +89,8 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
     )
   if (!hasAdapter(kind))
     throw new MosaikError('ERR_INVALID_OPTION', `bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
-  const definition = definitionOf({ name, kind, secret, group: undefined }, overview) as Definition<unknown, Collection<unknown>>
-  const handle = await openCollection(client, definition, run)
+  const found = findCollection({ name, kind, secret, group: undefined }, candidates)
+  const handle = await openFound(client, found, { secret, signal, isLive: true })
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })
   const screen = createScreen(output, options)

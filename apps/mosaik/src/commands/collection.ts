@@ -1,16 +1,16 @@
 import { Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { type CellWriter, type Collection, type Definition, MosaikError } from '@mosaik/node'
+import { type CellWriter, type Collection, MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { commandNameOf, definitionOf, findCollection } from '../data/collections/find.ts'
+import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
-import { openCollection } from '../data/collections/open.ts'
+import { openFound } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
-import { displayText, toJson } from '../data/values.ts'
+import { displayText, toJson, valueOf } from '../data/values.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 import { plural } from '../terminal/units.ts'
-import { checkWords, groupFlag, operandsOf, reportLeaderless, secretFlag } from './actions.ts'
+import { checkWords, databaseFlag, groupFlag, operandsOf, reportLeaderless, secretFlag } from './actions.ts'
 import { checkTransferFlags, exportStale, exportTo, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
 const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'clear'] as const
@@ -21,6 +21,7 @@ interface Flags extends TransferFlags {
   readonly action: Action
   readonly collectionSecret?: string
   readonly group?: string
+  readonly database?: string
 }
 
 /** The inputs of an action such as `get` or `set`: the open collection and the parsed command line. */
@@ -61,19 +62,21 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
       new Option('--skip <number>', 'number of entries to skip, to resume an interrupted import').argParser(wholeNumber(0)).default(0),
       new Option('--replace', 'make an import also remove the entries that are not in the file'),
       new Option('--stale', 'without a majority, export the best remaining copy'),
+      databaseFlag(),
       groupFlag(),
     ],
     async main(run) {
-      const { name, action, words, collectionSecret: secret, group } = run.options
+      const { name, action, words, collectionSecret: secret, group, database } = run.options
       checkWords(action, usageOf(kind, action), words)
       checkTransferFlags(action, run.options)
       const read = action === 'import' ? await readFor(run, kind) : undefined
       using client = await connectToNetwork(run, 'acting')
-      const overview = await client.monitor.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
-      if (run.options.stale === true)
-        return await exportStale(run, client, findCollection({ name, kind, secret, group }, overview.collections), secret)
-      const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
-      const handle = await openCollection(client, definition, run)
+      const found = await locateCollection(client, { name, kind, secret, group, database }, run.signal)
+      if (run.options.stale === true) return await exportStale(run, client, found, secret)
+      const keys = ['get', 'set', 'delete', 'clear'].includes(action)
+        ? (action === 'set' ? words.slice(0, 1) : words).flatMap((word) => [word, valueOf(word)])
+        : undefined
+      const handle = await openFound(client, found, { secret, signal: run.signal, isLive: action === 'watch', keys })
       using _outages = reportLeaderless(run, client, handle)
       const open: ActionContext = {
         run,

@@ -1,9 +1,10 @@
+import { databaseKeyOf } from '@mosaik/collections/internal'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { abortable, sleep } from '@mosaik/core'
 import { type Collection, type Definition, groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
-import { definitionOf, isCalled } from '../data/collections/find.ts'
+import { definitionOf, isCalled, searchCollections } from '../data/collections/find.ts'
 import type { AnyKindName } from '../data/collections/kinds.ts'
 import { joinCollection, openCollection } from '../data/collections/open.ts'
 import { groupAdvice, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
@@ -59,7 +60,11 @@ export const group: ProgramCommand<GroupFlags> = {
     using client = await connectToNetwork(run, options.action === 'show' ? 'looking' : 'acting')
     const asked = { signal, only: ({ groups }: { readonly groups: ReadonlySet<unknown> }) => groups.size > 0 }
     const overview = await client.monitor.refresh(asked)
-    const found = groupCalled(options.name, overview)
+    const { name, collectionSecret: secret } = options
+    const found = await Promise.try(() => groupCalled(name, overview)).catch(async (error: unknown) => {
+      if (!MosaikError.is(error, 'ERR_NOT_FOUND')) throw error
+      return groupCalled(name, { ...overview, collections: await searchCollections(client, overview, { name, secret }, signal) })
+    })
     if (options.action !== 'show') {
       await controlGroup(run, client, found, overview)
       await sleep(client.network.discovery.endpoint.clock, SAME_REPORT_MS, { signal })
@@ -73,11 +78,11 @@ export const group: ProgramCommand<GroupFlags> = {
 /**
  * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
  */
-export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
+export function groupCalled(name: string, { groups, collections, databases }: Overview): GroupState {
   // `name` may also be the name of a collection, so find the groups of such collections too. Comparing group names
   // would miss a collection that has a secret, because nodes do not report its name. `isCalled` finds it anyway: it
   // derives the id from `name` and compares ids.
-  const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
+  const held = new Set([...collections, ...databases].filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
   const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))
   const [first, ...others] = found
@@ -131,6 +136,10 @@ function memberRow({ name, standing, isLeader, isReachable, missingSince, lag, i
 async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: GroupState, overview: Overview): Promise<void> {
   const { options, signal } = run
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
+  const database = overview.databases.find((each) => each.group === state.id)
+  if (database?.definition.hasSecret === true && options.collectionSecret === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', 'the database has a secret; give it with --collection-secret')
+  if (database !== undefined) return askMember(run, client, state, to, databaseKeyOf(database.id, options.collectionSecret))
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
   // The group holds a collection, whose state machine this program has. This node can therefore join the group as an
@@ -158,8 +167,9 @@ async function askMember(
   { network }: NetworkClient,
   state: GroupState,
   to: PeerId | undefined,
+  key: ReturnType<typeof groupKey> | undefined = options.groupSecret === undefined ? undefined : groupKey(options.groupSecret),
 ): Promise<void> {
-  if (options.groupSecret === undefined) {
+  if (key === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
       `a transfer or recovery of ${nameOrId(state)} needs the group's key; give it with --group-secret, as the text that the members pass to groupKey()`,
@@ -172,7 +182,7 @@ async function askMember(
   await steerGroup(network.discovery.endpoint, {
     member: member.peerId,
     group: state.id,
-    key: groupKey(options.groupSecret),
+    key,
     action,
     to,
     signal,

@@ -40,7 +40,7 @@ const command = actionCommand<LocksWriter, Flags>({
   ],
   actions: {
     ls: { usage: '[LOCK]', run: listLocks },
-    run: { usage: 'LOCK -- COMMAND…', flags: ['shared', 'timeout'], run: runLocked },
+    run: { usage: 'LOCK -- COMMAND…', flags: ['shared', 'timeout'], isLive: () => true, run: runLocked },
   },
 })
 

@@ -1,6 +1,6 @@
 import { Argument, type ProgramCommand, type Run } from '@mosaik/cli'
 import { connectToNetwork } from '../connect.ts'
-import { displacedLines } from '../monitor/collections.ts'
+import { displacedLines, unreportedCount } from '../monitor/collections.ts'
 import type { Overview } from '../monitor/index.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -19,7 +19,7 @@ import {
   streamRows,
 } from './tables.ts'
 
-const KINDS = ['nodes', 'streams', 'functions', 'groups', 'collections'] as const
+const KINDS = ['nodes', 'streams', 'functions', 'groups', 'collections', 'databases'] as const
 type Kind = (typeof KINDS)[number]
 
 /** Time over which the rates of streams and functions are measured, ms. */
@@ -27,7 +27,7 @@ const MEASURE_MS = 1_000
 
 export const ls: ProgramCommand<{ readonly what: Kind }> = {
   name: 'ls',
-  description: 'Lists nodes, or what they offer: streams, functions, groups, collections.',
+  description: 'Lists nodes, or what they offer: streams, functions, groups, collections, databases.',
   json: 'values',
   operands: [new Argument('[what]', 'what to list').choices(KINDS).default('nodes')],
   async main(run: Run<{ readonly what: Kind }>) {
@@ -52,11 +52,17 @@ function show(overview: Overview, what: Kind, screen: Screen): void {
   else if (what === 'streams') screen.table(STREAM_COLUMNS, streamRows(overview))
   else if (what === 'functions') screen.table(FUNCTION_COLUMNS, functionRows(overview))
   else if (what === 'groups') screen.table(GROUP_COLUMNS, groupRows(overview))
+  else if (what === 'databases') showCollections({ ...overview, collections: overview.databases, databases: [] }, screen, 'DATABASE')
   else showCollections(overview, screen)
 }
 
-function showCollections(overview: Overview, screen: Screen): void {
-  screen.table(COLLECTION_COLUMNS, collectionRows(overview))
+function showCollections(overview: Overview, screen: Screen, title: string = 'COLLECTION'): void {
+  screen.table(COLLECTION_COLUMNS.with(0, { ...COLLECTION_COLUMNS[0], title }), collectionRows(overview))
+  for (const database of overview.databases) {
+    const shown = database.size - unreportedCount(database, overview)
+    if (shown < database.size)
+      screen.note(`the database ${nameOrId(database)} has ${database.size} collections; only the ${shown} largest are listed`)
+  }
   for (const collection of overview.collections) {
     const lines = displacedLines(collection)
     if (lines.length === 0) continue

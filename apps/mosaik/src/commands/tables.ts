@@ -170,6 +170,7 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
     const health = groups.find(({ id }) => id === group)?.health ?? 'unknown'
     const state = health === 'at-risk' ? 'at risk' : health
     const options = [
+      ...(collection.database === undefined ? [] : [`database ${nameOrId(collection.database)}`]),
       ...flat(definition.options),
       ...(definition.hasSecret ? ['secret'] : []),
       ...(definition.validators > 0 ? ['tickets'] : []),

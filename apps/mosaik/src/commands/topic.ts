@@ -30,7 +30,7 @@ export const topic: ProgramCommand<ActionFlags & Flags> = actionCommand<Topic, F
   ],
   actions: {
     append: { usage: '[VALUE…]', flags: ['id'], run: append },
-    read: { usage: '', flags: ['from', 'limit', 'follow'], run: read },
+    read: { usage: '', flags: ['from', 'limit', 'follow'], isLive: ({ follow }) => follow === true, run: read },
     cursors: { usage: '', run: listCursors },
     seek: { usage: 'CURSOR POSITION', run: seek },
     delete: { usage: 'CURSOR', run: deleteCursor },

@@ -1,10 +1,11 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
-import { type Collection, type Definition, MosaikError } from '@mosaik/node'
+import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { definitionOf } from '../data/collections/find.ts'
+import { findCollection } from '../data/collections/find.ts'
 import type { AnyKindName } from '../data/collections/kinds.ts'
-import { openCollection } from '../data/collections/open.ts'
+import { homeOf, openFound } from '../data/collections/open.ts'
+import { referenceOf } from '../monitor/collections.ts'
 import type { Monitor } from '../monitor/index.ts'
 import { createCollectionCache } from '../ui/collection-cache.ts'
 import { raceWaits } from '../ui/events.ts'
@@ -42,12 +43,13 @@ export const ui: ProgramCommand<UiFlags> = {
     await using cache = createCollectionCache({
       clock,
       async open(group) {
-        const found = overview.value.collections.find((collection) => collection.group === group)
+        const found = overview.value.collections.find((collection) => referenceOf(collection) === group)
         if (found?.name === undefined)
           throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because no node reports its name')
         const kind = found.kind as AnyKindName
-        const definition = definitionOf({ name: found.name, kind, group, secret: undefined }, overview.value)
-        return { kind, handle: await openCollection(client, definition as Definition<unknown, Collection<unknown>>, { signal }) }
+        const allowed = findCollection({ name: found.name, kind, group: undefined, secret: undefined }, [found])
+        const handle = await openFound(client, allowed, { secret: undefined, isLive: true, signal })
+        return { kind, handle, ...(found.database && { database: homeOf(client, handle) }) }
       },
     })
     const trends = createTrends()

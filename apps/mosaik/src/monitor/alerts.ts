@@ -3,6 +3,7 @@ import { formatBytes, formatCount, formatDuration, formatList, plural } from '..
 import { groupAdvice } from './advice.ts'
 import { functionTitle, isInTrouble } from './functions.ts'
 import { isDropping } from './streams.ts'
+import { referenceOf } from './collections.ts'
 import type { CollectionState, FunctionState, GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
 
 /**
@@ -125,7 +126,7 @@ function failedJobAlerts(collections: readonly CollectionState[]): readonly Aler
   const queues = collections.filter((each) => failedIn(each) > 0).toSorted((a, b) => failedIn(b) - failedIn(a))
   return queues.slice(0, QUEUES_NAMED).map((queue) => ({
     severity: 'warning',
-    about: { kind: 'collection', id: queue.group },
+    about: { kind: 'collection', id: referenceOf(queue) },
     title: `${titleOf(queue)} has ${plural(failedIn(queue), 'failed job')}`,
     text: "Failed jobs do not run again, and count towards the queue's capacity. Read their errors, then retry or remove them.",
   }))

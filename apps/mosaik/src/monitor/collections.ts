@@ -1,4 +1,4 @@
-import type { GroupId, PeerId } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
 import type { CollectionReport } from '@mosaik/inspect'
 import { formatCount, formatDate, formatDuration, plural } from '../terminal/units.ts'
 import { getOrCreateList } from './groups.ts'
@@ -13,7 +13,7 @@ export const JOB_STATE_ORDER: readonly (keyof JobCounts)[] = ['delayed', 'waitin
 
 interface Replica {
   readonly by: ObservedNode
-  readonly report: CollectionReport
+  readonly report: Omit<CollectionReport, 'kind'> & Pick<CollectionState, 'kind' | 'database'>
 }
 
 /**
@@ -25,14 +25,49 @@ export function collectionStates(
   groups: readonly GroupState[],
   nameOf: NameOf,
 ): readonly CollectionState[] {
-  const byGroup = new Map<GroupId, Replica[]>()
-  for (const by of observed) for (const report of by.report?.collections ?? []) getOrCreateList(byGroup, report.group).push({ by, report })
-  const states = Array.from(byGroup, ([id, replicas]) => collectionState(replicas, groups.find((group) => group.id === id)?.leader, nameOf))
-  const groupsOf = Map.groupBy(states, ({ id }) => id)
+  return statesOf(observed, groups, nameOf, ({ collections, databases = [] }) => [
+    ...collections,
+    ...databases.flatMap(({ id, name, collections: own }) => own.map((each) => ({ ...each, database: { id, name } }))),
+  ])
+}
+
+export function databaseStates(
+  observed: readonly ObservedNode[],
+  groups: readonly GroupState[],
+  nameOf: NameOf,
+): readonly CollectionState[] {
+  return statesOf(observed, groups, nameOf, ({ databases = [] }) => databases.map((each) => ({ ...each, kind: 'database' })))
+}
+
+/** Returns a text that tells a collection from all others of its network. */
+export function referenceOf({ group, id, database }: Pick<CollectionState, 'group' | 'id' | 'database'>): string {
+  return database === undefined ? group : `${group}-${id}`
+}
+
+/** Returns how many collections of a database no report lists. One that is open but was never written does not exist. */
+export function unreportedCount(database: CollectionState, { collections }: { readonly collections: readonly CollectionState[] }): number {
+  return Math.max(0, database.size - collections.filter(({ group, version }) => group === database.group && version > 0).length)
+}
+
+function statesOf(
+  observed: readonly ObservedNode[],
+  groups: readonly GroupState[],
+  nameOf: NameOf,
+  reportsIn: (report: NonNullable<ObservedNode['report']>) => readonly Replica['report'][],
+): readonly CollectionState[] {
+  const byReference = new Map<string, Replica[]>()
+  for (const by of observed)
+    for (const report of by.report === undefined ? [] : reportsIn(by.report))
+      getOrCreateList(byReference, referenceOf(report)).push({ by, report })
+  const states = Array.from(byReference.values(), (replicas) =>
+    collectionState(replicas, groups.find(({ id }) => id === replicas[0]?.report.group)?.leader, nameOf),
+  )
+  const namesakeKey = (state: CollectionState): string => (state.database === undefined ? state.id : referenceOf(state))
+  const namesakes = Map.groupBy(states, namesakeKey)
   return states
     .map((state) => ({
       ...state,
-      strangers: (groupsOf.get(state.id) ?? []).map(({ group }) => group).filter((group) => group !== state.group),
+      strangers: (namesakes.get(namesakeKey(state)) ?? []).map(({ group }) => group).filter((group) => group !== state.group),
     }))
     .toSorted(byName)
 }
@@ -40,9 +75,15 @@ export function collectionStates(
 function collectionState(replicas: readonly Replica[], leader: PeerId | undefined, nameOf: NameOf): CollectionState {
   const isLeaders = ({ by }: Replica): number => Number(by.peerId === leader)
   const [best] = replicas.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
-  const { id, kind, group, size, bytes, version, details } = best.report
+  const { id, kind, group, size, bytes, version, details, database } = best.report
   // Commands that write send this definition's retention. The default one could remove what another node wants to keep.
-  const { definition } = ([best, ...replicas].find(({ report }) => report.definition.options.retention !== undefined) ?? best).report
+  // A member of a database that has not opened a queue knows none of its settings.
+  const withAny = (...names: readonly string[]): Replica | undefined =>
+    [best, ...replicas].find(({ report }) =>
+      Object.entries(report.definition.options).some(([name, value]) => value !== undefined && names.includes(name)),
+    )
+  const { definition } = (withAny('retention') ?? (database && withAny('attempts', 'backoff', 'capacity', 'failedRetention')) ?? best)
+    .report
   const [displaced] = replicas
     .flatMap(({ report }) => report.displaced ?? [])
     .toSorted((a, b) => b.count - a.count || b.latest.length - a.latest.length)
@@ -51,6 +92,7 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
     name: replicas.find(({ report }) => report.name !== undefined)?.report.name,
     kind,
     group,
+    ...(database !== undefined && { database }),
     size,
     ...(bytes !== undefined && bytes > 0 && { bytes }),
     version: version.index,

@@ -110,7 +110,8 @@ function versions(nodes: readonly NodeState[]): Finding {
  * Finds collections and groups that have the same name on different nodes, but different options. The options are part
  * of a group's id, so those nodes are in separate groups. They never connect, and wait for each other forever.
  */
-function options({ collections, groups: all }: Overview): readonly Finding[] {
+function options({ collections: own, databases, groups: all }: Overview): readonly Finding[] {
+  const collections = [...own, ...databases]
   const split = Map.groupBy(
     collections.filter(({ strangers }) => strangers.length > 0),
     ({ id }) => id,

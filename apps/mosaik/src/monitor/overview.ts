@@ -1,5 +1,5 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
-import { collectionStates } from './collections.ts'
+import { collectionStates, databaseStates } from './collections.ts'
 import { functionStates } from './functions.ts'
 import { groupStates } from './groups.ts'
 import { byName, type NameOf, namesOf, type ObservedNode, stemOf } from './observed-node.ts'
@@ -35,6 +35,7 @@ export function buildOverview(
     streams: streamStates(observed, nameOf),
     functions: functionStates(observed, nameOf),
     collections: collectionStates(observed, groups, nameOf),
+    databases: databaseStates(observed, groups, nameOf),
     warnings: warningsOf(observed, nameInCatalog),
     replaced: Array.from(successors, ([lost, by]) => ({ name: nameInCatalog(lost.peerId), by: nameInCatalog(by.peerId) })),
     timeline,

@@ -22,6 +22,8 @@ export interface Overview {
   /** The functions of reachable nodes: those that fail or have no handler first, then by name. */
   readonly functions: readonly FunctionState[]
   readonly collections: readonly CollectionState[]
+  /** The databases, with the `kind` `database` and their number of collections as `size`. `collections` has only their largest. */
+  readonly databases: readonly CollectionState[]
   /**
    * All nodes' warnings of the last hour, the latest first. Warnings about waiting for peers or a leader are left out
    * once the wait has ended.
@@ -270,6 +272,8 @@ export interface CallEdge {
 }
 
 export interface CollectionState {
+  /** The database that holds the collection. Missing for a standalone one. */
+  readonly database?: { readonly id: StoreId; readonly name: string | undefined }
   readonly id: StoreId
   readonly name: string | undefined
   readonly kind: string

@@ -7,6 +7,8 @@ export type Handle = Collection<unknown>
 export interface CachedCollection {
   readonly kind: AnyKindName
   readonly handle: Handle
+  /** The database that this node has joined for the handle. It closes with its last handle. */
+  readonly database?: { close(): Promise<void> }
 }
 
 /** An open collection with the adapter for its kind. */
@@ -51,10 +53,20 @@ export function withAdapter({ kind, handle }: CachedCollection): OpenCollection 
 
 export function createCollectionCache({ clock, open }: CollectionCacheOptions): CollectionCache {
   const lent = new Map<string, CacheEntry>()
+  /** Opening waits for the closes of its Raft group, or it could get a database that is about to close. */
+  const closing = new Map<Promise<unknown>, string>()
+  const isSameGroup = (a: string, b: string): boolean => a.split('-')[0] === b.split('-')[0] // see `referenceOf`
   const close = async (group: string, { opening, keep }: CacheEntry): Promise<void> => {
     keep()
     lent.delete(group)
-    await opening.then(({ handle }) => handle.close()).catch(() => {})
+    const others = [...lent].flatMap(([other, each]) => (isSameGroup(other, group) ? [each.opening.catch(() => {})] : []))
+    const closed = opening.then(async ({ handle, database }) => {
+      await handle.close()
+      if (database !== undefined && (await Promise.all(others)).every((other) => other?.database !== database)) await database.close()
+    })
+    closing.set(closed, group)
+    await closed.catch(() => {})
+    closing.delete(closed)
   }
   const take = (group: string): CacheEntry => {
     const known = lent.get(group)
@@ -65,7 +77,8 @@ export function createCollectionCache({ clock, open }: CollectionCacheOptions): 
         throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open, which is the limit; close one first`)
       void close(...unused)
     }
-    const taken = { opening: open(group), users: 0, keep: () => {} }
+    const closes = [...closing].flatMap(([closed, other]) => (isSameGroup(other, group) ? [closed] : []))
+    const taken = { opening: Promise.allSettled(closes).then(() => open(group)), users: 0, keep: () => {} }
     lent.set(group, taken)
     return taken
   }

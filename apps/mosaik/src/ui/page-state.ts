@@ -1,4 +1,5 @@
 import { listAlerts } from '../monitor/alerts.ts'
+import { unreportedCount } from '../monitor/collections.ts'
 import { type CallEdge, type FunctionState, functionTitle, isFailing, isInTrouble } from '../monitor/index.ts'
 import type { Overview, StreamEdge } from '../monitor/index.ts'
 import type { Trends } from './trends.ts'
@@ -49,6 +50,7 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     omitted: {
       edges: edges.length - kept + omittedCalls,
       functions: overview.functions.length - functions.length,
+      collections: overview.databases.reduce((sum, each) => sum + unreportedCount(each, overview), 0),
       warnings: Math.max(0, warnings.length - MAX_WARNINGS),
     },
   }

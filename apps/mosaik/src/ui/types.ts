@@ -30,7 +30,7 @@ export interface PageState {
    * Numbers of items that were left out to keep this message small. `edges` counts the omitted links from a stream's
    * producer to a consumer, and from a function's caller to a handler.
    */
-  readonly omitted: { readonly edges: number; readonly functions: number; readonly warnings: number }
+  readonly omitted: { readonly edges: number; readonly functions: number; readonly collections: number; readonly warnings: number }
 }
 
 /**

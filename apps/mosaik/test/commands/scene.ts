@@ -1,5 +1,6 @@
 import { parseProgram } from '@mosaik/cli'
 import type { Logger, Network, NetworkOptions } from '@mosaik/node'
+import { IN_DATABASE, inForm } from '../../../../packages/collections/test/forms.ts'
 import { program } from '../../src/commands/index.ts'
 import { typed, type TypedOptions, type Value } from '../typed.ts'
 
@@ -56,7 +57,7 @@ export function createScene(start: Start): Scene {
     async node(label) {
       const network = await start(NETWORK, { bootstrap: [...bootstrap], about: { label } })
       bootstrap.push(...network.local.addresses)
-      return network
+      return IN_DATABASE ? Object.create(network, { collections: { value: inForm(network.collections) } }) : network
     },
     background(command, logger) {
       const stop = new AbortController()

@@ -118,6 +118,10 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
     await (await node('ann')).collections.writer(Stock).insert('bolts', 1)
     expect(await mosaik('ls collections')).toMatchObject([{ name: 'stock', kind: 'map', size: 1 }])
   },
+  async 'ls databases'({ node, mosaik }) {
+    await (await node('ann')).database('shop').writer(defineMap('orders')).insert('bolts', 1)
+    expect(await mosaik('ls databases')).toMatchObject([{ name: 'shop', size: 1, replicas: [{ name: 'ann' }] }])
+  },
 
   async 'group show'(scene, world) {
     const [, , eve] = await voters(scene, world)

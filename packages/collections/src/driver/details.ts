@@ -1,9 +1,22 @@
-/** Describes the state of Locks and Topics for operators. Each function lists at most `limit` requests or cursors. */
+/** Describes the state of Locks, WorkQueues and Topics for operators. Each function lists at most `limit` requests or cursors. */
 import type { LocksState } from '../machines/locks-state.ts'
 import type { TopicState } from '../machines/topic/state.ts'
 import type { CollectionDetails } from '../types/details.ts'
+import type { CollectionKind } from '../machines/types.ts'
+import { queueDetails } from './jobs/queue-driver.ts'
 
-export function lockDetails({ table }: LocksState, limit: number): CollectionDetails {
+const DETAILS: Partial<Record<CollectionKind, (state: never, limit: number) => CollectionDetails>> = {
+  locks: lockDetails,
+  'work-queue': queueDetails,
+  topic: topicDetails,
+}
+
+export function machineDetailsOf(kind: CollectionKind, state: unknown): { readonly details?: (limit: number) => CollectionDetails } {
+  const describe = DETAILS[kind]
+  return describe === undefined ? {} : { details: (limit) => describe(state as never, limit) }
+}
+
+function lockDetails({ table }: LocksState, limit: number): CollectionDetails {
   // The oldest requests include the holders that the listed waiters wait for, since a lock is granted in order.
   const oldest = Iterator.from(table.requests.values()).take(limit)
   const byLock = Map.groupBy(oldest, ({ name }) => name)
@@ -13,7 +26,7 @@ export function lockDetails({ table }: LocksState, limit: number): CollectionDet
   return { locks: { holding: table.held, waiting: table.requests.size - table.held, requests } }
 }
 
-export function topicDetails<T>(state: TopicState<T>, limit: number): CollectionDetails {
+function topicDetails<T>(state: TopicState<T>, limit: number): CollectionDetails {
   const { start, end } = state.log
   const all = [...state.listCursors()].sort((a, b) => a.position - b.position)
   const lagOf = (position: number): number => Math.max(0, end - position)

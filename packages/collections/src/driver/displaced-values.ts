@@ -65,7 +65,7 @@ export class DisplacedLog {
 
   /** Records and logs the values that lost to conflicting writes in one merge. */
   add(displaced: readonly (() => Displaced)[]): void {
-    const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
+    const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).flatMap(readable).map(textsOf)
     const { count = 0, latest = [] } = this.summary ?? {}
     this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
     // Put the keys on the warning's second line, so that they stay private. Through the inspect service, other nodes
@@ -78,6 +78,15 @@ export class DisplacedLog {
       displaced.length,
       keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,
     )
+  }
+}
+
+/** Leaves out a value that this node's codec cannot read. */
+function readable(copy: () => Displaced): Displaced[] {
+  try {
+    return [copy()]
+  } catch {
+    return []
   }
 }
 

@@ -2,14 +2,12 @@ import { abortable, check, type Codec, decodeCanonical } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { CollectionCommand } from '../machines/types.ts'
-import type { CollectionReplica } from './replica.ts'
+import type { CollectionReplica, Execution } from './replica.ts'
 
 /** Number and size of held writes at which all of them are sent. */
 const MAX_WRITES = 32_768
 const MAX_BYTES = 64 * 2 ** 20
 const TIMEOUT = { default: '15s' } as const
-
-export type Execution = ReturnType<CollectionReplica<unknown>['group']['execute']>
 
 /** Writes of one replica that wait before they are sent. They keep their order, and wait for at most half of their timeout. */
 export class HeldWrites {
@@ -18,6 +16,7 @@ export class HeldWrites {
   readonly #until: () => number
   #sends: (() => void)[] = []
   #bytes = 0
+  #isListening = false
   #deadline = Infinity
 
   /** `until` returns the monotonic time up to which the writes should wait. It is called again whenever the replica changes. */
@@ -25,7 +24,6 @@ export class HeldWrites {
     this.#replica = replica
     this.#until = until
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#review())
-    replica.listen(() => this.#review())
     replica.signal.addEventListener('abort', () => this.release(), { once: true })
   }
 
@@ -35,7 +33,7 @@ export class HeldWrites {
 
   /** Like `Group.execute`, but sends the command later. */
   add(command: CollectionCommand, options: CallOptions | undefined): Execution {
-    const { clock, group, machine } = this.#replica
+    const { clock, machine } = this.#replica
     const timeout = check.duration('timeout', options?.timeout, TIMEOUT)
     const codec = machine.codecs?.command as Codec<CollectionCommand>
     const encoded = codec.encode(command) // the caller may change its objects after the call
@@ -43,7 +41,7 @@ export class HeldWrites {
     const execution: Execution = new Promise((resolve) => {
       this.#sends.push(() =>
         resolve(
-          group.execute(
+          this.#replica.submit(
             { ...command, sent: decodeCanonical(encoded) as unknown[] },
             { ...options, timeout: Math.max(1, end - clock.monotonic()) },
           ),
@@ -69,5 +67,8 @@ export class HeldWrites {
     const until = Math.min(this.#deadline, this.#until())
     if (until <= this.#replica.clock.monotonic() || this.#sends.length >= MAX_WRITES || this.#bytes >= MAX_BYTES) this.release()
     else this.#alarm.ringBy(until)
+    // Most collections never hold a write, and a database may wake many at once.
+    if (!this.#isListening) this.#replica.listen(() => this.#review())
+    this.#isListening = true
   }
 }

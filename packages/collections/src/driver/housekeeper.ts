@@ -1,6 +1,6 @@
 import { Alarm } from '@mosaik/core/internal'
 import { labelOfTick, tickIdOf, type TickLabel } from '../machines/time/tick-id.ts'
-import { TICK_LIMIT, type Timekeeper } from '../machines/time/timekeeper.ts'
+import { TICK_LIMIT, type Timekeeper, type TimeView } from '../machines/time/timekeeper.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
@@ -31,7 +31,7 @@ interface Tick {
   readonly id: number
   /** Monotonic time up to which the tick counts. */
   readonly at: number
-  readonly args: readonly number[]
+  readonly args: readonly unknown[]
 }
 
 /** A new leader's work of adding the time without a leader. Calls and strong reads wait for it. */
@@ -51,7 +51,7 @@ interface CatchUp {
  */
 export class Housekeeper {
   readonly #replica: CollectionReplica<unknown>
-  readonly #time: Timekeeper
+  readonly #time: TimeView
   readonly #alarm: Alarm
   /** Id of the last tick that this member has noticed. */
   #tickId = 0
@@ -77,7 +77,7 @@ export class Housekeeper {
   /** The wait of `dated`, which the next tick ends. */
   #dating: (PromiseWithResolvers<void> & { readonly until: number }) | undefined
 
-  constructor(replica: CollectionReplica<unknown>, time: Timekeeper) {
+  constructor(replica: CollectionReplica<unknown>, keeper: Timekeeper, time: TimeView = keeper) {
     const { clock, group, signal } = replica
     this.#replica = replica
     this.#time = time
@@ -86,7 +86,7 @@ export class Housekeeper {
     this.#clocks = new WallClocks(replica)
     replica.listen(() => this.#plan())
     signal.addEventListener('abort', () => this.#dating?.resolve(), { once: true })
-    const leases = new LeaseExpiry(replica, time)
+    const leases = new LeaseExpiry(replica, keeper)
     group.office.onElected = () => {
       this.#clocks.clear()
       this.#catchUp = {}
@@ -124,7 +124,7 @@ export class Housekeeper {
   }
 
   #hasUnstarted(): boolean {
-    return this.#time.timers.waiting > 0 || this.#time.ages?.hasUnmarked === true
+    return this.#time.waiting > 0 || this.#time.hasUnmarked
   }
 
   #awaitsTime(): boolean {
@@ -141,7 +141,7 @@ export class Housekeeper {
     const time = this.#time
     this.#observe()
     if (group.office.isClosed) return this.#advanceCatchUp()
-    const isIdle = time.timers.size === 0 && time.ages === undefined && this.#label?.isFollowed !== true
+    const isIdle = !time.isTimed && this.#label?.isFollowed !== true
     if (this.#sent?.done !== undefined || isIdle || !this.#replica.isLeading) return
     this.#hasNewcomer ||= this.#bonds !== group.bonds.value
     this.#bonds = group.bonds.value
@@ -176,11 +176,11 @@ export class Housekeeper {
 
   /** Returns how long after the last tick the next one is needed, ms. `Infinity` if none is. */
   #gap(): number {
-    const { timers, ages, nextDue, now } = this.#time
+    const { waiting, hasUnmarked, nextDue, now } = this.#time
     if (!this.#isTicking()) return this.#hasUnstarted() ? 0 : Infinity
-    if (nextDue <= now || timers.waiting > TICK_LIMIT) return 0
-    if (timers.waiting > 0 || (this.#hasNewcomer && nextDue !== Infinity)) return MIN_GAP_MS
-    return Math.min(ages?.hasUnmarked === true ? MARK_GAP_MS : MAX_GAP_MS, Math.max(MIN_GAP_MS, nextDue - now))
+    if (nextDue <= now || waiting > TICK_LIMIT) return 0
+    if (waiting > 0 || (this.#hasNewcomer && nextDue !== Infinity)) return MIN_GAP_MS
+    return Math.min(hasUnmarked ? MARK_GAP_MS : MAX_GAP_MS, Math.max(MIN_GAP_MS, nextDue - now))
   }
 
   /** Takes the next step: measures the time without a leader, starts the waiting timers, fires the due ones, or opens. */
@@ -219,7 +219,7 @@ export class Housekeeper {
     const lacksSecond = !clocks.hasReading && (isShared || clocks.hasOthers)
     if (waited < (lacksSecond && !this.#hasFollowed ? SECOND_CLOCK_MS : clocks.isComplete ? 0 : ANSWER_MS)) return false
     const now = clock.monotonic()
-    if (lacksSecond) this.#unconfirmed = { origin: wall - this.#time.now, periods: this.#periods() }
+    if (lacksSecond) this.#unconfirmed = { origin: wall - this.#time.now, periods: this.#time.periods }
     else this.#backdate(wall)
     const uncounted = clocks.latest() - wall - (now - this.#tickAt)
     if (uncounted > SECOND_CLOCK_MS) logger.warn(UNCOUNTED, publicName, Math.round(uncounted / 1_000))
@@ -231,14 +231,8 @@ export class Housekeeper {
     this.#tickAt = Math.min(this.#tickAt, this.#replica.clock.monotonic() - (this.#clocks.earliest() - wall))
   }
 
-  /** Returns a number that grows whenever a period begins. */
-  #periods(): number {
-    return this.#time.timers.serial + (this.#time.ages?.end ?? 0)
-  }
-
   #nextTick(elapsed: number): Tick {
     const { clock, prng, group } = this.#replica
-    const { timers, ages } = this.#time
     const { isShared, hasReading } = this.#clocks
     const at = this.#tickAt + elapsed
     const before = this.#label?.wall ?? 0
@@ -246,14 +240,14 @@ export class Housekeeper {
     // When members stop one by one, the clock of the last one must not decide alone.
     if (isShared && !hasReading) wall = before === 0 ? 0 : Math.max(wall, before + elapsed)
     const id = tickIdOf({ wall, isShared, isFollowed: this.#hasUnstarted() }, prng.uint32(), this.#tickId)
-    return { id, at, args: [group.term, this.#tickId, id, elapsed, timers.serial, ages?.end ?? 0, wallTime(clock)] }
+    return { id, at, args: [group.term, this.#tickId, id, elapsed, ...this.#time.seen(), wallTime(clock)] }
   }
 
   #tick(): Promise<void> {
     const { clock } = this.#replica
     if (this.#unconfirmed !== undefined && this.#clocks.hasReading) {
       // A period that has begun since the downtime would end early.
-      if (this.#unconfirmed.periods === this.#periods()) this.#backdate(this.#unconfirmed.origin + this.#time.now)
+      if (this.#unconfirmed.periods === this.#time.periods) this.#backdate(this.#unconfirmed.origin + this.#time.now)
       this.#unconfirmed = undefined
     }
     const { id, at, args } = this.#nextTick(Math.floor(clock.monotonic() - this.#tickAt))

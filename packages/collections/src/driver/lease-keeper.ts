@@ -1,7 +1,8 @@
 import { type Clock, MosaikError } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { MAX_LEASES } from '../machines/time/timekeeper.ts'
-import { type CollectionReplica, isTransient, NO_TIMEOUT_MS } from './replica.ts'
+import { isTransient } from './membership.ts'
+import { type Cohort, type CollectionReplica, NO_TIMEOUT_MS } from './replica.ts'
 
 // Shares of the lease's timeout, counted from when the last confirmed renewal was sent.
 /** The next renewal is sent. */
@@ -79,6 +80,7 @@ class KeptLease implements Lease {
   readonly #replica: CollectionReplica<unknown>
   readonly #timeout: number
   readonly #isNeeded: (id: string) => boolean
+  readonly #cohort: Cohort
   readonly #ending = new AbortController()
   readonly #ready = Promise.withResolvers<void>()
   /** When the latest confirmed opening or renewal was sent. Undefined until the opening is confirmed. */
@@ -91,6 +93,7 @@ class KeptLease implements Lease {
     this.#replica = replica
     this.#timeout = timeout
     this.#isNeeded = isNeeded
+    this.#cohort = replica.cohortOf(timeout)
     this.#ready.promise.catch(() => {}) // only some holders wait for `ready`
     const { signal } = this.#ending
     replica.signal.addEventListener('abort', () => void this.end(replica.ended as Error), { signal })
@@ -122,6 +125,7 @@ class KeptLease implements Lease {
   end(reason: Error, patience: number = this.#timeout): Promise<void> | undefined {
     if (this.#ending.signal.aborted) return undefined
     this.#cancelBeat()
+    this.#cohort.delete(this)
     // If the revocation fails, the leader ends the lease after its timeout.
     const revoked = this.#replica.execute('~revoke', [this.id, wallTime(this.#replica.clock)], { timeout: patience }).then(
       () => {},
@@ -156,22 +160,37 @@ class KeptLease implements Lease {
   }
 
   #beat(): void {
-    if (!this.#isNeeded(this.id)) return void this.end(this.#lostError('it was no longer needed'))
-    if (this.signal.aborted) return
-    if (this.#since === undefined) return this.#beatIn(this.#timeout * RENEW_AT)
-    this.#beatIn(Math.min(this.#timeout * REPEAT_AFTER, this.#isReady ? this.#timeout * GIVE_UP_AT - this.#age() : Infinity))
-    const sent = this.#now()
+    const own = this.prepareRenewal()
+    if (own === undefined) return
+    const renewals = new Map([[this.id, own]])
+    for (const other of [...this.#cohort]) {
+      const confirm = other === this ? undefined : other.prepareRenewal()
+      if (confirm !== undefined) renewals.set(other.id, confirm)
+    }
     // A failed renewal is repeated at the next beat. A refused one means that the lease is gone, which `#checkListed` sees.
-    this.#replica.execute<boolean>('~renew', [this.id], { timeout: this.#timeout }).then(
-      ({ result }) => result && this.#confirm(sent),
+    this.#replica.execute<boolean>('~renew', [...renewals.keys()], { timeout: this.#timeout }).then(
+      ({ result }) => result && renewals.forEach((confirm) => confirm()),
       () => {},
     )
+  }
+
+  prepareRenewal(): (() => void) | undefined {
+    if (!this.#isNeeded(this.id)) return void this.end(this.#lostError('it was no longer needed'))
+    if (this.signal.aborted) return undefined
+    if (this.#since === undefined) {
+      this.#beatIn(this.#timeout * RENEW_AT)
+      return undefined
+    }
+    this.#beatIn(Math.min(this.#timeout * REPEAT_AFTER, this.#isReady ? this.#timeout * GIVE_UP_AT - this.#age() : Infinity))
+    const sent = this.#now()
+    return () => this.#confirm(sent)
   }
 
   #confirm(sent: Moment): void {
     if (this.#since === undefined || sent.monotonic > this.#since.monotonic) this.#since = sent
     this.#checkListed()
     if (this.signal.aborted) return
+    this.#cohort.add(this)
     const age = this.#age()
     this.#beatIn(this.#timeout * RENEW_AT - age)
     if (this.#isReady || age >= this.#timeout * FRESH_UNTIL) return

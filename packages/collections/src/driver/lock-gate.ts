@@ -18,12 +18,18 @@ const WATCH_MS = 1_000
 const DECIDE_TIMEOUT_MS = 1_000
 const RETRY_MS = 50
 
-/** Starts the work of one replica of Locks: its gate and its metrics. */
-export function driveLocks(replica: CollectionReplica<LocksState>): void {
+type GateReplica = CollectionReplica<Pick<LocksState, 'gate'>>
+
+/** Runs the gate of standalone Locks, or of all Locks of a database. */
+export function driveGate(replica: GateReplica): void {
   const gate = new LockGate(replica)
+  replica.listen(() => gate.check())
+}
+
+/** Keeps the metrics of one replica of Locks. */
+export function driveLocks(replica: CollectionReplica<LocksState>): void {
   const [held, waiting] = [replica.metrics.gauge('locks.held'), replica.metrics.gauge('locks.waiting')]
   replica.listen(() => {
-    gate.check()
     const { table } = replica.machine.state
     held.set(table.held)
     waiting.set(table.requests.size - table.held)
@@ -35,7 +41,7 @@ export function driveLocks(replica: CollectionReplica<LocksState>): void {
  * Every member keeps the observations for this decision, since it may be the next leader.
  */
 class LockGate {
-  readonly #replica: CollectionReplica<LocksState>
+  readonly #replica: GateReplica
   readonly #alarm: Alarm
   /** The lineage in which this member was last online. */
   #lineage: LineageId | undefined
@@ -53,7 +59,7 @@ class LockGate {
   /** No decision is sent before this time. */
   #retryAt = 0
 
-  constructor(replica: CollectionReplica<LocksState>) {
+  constructor(replica: GateReplica) {
     this.#replica = replica
     this.#onlineAt = replica.clock.monotonic()
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.check())
@@ -108,6 +114,9 @@ class LockGate {
     if (quorum > 1) return this.#hasSeenOpen ? 0 : this.#steadySince + MAX_LOCK_LEASE_MS
     const { term, lineage, isOpen } = machine.state.gate
     if (term === 0 || (isOpen && lineage === group.lineage)) return 0
-    return this.#parentHeardAt + (machine.time?.leases.values().reduce((longest, { timeout }) => Math.max(longest, timeout), 0) ?? 0)
+    return (
+      this.#parentHeardAt +
+      (machine.time?.leases.values().reduce((longest, { timeout }) => Math.max(longest, Math.min(timeout, MAX_LOCK_LEASE_MS)), 0) ?? 0)
+    )
   }
 }

@@ -29,7 +29,7 @@ interface OwnRequest {
   readonly lease: Lease
   readonly number: number
   readonly call: Call
-  lock?: Lock
+  lock?: GrantedLock
 }
 
 /** The requests of one Locks handle, from `acquire` until their release. */
@@ -171,7 +171,12 @@ export class LockRequests {
       return lock.end(() => new MosaikError('ERR_LEASE_LOST', `the lock ${call.name} of ${name} is lost, because ${why}`))
     }
     if (grant === undefined || lock !== undefined) return
-    request.lock = new Lock({ peer, mode: call.mode, token: grant.token }, call.name, lease, () => this.#release(lease, number))
+    request.lock = new GrantedLock(
+      { peer, mode: call.mode, token: grant.token },
+      call.name,
+      { replica: this.#replica, lease, number },
+      () => this.#release(lease, number),
+    )
     call.resolve(request.lock)
   }
 
@@ -215,29 +220,40 @@ export class LockRequests {
   }
 }
 
-class Lock implements HeldLock {
+/** Identifies the request behind a held lock. */
+interface LockSource {
+  readonly replica: CollectionReplica<LocksState>
+  readonly lease: Lease
+  readonly number: number
+}
+
+export class GrantedLock implements HeldLock {
   readonly peer: PeerId
   readonly mode: LockHolder['mode']
   readonly token: number
   readonly #name: string
-  readonly #lease: Lease
+  readonly #source: LockSource
   readonly #release: () => Promise<void>
   // Most holders never read `signal`, so the controller and its reason are created only on demand.
   #ending: AbortController | undefined
   #reason: (() => Error) | undefined
   #released: Promise<void> | undefined
 
-  constructor({ peer, mode, token }: LockHolder, name: string, lease: Lease, release: () => Promise<void>) {
+  static sourceOf(lock: unknown): LockSource | undefined {
+    return lock instanceof GrantedLock ? lock.#source : undefined
+  }
+
+  constructor({ peer, mode, token }: LockHolder, name: string, source: LockSource, release: () => Promise<void>) {
     this.peer = peer
     this.mode = mode
     this.token = token
     this.#name = name
-    this.#lease = lease
+    this.#source = source
     this.#release = release
   }
 
   get signal(): AbortSignal {
-    const { aborted, reason } = this.#lease.signal
+    const { aborted, reason } = this.#source.lease.signal
     if (aborted) this.#reason ??= () => reason as Error
     this.#ending ??= new AbortController()
     if (this.#reason !== undefined && !this.#ending.signal.aborted) this.#ending.abort(this.#reason())
@@ -262,4 +278,4 @@ class Lock implements HeldLock {
   }
 }
 
-showAs(Lock, ({ peer, mode, token }) => ({ peer, mode, token }))
+showAs(GrantedLock, ({ peer, mode, token }) => ({ peer, mode, token }))

@@ -8,7 +8,8 @@ const PREFIX = 'mosaik.collections'
  * The word that stands for each kind of collection in the metric `mosaik.collections.<word>.size`. See
  * docs/reference/metrics.md.
  */
-const NAMES: Record<CollectionKind, string> = {
+const NAMES: Record<ReplicaMetricsInit['kind'], string> = {
+  database: 'database',
   map: 'map',
   vec: 'vec',
   set: 'set',
@@ -27,7 +28,7 @@ export interface ReplicaMetricsInit {
   readonly store: StoreId
   /** The collection's name. For a collection that has a secret, the short form of its group id is used instead. */
   readonly name: string
-  readonly kind: CollectionKind
+  readonly kind: CollectionKind | 'database'
 }
 
 /** The metrics of one replica. */
@@ -51,7 +52,7 @@ export class ReplicaMetrics {
     this.#labels = labels
     metrics.gauge(`${PREFIX}.info`, { ...labels, name, kind }).set(1)
     this.#size = metrics.gauge(`${PREFIX}.${NAMES[kind]}.size`, labels)
-    this.#bytes = metrics.gauge(`${PREFIX}.bytes`, labels)
+    this.#bytes = metrics.gauge(`${PREFIX}.${kind === 'database' ? 'database.' : ''}bytes`, labels)
     this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
     this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)
     this.#displaced = metrics.counter(`${PREFIX}.displaced`, labels)

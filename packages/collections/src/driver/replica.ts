@@ -1,24 +1,26 @@
-import { closedError, createBroadcast, mapWatch, MosaikError, sleep } from '@mosaik/core'
+import { createBroadcast, mapWatch, MosaikError } from '@mosaik/core'
 import type { Broadcast, Clock, Logger, PeerId, Prng, WaitOptions, Watch, WatchSource } from '@mosaik/core'
 import { MAX_UNMEASURED, timeSlice } from '@mosaik/core/internal'
-import type { ApplyContext, CallOptions, Group, GroupEvent, LineageId } from '@mosaik/raft'
+import type { ApplyContext, CallOptions, LineageId } from '@mosaik/raft'
 import type { Part } from '../logic/values/element.ts'
-import { LineageGraph } from '../logic/lineage-graph.ts'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
 import { outcomeOf } from '../machines/reply.ts'
 import type { AppliedWrite, CollectionMachine, CollectionCommand, MachineObserver, CollectionReply } from '../machines/types.ts'
 import type { Change, Committed, Displaced, Lagged, Version } from '../types/index.ts'
 import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
-import type { MemoryBudget } from './memory-budget.ts'
+import type { JoinedGroup, Membership } from './membership.ts'
 import type { ReplicaMetrics } from './metrics.ts'
 
 /** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
 const BACKLOG = 4_096
-/** Pause before `retry` makes its next attempt, ms. */
-const RETRY_MS = 100
 /** The deadline of a command that only its signal ends, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
 const NO_LINEAGE = '0'.repeat(64) as LineageId
+
+export type Execution = ReturnType<JoinedGroup['execute']>
+
+/** Leases with the same timeout. `prepareRenewal` returns the function that confirms it, unless the lease needs none. */
+export type Cohort = Set<{ readonly id: string; prepareRenewal(): (() => void) | undefined }>
 
 export interface ReplicaInit<State> {
   /** The collection's name, as given in its definition. Used in error messages. */
@@ -29,19 +31,18 @@ export interface ReplicaInit<State> {
    */
   readonly publicName: string
   readonly machine: CollectionMachine<State>
-  readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
+  readonly membership: Membership
+  /** Changes whenever the collection or the membership does. Closing it ends the replica. */
+  readonly wakeups: WatchSource<number>
   /** This node's id. */
   readonly peer: PeerId
   /** The peers to which this node has a connection. */
   readonly connections: Watch<ReadonlySet<PeerId>>
-  /** The `quorum` with which this node has joined the group. */
-  readonly quorum: number
   readonly clock: Clock
   readonly prng: Prng
   readonly logger: Logger
   readonly metrics: ReplicaMetrics
   readonly displaced: DisplacedLog
-  readonly memory: MemoryBudget
 }
 
 /**
@@ -59,12 +60,13 @@ export function endsLeases(cause: ReplacementCause): boolean {
 }
 
 /**
- * This node's copy of a collection, shared by all its handles. It owns the state machine and the group member,
- * publishes changes, and tracks whether the state has caught up.
+ * This node's copy of a collection, shared by all its handles. It publishes the machine's changes, and sends
+ * its commands.
  */
-export class CollectionReplica<State> {
+export abstract class CollectionReplica<State> {
   readonly machine: CollectionMachine<State>
-  readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
+  readonly group: JoinedGroup
+  readonly membership: Membership
   readonly name: string
   readonly peer: PeerId
   readonly quorum: number
@@ -75,11 +77,6 @@ export class CollectionReplica<State> {
   readonly #replacements = new Set<(cause: ReplacementCause) => void>()
   /** The cause of a replacement that has not been passed to the listeners of `onReplaced` yet. */
   #replacement: ReplacementCause | undefined
-  /** The lineage to which the current state belongs. */
-  #lineage: LineageId | undefined
-  /** The log index of the current state. */
-  #index = 0
-  readonly #lineages = new LineageGraph()
   /**
    * Broadcasts the changes to the readers of `changes()`. Each change is published as a function, so that each reader
    * builds its own copy.
@@ -98,10 +95,6 @@ export class CollectionReplica<State> {
   }
   /** The parts (key, value, priority) for which a schema mismatch has already been logged. */
   readonly #misfits = new Set<Part>()
-  /** The arguments of the writes that were called before this replica knew whether a voter is full. */
-  readonly #early = new WeakSet<object>()
-  #ticks = 0
-  #isCaughtUp = false
   /**
    * True if a snapshot or merge has replaced the state, but the `reset` change has not been published yet. Publishing
    * waits until the new version is known.
@@ -110,7 +103,9 @@ export class CollectionReplica<State> {
   /** The values that lost a conflict in a merge. They will be reported in the next `reset` change. */
   #displaced: readonly (() => Displaced)[] = []
   #readers = 0
-  /** Number of loops that `untilReadable` has woken since `#ticks` was `at`. */
+  readonly #measure: () => void
+  #isMeasureDue = false
+  /** Number of loops that `untilReadable` has woken since `#wakeups` was `at`. */
   #woken = { at: 0, count: 0 }
   #ended: Error | undefined
 
@@ -118,35 +113,59 @@ export class CollectionReplica<State> {
     this.#init = init
     this.#changes = createBroadcast({ backlog: BACKLOG, clock: init.clock })
     this.machine = init.machine
-    this.group = init.group
+    this.membership = init.membership
+    this.group = init.membership.group
     this.name = init.name
     this.peer = init.peer
-    this.quorum = init.quorum
+    this.quorum = this.group.quorum
     this.clock = init.clock
     this.prng = init.prng
     this.metrics = init.metrics
-    init.memory.add(this)
-    init.group.office.onFirstSend = (command) => {
-      if (this.#early.has(command.args)) init.memory.assertRoom(this, command)
-    }
-    this.#wakeups = mapWatch(init.group.position, () => ++this.#ticks)
+    this.#measure = init.metrics.lazily(() => {
+      this.#isMeasureDue = false
+      init.metrics.size(init.machine.size, init.machine.bytes)
+    })
+    this.#wakeups = init.wakeups
     this.#wakeups.listen(() => this.#onPosition())
-    this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
+    this.#wakeups.until(() => false).catch((error: unknown) => this.end(error as Error))
     init.machine.observe(this.#observer)
-    void this.#followLineages(init.group.events())
-    // `#keepCurrent` rejects when the group ends. That error can be ignored here, because `#end` already passes it to
-    // waiting callers.
-    this.#keepCurrent(this.#ending.signal).catch(() => {})
   }
 
   get version(): Version {
     const { lineage = NO_LINEAGE, position } = this.group
-    const index = Math.min(position.value.index, this.machine.time?.changedAt ?? Infinity)
+    const index = Math.min(position.value.index, this.changedAt)
     return { lineage: index === 0 ? NO_LINEAGE : lineage, index } // the empty state is the same in every lineage
   }
 
+  /** The state, for a program's reads. */
+  get state(): State {
+    const { mismatch } = this
+    if (mismatch !== undefined) throw mismatch
+    return this.machine.state
+  }
+
+  /** The error of all reads while a database has a collection of another kind under this name. */
+  get mismatch(): Error | undefined {
+    return undefined
+  }
+
+  /** Number of times that the collection has been dropped while this replica ran. */
+  get drops(): number {
+    return 0
+  }
+
+  /** Whether a restore keeps consumers waiting. */
+  get isHeld(): boolean {
+    return false
+  }
+
+  /** Log index of the last change that readers see, or `Infinity` for the last entry. */
+  protected get changedAt(): number {
+    return this.machine.time?.changedAt ?? Infinity
+  }
+
   get isOnline(): boolean {
-    return this.#isCaughtUp && this.group.isOnline
+    return this.#ended === undefined && this.membership.isCaughtUp && this.group.isOnline
   }
 
   /** Whether this member leads, and has caught up. */
@@ -195,31 +214,29 @@ export class CollectionReplica<State> {
     addListener(this.#replacements, listener, signal)
   }
 
+  /** Calls `listener` now, and whenever `watch` changes while the replica runs. */
+  follow<T>(watch: Watch<T>, listener: () => void): void {
+    const following = mapWatch(watch, listener)
+    this.signal.addEventListener('abort', () => following.close(), { once: true })
+  }
+
   /** Calls `duty` each time this member has become the leader and has caught up. Its signal aborts when that ends. */
   whileLeading(duty: (signal: AbortSignal) => void): void {
     let office: AbortController | undefined
     this.signal.addEventListener('abort', () => office?.abort(), { once: true })
-    this.listen(() => {
+    const review = (): void => {
       if (this.isLeading === (office !== undefined)) return
       office?.abort()
       office = this.isLeading ? new AbortController() : undefined
       if (office !== undefined) duty(office.signal)
-    })
+    }
+    this.listen(review)
+    review()
   }
 
-  /**
-   * Calls `attempt` until it does not fail for a passing reason, such as a missing leader or a lost lease. Rejects with
-   * any other error, and with the reason of `signal` instead of making another attempt.
-   */
-  async retry<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    for (;;) {
-      try {
-        return await attempt()
-      } catch (error) {
-        if (!isTransient(error) || error === this.#ended) throw error
-      }
-      await sleep(this.clock, RETRY_MS, { signal })
-    }
+  /** See `Membership.retry`. */
+  retry<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    return this.membership.retry(attempt, signal)
   }
 
   /** Sends a command that may be applied twice without harm, until it has been applied. Rejects like `retry`. */
@@ -227,29 +244,41 @@ export class CollectionReplica<State> {
     return this.retry(() => this.execute<R>(method, args, { signal, timeout: NO_TIMEOUT_MS }), signal)
   }
 
-  /** Resolves when the replica includes every write that was acknowledged before this call. Rejects like `retry`. */
-  async confirmCurrent(signal: AbortSignal): Promise<void> {
-    await this.retry(() => this.group.query(null, { consistency: 'strong', signal }), signal)
-  }
-
   /** See `MemoryBudget.assertRoom`. */
-  assertRoom(command: CollectionCommand): void {
-    if (!this.#isCaughtUp) this.#early.add(command.args)
-    this.#init.memory.assertRoom(this, command)
+  abstract assertRoom(command: CollectionCommand): void
+
+  /** Passes a command of this collection to the group. */
+  abstract submit(command: CollectionCommand, options?: CallOptions): Execution
+
+  /** Returns the leases that one command renews together. */
+  cohortOf(_timeout: number): Cohort {
+    return new Set()
   }
 
   /** Sends one command on behalf of a driver. Rejects like a write. */
   async execute<R>(method: string, args: readonly unknown[], options?: CallOptions): Promise<Committed<R>> {
-    const { index, reply } = await this.group.execute({ method, args }, options)
+    const { index, reply } = await this.submit({ method, args }, options)
     return this.committed(method, index, reply)
   }
 
   /** Returns the version and result of an applied command. Throws `ERR_INVALID_DATUM` if it was refused. */
   committed<R>(method: string, index: number, reply: CollectionReply): Committed<R> {
     const outcome = outcomeOf(reply)
+    if ('code' in outcome) throw new MosaikError(outcome.code, outcome.refused)
     if ('refused' in outcome)
       throw new MosaikError('ERR_INVALID_DATUM', `the members of this collection refused the ${method}() call: ${outcome.refused}`)
-    return { version: { lineage: this.version.lineage, index }, result: this.machine.resultOf(method, outcome.result) as R }
+    const version = { lineage: this.group.lineage ?? NO_LINEAGE, index }
+    try {
+      return { version, result: this.machine.resultOf(method, outcome.result) as R }
+    } catch (error) {
+      // The write has succeeded, but this node's codec cannot read the value that it has replaced.
+      return {
+        version,
+        get result(): R {
+          throw error
+        },
+      }
+    }
   }
 
   /**
@@ -262,32 +291,9 @@ export class CollectionReplica<State> {
 
   /** Like `until`, for a program's loop. If one write wakes many loops, they take turns with timers and the network. */
   async untilReadable(holds: () => boolean, wait: WaitOptions): Promise<void> {
-    await this.#wakeups.until(holds, wait)
-    if (this.#woken.at !== this.#ticks) this.#woken = { at: this.#ticks, count: 0 }
+    await this.#wakeups.until(() => this.mismatch !== undefined || holds(), wait)
+    if (this.#woken.at !== this.#wakeups.value) this.#woken = { at: this.#wakeups.value, count: 0 }
     if (++this.#woken.count > MAX_UNMEASURED) await timeSlice(this.clock).next()
-  }
-
-  /** Returns whether the replica includes `version`, may include it later, or never will. */
-  compare(version: Version): 'reached' | 'ahead' | 'never' {
-    return this.#lineages.compare(version, { lineage: this.group.lineage, index: this.group.position.value.index })
-  }
-
-  /**
-   * Resolves when the replica includes `version`. Rejects like `until`, and with `ERR_SUPERSEDED` if the replica can
-   * never reach that version.
-   */
-  async reaches(version: Version, wait?: WaitOptions): Promise<void> {
-    const compare = (): string => this.compare(version)
-    for (;;) {
-      await this.until(() => compare() !== 'ahead', wait)
-      if (compare() === 'reached') return
-      // The wanted version seems to belong to a lineage that this replica will never reach, but that may be a false
-      // alarm. The replica may have just switched to a child lineage, which continues the old one. It learns that the
-      // two are related from an event that arrives slightly after the switch. So wait for that event, then compare
-      // again.
-      await sleep(this.#init.clock, 0, wait)
-      if (compare() === 'never') throw superseded(version, this.version)
-    }
   }
 
   /**
@@ -302,11 +308,7 @@ export class CollectionReplica<State> {
     return { changes: this.#changes.subscribe(wait), left }
   }
 
-  /** Leaves the group. */
-  async close(): Promise<void> {
-    await this.group.close()
-    this.#end(closedError(`the collection ${this.#init.name}`))
-  }
+  abstract close(): Promise<void>
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
     // Skip a write that is being applied for the second time, because it has already been published as a change. Writes
@@ -343,18 +345,16 @@ export class CollectionReplica<State> {
   }
 
   #onPosition(): void {
-    const { size, bytes } = this.machine
-    this.#init.metrics.size(size, bytes)
-    this.#init.memory.update(this, bytes)
+    if (!this.#isMeasureDue) {
+      this.#isMeasureDue = true
+      this.#measure()
+    }
     this.#publishReset()
-    const [before, cause] = [this.#lineage, this.#replacement]
-    const { index } = this.group.position.value
-    const isRewound = index < this.#index
-    this.#lineage = this.group.lineage
-    this.#index = index
+    const cause = this.#replacement
+    const { hasMoved, isRewound } = this.membership
     if (cause === undefined) return
     this.#replacement = undefined
-    const isSuperseded = cause === 'snapshot' && before !== undefined && before !== this.#lineage
+    const isSuperseded = cause === 'snapshot' && hasMoved
     for (const listener of [...this.#replacements]) listener(isSuperseded ? 'superseded' : isRewound ? 'rewound' : cause)
   }
 
@@ -368,46 +368,13 @@ export class CollectionReplica<State> {
     this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))
   }
 
-  #wake(): void {
-    this.#wakeups.set(++this.#ticks)
-  }
-
-  async #followLineages(events: AsyncIterable<GroupEvent>): Promise<void> {
-    for await (const event of events) {
-      if (event.type === 'leader') this.#wake()
-      if (event.type !== 'lineage') continue
-      this.#lineages.entered(event.lineage, event.parent, event.fork)
-      this.#wake()
-    }
-  }
-
-  /**
-   * Tracks whether this replica has caught up with the group, for as long as the replica runs. A new member may know
-   * the leader long before it has the group's state. It therefore counts as caught up only after a strong
-   * (linearizable) read has succeeded.
-   */
-  async #keepCurrent(signal: AbortSignal): Promise<void> {
-    const { group } = this.#init
-    while (this.#ended === undefined) {
-      await group.when.online({ signal })
-      await this.confirmCurrent(signal)
-      this.#isCaughtUp = true
-      this.#wake()
-      await group.when.offline({ signal })
-      this.#isCaughtUp = false
-      this.#wake()
-    }
-  }
-
-  #end(error: Error): void {
+  protected end(error: Error): void {
     if (this.#ended !== undefined) return
     this.#ended = error
-    this.#isCaughtUp = false
     this.#wakeups.close(error)
     this.#changes.close()
     this.machine.observe(undefined)
     this.#init.metrics.close()
-    this.#init.memory.remove(this)
     this.#ending.abort(error)
   }
 }
@@ -417,16 +384,4 @@ export function addListener<T>(listeners: Set<T>, listener: T, signal: AbortSign
   if (signal?.aborted === true) return
   listeners.add(listener)
   signal?.addEventListener('abort', () => listeners.delete(listener), { once: true })
-}
-
-/** Whether a call has failed in a way that another attempt may overcome. */
-export function isTransient(error: unknown): error is MosaikError {
-  return MosaikError.is(error) && ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_LEASE_LOST', 'ERR_STORAGE'].includes(error.code)
-}
-
-function superseded({ lineage, index }: Version, here: Version): MosaikError {
-  return new MosaikError(
-    'ERR_SUPERSEDED',
-    `version ${index} belongs to a Raft log (lineage ${lineage}) that has ended; the collection continues in another log (lineage ${here.lineage}); check whether the write took effect before you repeat it`,
-  )
 }

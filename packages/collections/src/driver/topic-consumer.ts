@@ -223,8 +223,8 @@ export class TopicConsumer<T> implements WorkLoop {
         next = start
         turn.failures = 0
       }
-      if (next >= end) {
-        await this.#until(() => next < this.#state.log.end || isMoved() || isOver())
+      if (next >= end || replica.isHeld) {
+        await this.#until(() => (next < this.#state.log.end && !replica.isHeld) || isMoved() || isOver())
         continue
       }
       this.#isHandling = this.#hasSeenEntries = true

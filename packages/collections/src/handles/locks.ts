@@ -34,8 +34,20 @@ export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<
   #follow(): Watch<number> {
     if (this.#wakeups !== undefined) return this.#wakeups
     const wakeups = (this.#wakeups = createWatch(0))
-    this.replica.listen(() => wakeups.set(wakeups.value + 1), this.closed)
-    this.until('the collection to close', () => false).catch((error: unknown) => wakeups.close(error as Error))
+    const ended = new AbortController()
+    const wake = (): void => {
+      if (this.closed.aborted) return
+      const { mismatch } = this.replica
+      if (mismatch === undefined) return wakeups.set(wakeups.value + 1)
+      wakeups.close(mismatch)
+      this.#wakeups = undefined
+      ended.abort()
+    }
+    this.replica.listen(wake, ended.signal)
+    this.until('the collection to close', () => ended.signal.aborted).catch((error: unknown) => {
+      wakeups.close(error as Error)
+      ended.abort()
+    })
     return wakeups
   }
 }

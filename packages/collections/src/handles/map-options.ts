@@ -1,6 +1,6 @@
 import { check, type Duration, MosaikError, optionNames, type OptionNames, type WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { CheckedLifetime } from '../machines/map/attempt.ts'
+import type { CheckedLifetime } from '../driver/map/draft.ts'
 import type { KeyRange, Lifetime, Version } from '../types/index.ts'
 
 const TTL = { min: 1, max: '36500d' } as const

@@ -58,6 +58,11 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     const pause = this.#pace.pause(this.#hasEvent())
     if (pause !== undefined) await pause
     while (!signal.aborted) {
+      const { mismatch } = this.#init.replica
+      if (mismatch !== undefined) {
+        this.#end()
+        throw mismatch
+      }
       if (!this.#hasEvent()) {
         await this.#init.replica.untilReadable(this.#hasEvent, { signal }).catch(this.#end)
         continue
@@ -94,9 +99,9 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #resume(): void {
     const [since, { replica }] = [this.#since, this.#init]
     if (since === undefined) return
-    const relation = replica.compare(since)
+    const relation = replica.membership.compare(since)
     // A replica that has caught up in another lineage will not reach the version, even if it has never heard of that lineage.
-    if (relation === 'ahead' && (!replica.isOnline || replica.version.lineage === since.lineage)) return
+    if (relation === 'ahead' && (!replica.isOnline || replica.group.lineage === since.lineage)) return
     this.#since = undefined
     // A child lineage also adopts entries that its parent never committed, so an index of the parent may name another state.
     const isComparable = since.index === 0 || since.lineage === replica.version.lineage

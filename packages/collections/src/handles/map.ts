@@ -1,14 +1,16 @@
 import { callSite, check, type Duration, MosaikError, type OptionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { Execution } from '../driver/held-writes.ts'
+import type { Execution } from '../driver/replica.ts'
 import { LeasedEntries } from '../driver/map/leased-entries.ts'
-import { transactionsOf } from '../driver/map/driver.ts'
-import type { TransactionCall } from '../driver/map/transactions.ts'
+import { driversOf } from '../driver/map/driver.ts'
+import type { TransactionCall } from '../driver/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from '../logic/keys/key-range.ts'
 import { findKeyText, keyOfText } from '../logic/keys/key-text.ts'
 import type { Stored } from '../logic/values/stored.ts'
-import { MapAttempt, type Body, type CheckedLifetime, isPromise } from '../machines/map/attempt.ts'
-import { type EntryEnding, type MapEntries, NEVER } from '../machines/map/entries.ts'
+import { Attempt, type Drafts, isPromise } from '../driver/transaction-attempt.ts'
+import { type DraftWriter, endingOf, type MapDraft } from '../driver/map/draft.ts'
+import type { TransactionMap } from '../types/database.ts'
+import { type MapEntries, NEVER } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
 import type { CollectionCommand } from '../machines/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../types/index.ts'
@@ -74,6 +76,7 @@ export class MapReaderHandle<K, V>
   watch(options?: KeyRange<K> & { since?: Version } & WaitOptions): AsyncIterable<MapEvent<K, V>> {
     const given = this.known(WATCH, check.options('options', options))
     const interval = intervalOf(given)
+    void this.replica.state // throws if the collection has another kind
     return new MapWatcher({
       replica: this.replica,
       interval: interval === ALL_KEYS ? interval : this.ordered(interval),
@@ -81,6 +84,23 @@ export class MapReaderHandle<K, V>
       signal: given.signal,
       closed: this.closed,
     })
+  }
+
+  protected override transactional(drafts: Drafts): TransactionMap<K, V> {
+    const lifetimeOf = (given: Lifetime | undefined) => checkLifetime(this.known(LIFETIME, given))
+    return {
+      get: (key) => drafts.ofMap(this.replica, driversOf(this.replica).contention).get(key),
+      insert: (key, value, lifetime) => this.writable(drafts).insert(key, value, lifetimeOf(lifetime)),
+      remove: (key) => this.writable(drafts).remove(key),
+      increment: (key, by, lifetime) => this.writable(drafts).increment(key, by === undefined ? 1 : by, lifetimeOf(lifetime)),
+    }
+  }
+
+  protected writable(_drafts: Drafts): MapDraft<K, V> {
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `a transaction cannot write through a reader of ${this.replica.name}; open it with writer()`,
+    )
   }
 
   /** Returns `options`, after a warning for each name that `names` lacks. */
@@ -91,7 +111,7 @@ export class MapReaderHandle<K, V>
 
   /** Returns `interval`. Throws `ERR_INVALID_OPTION` if the keys have no order. */
   protected ordered(interval: KeyInterval): KeyInterval {
-    if (!this.replica.machine.state.hasKeyCodec) return interval
+    if (!this.replica.machine.state.key.typing.hasCodec) return interval
     throw new MosaikError(
       'ERR_INVALID_OPTION',
       `the keys of the collection ${this.replica.name} have a codec, so they have no order; ranges need keys that are plain text or numbers`,
@@ -102,7 +122,11 @@ export class MapReaderHandle<K, V>
 export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapWriter<K, V> {
   /** Undefined until the handle first writes a leased entry. */
   #leased: LeasedEntries<K, V> | undefined
-  readonly #transactions = transactionsOf(this.replica)
+  readonly #drivers = driversOf(this.replica)
+  readonly #writer: DraftWriter = {
+    withLease: (isNeeded, options, send) => this.#withLease(isNeeded, options, send),
+    removing: (commit, isRemoved) => this.#leased?.removing(commit, () => isRemoved, true),
+  }
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
     const entry = [key, value]
@@ -164,11 +188,12 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     return rejecting(key, () => {
       checkFunction('change', change)
       const lifetime = hasLifetime(this.known(WRITE, options)) ? checkLifetime(options) : null
-      const body: Body<K, V, V | undefined> = (tx, put) => {
+      const body = (drafts: Drafts): V | undefined => {
+        const tx = this.writable(drafts)
         const next = change(tx.get(key))
         if (isPromise(next)) return next // the attempt refuses it
         if (next === undefined) tx.remove(key)
-        else put(key, next, lifetime)
+        else tx.insert(key, next, lifetime)
         return tx.get(key)
       }
       return this.#transact(body, key, options)
@@ -177,16 +202,26 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   transaction<R>(body: (tx: MapTransaction<K, V>) => R, options?: CallOptions): Write<R> {
     return rejecting(undefined, () => {
       checkFunction('body', body)
-      return this.#transact((tx) => body(tx), undefined, this.known(TRANSACTION, options))
+      const run = (drafts: Drafts): R => {
+        const { get, insert, remove } = this.transactional(drafts)
+        return body({ get, insert, remove })
+      }
+      return this.#transact(run, undefined, this.known(TRANSACTION, options))
     })
   }
 
   protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
-    return this.#transactions.execute(command, options)
+    return this.#drivers.contention.execute(command, options, this.#drivers.transactions.isInBody)
+  }
+
+  protected override writable(drafts: Drafts): MapDraft<K, V> {
+    const draft = drafts.ofMap(this.replica, this.#drivers.contention)
+    draft.writer ??= this.#writer
+    return draft
   }
 
   protected override drain(): undefined {
-    this.#transactions.rightOfWay.release()
+    this.#drivers.contention.rightOfWay.release()
   }
 
   protected override needsLease(id: string): boolean {
@@ -212,34 +247,23 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     return ofWrite(this.#leased.write(send, options?.signal))
   }
 
-  #transact<R>(body: Body<K, V, R>, given: unknown, options: CallOptions | undefined): Write<R> {
+  #transact<R>(body: (drafts: Drafts) => R, given: unknown, options: CallOptions | undefined): Write<R> {
     const { replica, closed } = this
-    const call: TransactionCall<K, V, R> = {
+    const call: TransactionCall<R> = {
       timeout: check.duration('timeout', options?.timeout, TIMEOUT),
       signal: options?.signal,
       site: callSite(this.#transact),
       attempt: () => {
         if (replica.ended !== undefined) throw replica.ended
         for (const signal of [closed, call.signal]) signal?.throwIfAborted()
-        return new MapAttempt(replica.machine.state, body, (lifetime) => checkLifetime(this.known(LIFETIME, lifetime)))
+        return new Attempt(body)
       },
-      commit: ({ writes }, reads, turn, limits) =>
-        this.#withLease(
-          writes.values().some(({ lifetime }) => lifetime?.lease === true),
-          limits,
-          (lease) => {
-            const list = Array.from(writes, ([text, { value, lifetime }]) => ({
-              text,
-              value,
-              ending: lifetime && endingOf(lifetime, lease),
-            }))
-            const commit = this.send<boolean>('transaction', [reads, list, ...turn], given, limits)
-            this.#leased?.removing(commit, () => (text) => writes.has(text) && writes.get(text)?.value === undefined, true)
-            return commit
-          },
-        ),
+      commit: ([part], limits, isRetry) => {
+        if (isRetry) this.#drivers.contention.retries.add(limits)
+        return this.send<boolean>('transaction', part?.command.args ?? [], given, limits)
+      },
     }
-    return ofWrite(this.#transactions.run(call))
+    return ofWrite(this.#drivers.transactions.run(call))
   }
 
   #matcher(keys: readonly K[]): (text: string) => boolean {
@@ -256,10 +280,6 @@ function rejecting<R>(given: unknown, start: () => Write<R>): Write<R> {
   } catch (error) {
     return ofWrite(Promise.reject(attachInput(error, given) as Error))
   }
-}
-
-function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: string | null): EntryEnding {
-  return [ttl, isLeased ? lease : null]
 }
 
 function checkFunction(name: string, given: unknown): void {

@@ -1,14 +1,16 @@
 import { check, MosaikError, optionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
 import { bindContext, timeSlice } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
-import { type Execution, HeldWrites } from '../driver/held-writes.ts'
-import type { CollectionReplica } from '../driver/replica.ts'
+import { HeldWrites } from '../driver/held-writes.ts'
+import type { CollectionReplica, Execution } from '../driver/replica.ts'
+import type { Drafts } from '../driver/transaction-attempt.ts'
 import { type EntryHandler, publicCursorName, TopicConsumer, warnBeyondEnd } from '../driver/topic-consumer.ts'
 import type { GivenRetention } from '../logic/retention.ts'
 import { isTimedEntry } from '../machines/topic/snapshot.ts'
 import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from '../machines/topic/state.ts'
 import type { CollectionCommand } from '../machines/types.ts'
 import type { Change, TopicEntry, TopicReader, TopicWriter, WorkLoop, Write } from '../types/index.ts'
+import type { TransactionTopic } from '../types/database.ts'
 import type { TopicConsumeOptions } from '../types/topic.ts'
 import { CollectionHandle, type HandleContext } from './collection.ts'
 
@@ -16,6 +18,7 @@ type ReadOptions = { from?: number; to?: number } & WaitOptions
 
 const READ = optionNames<ReadOptions>('read', { from: true, to: true, signal: true })
 const CONSUME = optionNames<TopicConsumeOptions<unknown>>('consume', { from: true, attempts: true, onFailure: true })
+const APPEND = optionNames<{ id?: string }>('append in a transaction', { id: true })
 const POSITION = { min: 0, default: undefined }
 
 /** For each replica, the writes that wait until it has caught up. */
@@ -41,12 +44,12 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
 
   async *#read(from: number | undefined, to: number, given: AbortSignal | undefined): AsyncGenerator<TopicEntry<T>, undefined> {
     const { replica } = this
-    const { state } = replica.machine
+    const { state } = replica
     const signal = given === undefined ? this.closed : AbortSignal.any([given, this.closed])
     const slice = timeSlice(replica.clock)
     // The position may come from a node that is ahead of this one. If the wait fails, the loop ends for the same reason.
     if (from !== undefined && from > state.log.end)
-      replica.confirmCurrent(signal).then(
+      replica.membership.confirmCurrent(signal).then(
         () => warnBeyondEnd(replica, from),
         () => {},
       )
@@ -58,14 +61,16 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
       const hasLeftLineage = (): boolean => version.index > 0 && version.lineage !== replica.group.lineage
       // A restore that the replica applies while it catches up, before the first entry, may be older than this call.
       let restore: number | undefined
-      const isRestored = (): boolean => state.lastRestore !== (restore ?? state.lastRestore)
+      let { drops } = replica
+      const isRestored = (): boolean => restore !== undefined && (state.lastRestore !== restore || replica.drops !== drops)
       const hasCaughtUp = (): boolean => restore === undefined && replica.isOnline
       for (let [position, missed] = [from ?? state.log.start, 0]; position < to;) {
         if (slice.isOver) await slice.next()
         signal.throwIfAborted()
-        if (hasLeftLineage()) await replica.reaches(version, { signal })
-        if (isRestored()) throw restoredError(replica.name, position)
-        if (hasCaughtUp() || position < state.log.end) restore = state.lastRestore
+        if (replica.mismatch !== undefined) throw replica.mismatch
+        if (hasLeftLineage()) await replica.membership.reaches(version, { signal })
+        if (isRestored()) throw restoredError(replica.name, position, replica.drops !== drops)
+        if (hasCaughtUp() || position < state.log.end) [restore, drops] = [state.lastRestore, replica.drops]
         if (position >= Math.min(known, state.log.end) || hasLeftLineage()) [version, known] = [replica.version, state.log.end]
         const gap = Math.min(state.log.start, to) - position
         if (gap > 0) {
@@ -152,6 +157,16 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
     return isEarly ? this.#early.add(command, options) : super.submit(command, options)
   }
 
+  protected override transactional(drafts: Drafts): TransactionTopic<T> {
+    return {
+      append: (value, options) => {
+        const { id } = check.options('options', options)
+        warnUnknownOptions(this.replica.logger, APPEND, options)
+        drafts.add(this.replica, { method: 'append', args: this.#appendArguments(value, id === undefined ? null : checkName('id', id)) })
+      },
+    }
+  }
+
   protected override needsLease(id: string): boolean {
     return this.#consumers.values().some((consumer) => consumer.needsLease(id))
   }
@@ -163,10 +178,10 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   }
 }
 
-function restoredError(name: string, position: number): MosaikError {
+function restoredError(name: string, position: number, isDropped: boolean): MosaikError {
   return new MosaikError(
     'ERR_SUPERSEDED',
-    `a backup has replaced the entries of the topic ${name} while this loop was at position ${position}, so the positions may hold other entries; read again from the start`,
+    `${isDropped ? 'a drop has removed' : 'a backup has replaced'} the entries of the topic ${name} while this loop was at position ${position}, so the positions may hold other entries; read again from the start`,
   )
 }
 

@@ -19,6 +19,8 @@ import { scheduleTimes } from '../driver/jobs/cron.ts'
 import { ResultWaiters } from '../driver/jobs/results.ts'
 import { JobWorker } from '../driver/jobs/worker.ts'
 import { wallTime } from '../driver/lease-keeper.ts'
+import type { Drafts } from '../driver/transaction-attempt.ts'
+import type { TransactionQueue } from '../types/database.ts'
 import { JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from '../logic/jobs/job.ts'
 import { jobSpec, MAX_WAIT_MS, type QueueSettings, retentionAfter, timeOption } from '../logic/jobs/settings.ts'
 import { keyTextOfBytes } from '../logic/keys/key-text.ts'
@@ -45,6 +47,13 @@ import { attachInput, CollectionHandle, type HandleContext } from './collection.
 
 type Added = Committed<boolean> & { readonly id: string }
 type BulkOptions = Parameters<WorkQueueWriter<unknown, unknown>['removeAll']>[0]
+
+interface PlannedJob {
+  readonly id: string
+  readonly spec: JobSpec
+  readonly delay: number
+  readonly at: number | null
+}
 
 const ofWrite = mustAwait('a write to a collection', ['version', 'result', 'id'])
 const BACKOFF = optionNames<NonNullable<RetryOptions['backoff']>>('backoff', { initial: true, factor: true, max: true, jitter: true })
@@ -93,11 +102,13 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   readonly #settings: QueueSettings
   readonly #workers = new Set<JobWorker>()
   #line: CapacityLine | undefined
+  /** The replica's `drops` when this handle last stored its limits. */
+  #configuredAt = -1
 
   constructor(context: HandleContext<WorkQueueState<T, R>>, settings: QueueSettings) {
     super(context)
     this.#settings = settings
-    if (settings.controls.length > 0) this.#configure()
+    this.#configure()
   }
 
   add(data: T, options?: AddOptions): Promise<Added> {
@@ -105,30 +116,27 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   async #add(data: T, options: AddOptions | undefined): Promise<Added> {
-    const { clock, prng, machine } = this.replica
+    const { clock, machine } = this.replica
     const { capacity } = this.#settings
-    const { id, spec, delay, at, timeout, signal } = this.#checked(data, () => {
+    const {
+      job: planned,
+      timeout,
+      signal,
+    } = this.#checked(data, () => {
       const given = check.options('options', options)
       warnUnknownOptions(this.replica.logger, ADD, options)
       return {
-        id: given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME }),
-        spec: this.#specOf(data, given),
-        delay: given.delay === undefined ? 0 : Math.ceil(check.duration('delay', given.delay, { max: MAX_WAIT_MS })),
-        at: given.at === undefined ? null : startTime(given, clock.now()),
+        job: this.#plan(data, given),
         timeout: given.timeout === undefined ? 15_000 : check.duration('timeout', given.timeout),
         signal: given.signal,
       }
     })
+    const { id, spec } = planned
     const deadline = clock.monotonic() + timeout
     // The caller may modify `data` while the call waits for room, so a waiting call sends the data as it is now.
     const saved = typeof spec.data === 'object' ? this.#checked(data, () => canonicalPooled(spec.data as CanonicalValue)) : undefined
     const send = (ms: number, job: JobSpec): Promise<AddReply> =>
-      this.send(
-        'add',
-        [id, job, at === null ? delay : Math.max(0, at - wallTime(clock)), capacity, ...this.#trailer(), this.#isCheckable, at],
-        data,
-        { timeout: ms, ...(signal !== undefined && { signal }) },
-      )
+      this.send('add', this.#addArguments(planned, job), data, { timeout: ms, ...(signal !== undefined && { signal }) })
     // A call does not overtake those that wait for room, unless its job is already there.
     let reply = this.#line?.isEmpty === false && machine.state.get(id) === undefined ? undefined : await send(timeout, spec)
     if (reply === undefined || reply.result === FULL) {
@@ -139,7 +147,33 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return { version: reply.version, result: reply.result === true, id }
   }
 
-  work(handler: (job: RunningJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop {
+  #plan(data: T, given: AddOptions): PlannedJob {
+    const { clock, prng } = this.replica
+    return {
+      id: given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME }),
+      spec: this.#specOf(data, given),
+      delay: given.delay === undefined ? 0 : Math.ceil(check.duration('delay', given.delay, { max: MAX_WAIT_MS })),
+      at: given.at === undefined ? null : startTime(given, clock.now()),
+    }
+  }
+
+  #addArguments({ id, delay, at }: PlannedJob, spec: JobSpec): readonly unknown[] {
+    const wait = at === null ? delay : Math.max(0, at - wallTime(this.replica.clock))
+    return [id, spec, wait, this.#settings.capacity, ...this.#trailer(), this.#isCheckable, at]
+  }
+
+  protected override transactional(drafts: Drafts): TransactionQueue<T> {
+    return {
+      add: (data, options) => {
+        warnUnknownOptions(this.replica.logger, ADD, options)
+        const job = this.#plan(data, check.options('options', options))
+        drafts.add(this.replica, { method: 'add', args: this.#addArguments(job, job.spec) })
+        return job.id
+      },
+    }
+  }
+
+  work(handler: (job: RunningJob<T, R>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop {
     this.assertActive()
     if (typeof handler !== 'function')
       throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of work() must be the function that handles a job', {
@@ -155,6 +189,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       timeout: check.duration('timeout', timeout, { min: 1, default: undefined }),
       onFailure: check.callback('onFailure', onFailure as WorkOptions<unknown>['onFailure']),
       retention: this.#settings.retention,
+      registering: () => this.#configure(),
       ended: () => void this.#workers.delete(worker),
     })
     this.#workers.add(worker)
@@ -258,12 +293,14 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return Promise.all(Array.from(this.#workers, (worker) => worker.close({ timeout }))).then(() => {})
   }
 
-  /** Stores the limits that the definition names, ahead of this handle's other commands. */
+  /** Stores the limits that the definition names, ahead of this handle's other commands, and again after a drop. */
   #configure(): void {
     const { replica, closed } = this
+    if (this.#settings.controls.length === 0 || this.#configuredAt === replica.drops) return
+    this.#configuredAt = replica.drops
     replica.executeUntilApplied('configure', [this.#settings.controls, wallTime(replica.clock)], closed).catch((error: unknown) => {
       if (!MosaikError.is(error, 'ERR_CLOSED'))
-        replica.logger.error("collection %s: the queue's limits could not be set: %o", replica.publicName, error)
+        replica.logger.error("collection %s: the queue's limits could not be set:\n%o", replica.publicName, error)
     })
   }
 
@@ -277,11 +314,12 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   get #isCheckable(): boolean {
-    return this.replica.machine.state.queue.elements.data.schema?.storesRejected !== true
+    return this.replica.machine.state.queue.elements.data.typing.schema?.storesRejected !== true
   }
 
   /** Checks a job's data and options, and converts the data to the form in which it is sent. */
   #specOf(data: T, options: JobOptions): JobSpec {
+    this.#configure()
     return jobSpec(this.replica.machine.state.queue.elements.data.accept(data), options, this.#settings)
   }
 

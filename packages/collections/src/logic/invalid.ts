@@ -33,3 +33,8 @@ export function refusalTextOf(cause: unknown): string {
 export function failureMessage(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
+
+/** The error that stops a member of a database, since skipping `what` would make its state differ from the others'. */
+export function unknownFeature(what: string): MosaikError {
+  return new MosaikError('ERR_UNSUPPORTED', `this release of Mosaik does not know ${what}; upgrade this node`)
+}

@@ -1,4 +1,3 @@
-import type { Datum } from '@mosaik/core'
 import type { SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { invalidDatum } from '../logic/invalid.ts'
 import { keyTextOfBytes } from '../logic/keys/key-text.ts'
@@ -6,13 +5,21 @@ import { NO_STAMP, type PackedStamp } from '../logic/stamps/stamp-table.ts'
 import { Stamper } from '../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../logic/structures/key-tree.ts'
 import { one, optionalOne } from '../logic/values/argument.ts'
-import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameElement } from '../logic/values/element.ts'
+import {
+  type ElementType,
+  decodeElement,
+  type Element,
+  elementOf,
+  encodeElement,
+  type ReportMisfit,
+  sameElement,
+} from '../logic/values/element.ts'
 import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { expectedOrNone } from '../logic/values/lookup.ts'
 import type { StampReader } from '../wire/stamped-state.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
-import type { CellState, CollectionKind, CollectionMachine, MachineOptions } from './types.ts'
+import type { CellState, CollectionKind, KindMachine, MachineOptions } from './types.ts'
 
 /** The key of the single item in the snapshot of a Cell or Once. */
 const KEY = new Uint8Array()
@@ -21,7 +28,7 @@ const KEY_TEXT = keyTextOfBytes(KEY)
 /**
  * Creates the state machine of a Cell, which holds one value or none. Throws `ERR_INVALID_OPTION` for an invalid type.
  */
-export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
+export function cellMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<CellState<T>> {
   return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => write(state, stamper, value, true)),
     compareExchange: method([expectedOrNone(element, () => state.value), optionalOne('next', element)], (expected, next) => {
@@ -39,7 +46,7 @@ export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): Collec
  * Creates the state machine of a Once, which keeps the first value written. Throws `ERR_INVALID_OPTION` for an invalid
  * type.
  */
-export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
+export function onceMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<CellState<T>> {
   return singleValueMachine('once', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => {
       if (state.value !== undefined) return stamper.refuse()
@@ -91,17 +98,17 @@ function singleValueMachine<T>(
   options: MachineOptions,
   element: Element<T>,
   methodsOf: (state: CellValue<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
-): CollectionMachine<CellState<T>> {
+): KindMachine<CellState<T>> {
   const state = new CellValue(element)
   const stamper = new Stamper()
   return createMachine<CellState<T>>(options, {
     kind,
     state,
-    methods: methodsOf(state, stamper, element),
+    methods: () => methodsOf(state, stamper, element),
     result: element,
-    schemaResults: element.schema === undefined || kind === 'once' ? [] : ['write', 'clear'],
+    schemaResults: kind === 'once' ? [] : ['write', 'clear'],
     stamper,
-    entries: mergeableKeyed(keyedOf(state, element)),
+    entries: () => mergeableKeyed(keyedOf(state, element)),
     size: () => (state.isEmpty ? 0 : 1),
     heapBytes: () => state.heapBytes,
     grows: ({ args }) => heapSizeOf(args.at(-1)) > state.heapBytes,

@@ -16,16 +16,30 @@ export interface GateDecision {
   readonly isOpen: boolean
 }
 
-const NO_GATE: GateDecision = { term: 0, lineage: '', isOpen: false }
+export const NO_GATE: GateDecision = { term: 0, lineage: '', isOpen: false }
 
 /** The readable state of Locks. */
 export class LocksState {
   table: LockTable = new LockTable()
-  gate: GateDecision = NO_GATE
+  #gate: GateDecision = NO_GATE
+  /** The database, whose gate applies instead. */
+  readonly #shared: { readonly gate: GateDecision } | undefined
   /** Serial of the last request. */
   serial = 0
   /** Called on this member for each grant, while its command is applied. */
   readonly onGrant: Set<(request: LockRequest) => void> = new Set()
+
+  constructor(shared?: { readonly gate: GateDecision }) {
+    this.#shared = shared
+  }
+
+  get gate(): GateDecision {
+    return this.#shared?.gate ?? this.#gate
+  }
+
+  set gate(gate: GateDecision) {
+    this.#gate = gate
+  }
 
   snapshot(): ReadonlyMap<string, readonly LockHolder[]> {
     return new HolderMap(this.table.requests.clone())
@@ -44,7 +58,7 @@ export class LocksState {
     return [
       treeSection(() => this.table.requests, requestData, build),
       valueSection(
-        () => [this.serial, this.gate.term, this.gate.lineage, this.gate.isOpen],
+        () => [this.serial, this.#gate.term, this.#gate.lineage, this.#gate.isOpen],
         (data = [0, 0, '', false]) => {
           const [serial, term, lineage, isOpen] = asArray(data, 'gate', 4, 4) as [number, number, string, boolean]
           this.serial = serial

@@ -3,7 +3,7 @@ import type { PreparedMerge } from '@mosaik/raft'
 import { Stamper } from '../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
 import { holderOf, type LockRequest } from '../logic/structures/lock-table.ts'
-import { checkedArgument, countArgument, textArgument } from '../logic/values/argument.ts'
+import { type Argument, checkedArgument, countArgument, textArgument } from '../logic/values/argument.ts'
 import { elementOf } from '../logic/values/element.ts'
 import type { LockHolder } from '../types/locks.ts'
 import { CommandScope } from './command-scope.ts'
@@ -11,9 +11,9 @@ import { type GateDecision, LocksState } from './locks-state.ts'
 import { createMachine } from './machine.ts'
 import { mergeableKeyed, treeDraft } from './merge/by-key.ts'
 import type { MergeContext } from './merge/context.ts'
-import { customMethod, housekeepingMethod, type Method } from './method.ts'
+import { creating, customMethod, housekeepingMethod, type Method } from './method.ts'
 import { leaseArgument, Timekeeper } from './time/timekeeper.ts'
-import type { CollectionMachine, MachineOptions } from './types.ts'
+import type { KindMachine, MachineOptions, PreparedPart, CollectionCommand, SharedState } from './types.ts'
 
 export const MAX_LOCK_NAME = 1_024
 /** Maximum number of requests that hold or wait in one collection. */
@@ -34,8 +34,8 @@ const LAST_TOKEN = 'token'
 export type AcquireResult = 'accepted' | 'busy' | 'undecided' | 'full' | 'no-lease'
 
 /** Creates the state machine of Locks. docs/protocol/locks.md describes its commands. */
-export function locksMachine(options: MachineOptions): CollectionMachine<LocksState> {
-  const locks = new Locks()
+export function locksMachine(options: MachineOptions): KindMachine<LocksState> {
+  const locks = new Locks(options.shared)
   const { state, stamper, scope, time } = locks
   const count = countArgument('token')
   const decode = (_: string, bytes: Uint8Array): number => count.receive(decodeCanonical(bytes))
@@ -49,14 +49,14 @@ export function locksMachine(options: MachineOptions): CollectionMachine<LocksSt
   return createMachine(options, {
     kind: 'locks',
     state,
-    methods: locks.methods(),
+    methods: () => locks.methods(),
     result: elementOf(undefined),
     schemaResults: [],
     stamper,
     scope,
     time,
-    sections: state.sections(),
-    entries: {
+    sections: () => state.sections(),
+    entries: () => ({
       ...keyed,
       holds: (entries) => entries.map(() => false),
       *merge(records, merge) {
@@ -64,7 +64,9 @@ export function locksMachine(options: MachineOptions): CollectionMachine<LocksSt
         yield
         return prepared
       },
-    },
+    }),
+    prepare: (commands) => locks.prepare(commands),
+    use: () => (state.table.requests.size > 0 ? 'a lock is held or awaited' : undefined),
     size: () => state.table.heldLocks,
     heapBytes: () => locks.tokens.heapBytes + REQUEST_BYTES * state.table.requests.size,
     // Requests have a limit of their own, and a program may need a lock to remove data.
@@ -83,31 +85,54 @@ export function locksMachine(options: MachineOptions): CollectionMachine<LocksSt
   })
 }
 
+export function gateMethod(decide: (gate: GateDecision, wall: number) => boolean): Method {
+  return housekeepingMethod(
+    [countArgument('term'), textArgument('lineage', 64), flag('isOpen'), countArgument('wall')],
+    (term, lineage, isOpen, wall) => decide({ term, lineage, isOpen }, wall),
+  )
+}
+
+function flag(name: string): Argument<boolean> {
+  return checkedArgument<boolean>(name, 'true or false', (data) => typeof data === 'boolean')
+}
+
 /** The rules of Locks. Each `wall` is the wall time of the node that sent the command, ms. */
 class Locks {
-  readonly state = new LocksState()
+  readonly state: LocksState
+  readonly #shared: SharedState | undefined
   readonly stamper = new Stamper()
   readonly scope = new CommandScope()
-  readonly time = new Timekeeper({ leaseEnded: (id, _, wall) => this.#remove(this.state.table.ofLease(id), wall) })
+  readonly time = new Timekeeper({ leaseEnded: (id, wall) => this.#remove(this.state.table.ofLease(id), wall) })
   tokens: KeyTree<number> = createKeyTree()
+
+  constructor(shared: SharedState | undefined) {
+    this.#shared = shared
+    this.state = new LocksState(shared)
+  }
+
+  /** Checks that the locks of a transaction's `holds` commands are still held. */
+  prepare(commands: readonly CollectionCommand[]): PreparedPart {
+    const isHeld = commands.every(({ args }) => this.state.table.find(args[0] as string, args[1] as number)?.grant?.isOutdated === false)
+    return isHeld ? {} : { refusal: { code: 'ERR_LEASE_LOST', refused: 'the lock is no longer held; acquire it again' } }
+  }
 
   methods(): Record<string, Method> {
     const [lease, number, wall] = [leaseArgument(), countArgument('number'), countArgument('wall')]
     const mode = checkedArgument<LockHolder['mode']>('mode', 'exclusive or shared', (data) => data === 'exclusive' || data === 'shared')
-    const flag = (name: string) => checkedArgument<boolean>(name, 'true or false', (data) => typeof data === 'boolean')
     return {
       acquire: customMethod([lease, number, textArgument('name', MAX_LOCK_NAME), mode, flag('mayWait'), wall], (...args) =>
         this.#acquire({ lease: args[0], number: args[1], name: args[2], mode: args[3] }, args[4], args[5]),
       ),
-      release: customMethod([lease, number, wall], (id, n, now) => {
-        const request = this.state.table.find(id, n)
-        if (request !== undefined) this.#remove([request], now)
-        return request !== undefined
-      }),
-      '~gate': housekeepingMethod(
-        [countArgument('term'), textArgument('lineage', 64), flag('isOpen'), wall],
-        (term, lineage, isOpen, now) => this.#decide({ term, lineage, isOpen }, now),
+      ...(this.#shared && { holds: housekeepingMethod([lease, number], (_lease, _number) => {}) }),
+      release: creating(
+        false,
+        customMethod([lease, number, wall], (id, n, now) => {
+          const request = this.state.table.find(id, n)
+          if (request !== undefined) this.#remove([request], now)
+          return request !== undefined
+        }),
       ),
+      '~gate': gateMethod((gate, now) => this.#decide(gate, now)),
     }
   }
 
@@ -122,12 +147,14 @@ class Locks {
       .find(({ key }) => key === LAST_TOKEN)
     const token = (theirs?.value && merge.decode(() => decode(LAST_TOKEN, theirs.value as Uint8Array))?.value) ?? 0
     const isHigher = token > this.#lastToken
-    if (theirs === undefined || !(isHigher || merge.isNewToUs(theirs.stamp))) return { isChanged: false, commit: () => {} }
+    const isAbsent = this.#shared !== undefined && this.#lastToken === 0
+    if (theirs === undefined || !((isHigher && !isAbsent) || merge.isNewToUs(theirs.stamp))) return { isChanged: false, commit: () => {} }
     const { table } = this.state
     const outdated = [...table.requests.values()].filter(({ grant }) => grant !== undefined && grant.token < token && !grant.isOutdated)
     const stamp = merge.table.pack(theirs.stamp.session, theirs.stamp.number, 0, true)
     const commit = (): void => {
       if (isHigher) this.tokens.set(LAST_TOKEN, token, stamp)
+      if (this.#shared !== undefined) this.#shared.token = Math.max(this.#shared.token, token)
       for (const request of outdated) table.put({ ...request, grant: request.grant && { ...request.grant, isOutdated: true } })
     }
     return { isChanged: isHigher || outdated.length > 0, commit }
@@ -182,7 +209,8 @@ class Locks {
   }
 
   #grant(waiter: LockRequest, wall: number): void {
-    const token = Math.max(this.#lastToken + 1, Math.min(wall, MAX_WALL) * TOKENS_PER_MS)
+    const token = Math.max(this.#lastToken + 1, (this.#shared?.token ?? 0) + 1, Math.min(wall, MAX_WALL) * TOKENS_PER_MS)
+    if (this.#shared !== undefined) this.#shared.token = token
     this.stamper.set(this.tokens, LAST_TOKEN, token)
     const request = { ...waiter, grant: { token, index: this.scope.context.index, isOutdated: false } }
     this.state.table.put(request)

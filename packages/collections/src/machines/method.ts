@@ -10,6 +10,8 @@ export interface Method {
   readonly level?: number
   /** Number of arguments in the form that members know below `level`. Undefined if there is no such form. */
   readonly olderLength?: number
+  /** See `KindMachine.creates`. By default all methods do, except for housekeeping. */
+  readonly creates?: boolean | ((args: readonly unknown[]) => boolean)
 }
 
 type Arguments<A extends readonly unknown[]> = { readonly [I in keyof A]: Argument<A[I]> }
@@ -40,4 +42,8 @@ export function atLevel(level: number, method: Method): Method {
  */
 export function extended(method: Method, olderLength: number): Method {
   return { ...method, level: 2, olderLength }
+}
+
+export function creating(creates: NonNullable<Method['creates']>, method: Method): Method {
+  return { ...method, creates }
 }

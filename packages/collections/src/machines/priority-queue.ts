@@ -7,6 +7,7 @@ import { createKeyTree, type KeyTree, treeReceiver, treeSource } from '../logic/
 import { lazyArray } from '../logic/structures/lazy-array.ts'
 import { type Argument, asArray, many, one, optionalOne, tuples } from '../logic/values/argument.ts'
 import {
+  convertsReads,
   type Element,
   elementOf,
   keyElementOf,
@@ -19,7 +20,7 @@ import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed } from './merge/by-key.ts'
-import type { CollectionMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
+import type { KindMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
 
 const SLOT_BYTES = 56
 
@@ -36,7 +37,7 @@ interface Elements<P, K, V> {
 export function priorityQueueMachine<P, K, V>(
   options: MachineOptions & { readonly capacity?: number | undefined },
   types: PriorityQueueTypes<P, K, V> = {},
-): CollectionMachine<PriorityQueueState<P, K, V>> {
+): KindMachine<PriorityQueueState<P, K, V>> {
   const capacity = check.integer('capacity', options.capacity, { min: 1, default: undefined })
   const elements = { priority: priorityElementOf(types.priority), key: keyElementOf(types.key), value: elementOf(types.value) }
   const state = new TreeQueue<P, K, V>(elements.key, elements.value, capacity)
@@ -46,11 +47,12 @@ export function priorityQueueMachine<P, K, V>(
     kind: 'priority-queue',
     variant: capacity?.toString(),
     state,
-    methods: { ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) },
+    methods: () => ({ ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) }),
     result: entryElement(elements),
-    schemaResults: elements.value.schema === undefined ? [] : ['insert', 'remove', 'popMin', 'popMax'],
+    schemaResults: ['insert', 'remove', 'popMin', 'popMax'],
+    convertsResults: () => convertsReads(elements.value) || convertsReads(elements.key),
     stamper,
-    entries: mergeableKeyed(keyedOf(state, elements)),
+    entries: () => mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
     heapBytes: () => state.trees.heapBytes,
     grows: (command) =>
@@ -251,8 +253,9 @@ function entryElement<P, K, V>({
   priority,
   key,
   value,
-}: Elements<P, K, V>): Pick<Element<QueueTuple<P, K, V>>, 'dataOf' | 'valueOf' | 'copy'> {
+}: Elements<P, K, V>): Pick<Element<QueueTuple<P, K, V>>, 'typing' | 'dataOf' | 'valueOf' | 'copy'> {
   return {
+    typing: value.typing,
     dataOf: ([p, k, v]) => [priority.dataOf(p), key.dataOf(k), value.dataOf(v)],
     valueOf: (data) => {
       const [p, k, v] = asArray(data, 'entry', 3, 3) as [CanonicalValue, CanonicalValue, CanonicalValue]
@@ -404,7 +407,7 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
    * application, which could then modify the replicated state.
    */
   entry(slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined {
-    return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]
+    return slot && [slot.priority, this.#key.receive(keyOfText(slot.text)), slot.value]
   }
 
   #read({ priority, text, value }: QueueSlot<P, V>): QueueTuple<P, K, V> {

@@ -1,10 +1,10 @@
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
 import type { Element } from '../logic/values/element.ts'
-import type { WriteOutcome, CollectionReply } from './types.ts'
+import type { Refusal, WriteOutcome, CollectionReply } from './types.ts'
 
 /** Converts between a write's result and plain data. */
-export type ResultElement = Pick<Element<never>, 'dataOf'> & Pick<Element<unknown>, 'valueOf'> & { copy(value: never): unknown }
+export type ResultElement = Pick<Element<never>, 'dataOf'> & Pick<Element<unknown>, 'typing' | 'valueOf'> & { copy(value: never): unknown }
 
 export function replyOf(result: unknown): CollectionReply {
   return typeof result === 'object' && result !== null ? { result } : (result as CollectionReply)
@@ -22,15 +22,15 @@ export function replyCodec(element: ResultElement): Codec<CollectionReply> {
   return {
     encode: (reply) => {
       const outcome = outcomeOf(reply)
-      if ('refused' in outcome) return canonicalPooled({ refused: outcome.refused })
+      if ('refused' in outcome) return canonicalPooled({ ...outcome })
       const { result } = outcome
       if (result === undefined) return canonicalPooled({})
       if (typeof result === 'number' || typeof result === 'boolean') return canonicalPooled({ result })
       return canonicalPooled({ value: element.dataOf(result as never) })
     },
     decode: (bytes) => {
-      const found = decodeCanonical(bytes) as { refused?: string; result?: number | boolean; value?: CanonicalValue }
-      if (found.refused !== undefined) return { refused: String(found.refused) }
+      const found = decodeCanonical(bytes) as Partial<Refusal> & { result?: number | boolean; value?: CanonicalValue }
+      if (found.refused !== undefined) return { refused: String(found.refused), ...(found.code && { code: found.code }) }
       return replyOf(found.value === undefined ? found.result : element.valueOf(found.value))
     },
   }

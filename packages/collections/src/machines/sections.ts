@@ -1,5 +1,6 @@
 import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { unknownFeature } from '../logic/invalid.ts'
 import { createKeyTree, type KeyTree, LENGTHS_BYTES, type PackResult, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
 
 /**
@@ -80,15 +81,15 @@ export function sourceWithSections(entries: SnapshotSource, sections: readonly S
     count: entries.count + count,
     items,
     packItems: (from, target, maxItems) => {
-      if ((from[0] ?? 0) >= FIRST_SECTION) return pack(items(from), target, 0, maxItems)
+      if ((from[0] ?? 0) >= FIRST_SECTION) return packInto(items(from), target, 0, maxItems)
       const packed = packEntries(from, target, maxItems)
-      return packed.next === undefined ? pack(items(Uint8Array.of(FIRST_SECTION)), target, packed.length, maxItems) : packed
+      return packed.next === undefined ? packInto(items(Uint8Array.of(FIRST_SECTION)), target, packed.length, maxItems) : packed
     },
   }
 }
 
 /** Writes items in the form of `SnapshotSource.packItems`, behind those in the first `filled` bytes of `target`. */
-function pack(items: Iterable<SnapshotItem>, target: Uint8Array, filled: number, maxItems: number): PackResult {
+export function packInto(items: Iterable<SnapshotItem>, target: Uint8Array, filled: number, maxItems: number): PackResult {
   const view = new DataView(target.buffer, target.byteOffset, target.length)
   let [length, count] = [0, 0]
   for (; length < filled; count++) length += LENGTHS_BYTES + view.getUint32(length) + view.getUint32(length + 4)
@@ -104,19 +105,21 @@ function pack(items: Iterable<SnapshotItem>, target: Uint8Array, filled: number,
   return { length, next: undefined }
 }
 
-/** The inverse of `sourceWithSections`. It commits the sections in their order, and then the entries. */
+/** The inverse of `sourceWithSections`. It commits the sections in their order, and then the entries. With `isStrict`, an unknown section throws. */
 export function receiverWithSections(
   entries: SnapshotReceiver,
   sections: readonly Section[],
   dropped: (count: number) => void,
+  isStrict: boolean = false,
 ): SnapshotReceiver {
-  if (sections.length === 0) return entries
+  if (sections.length === 0 && !isStrict) return entries
   const receivers = sections.map((section) => section.receiver(dropped))
   return {
     add: (items) => {
       if ((items.at(-1)?.[0][0] ?? 0) < FIRST_SECTION) return entries.add(items)
       for (const [key, value] of items) {
         const receiver = receivers[(key[0] ?? 0) - FIRST_SECTION]
+        if (isStrict && (key[0] ?? 0) >= FIRST_SECTION + sections.length) throw unknownFeature(`section ${key[0]} of a snapshot`)
         if (receiver === undefined) entries.add([[key, value]])
         else receiver.add([[key.subarray(1), value]])
       }

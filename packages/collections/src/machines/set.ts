@@ -1,16 +1,16 @@
-import { type Datum, showAs } from '@mosaik/core'
+import { showAs } from '@mosaik/core'
 import { findKeyText, hasKey, keyOfText, keyText } from '../logic/keys/key-text.ts'
 import { Stamper } from '../logic/stamps/stamper.ts'
 import { createKeyTree, NO_BYTES, type KeyTree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
 import { many, one } from '../logic/values/argument.ts'
-import { type Element, keyElementOf, receiveElement } from '../logic/values/element.ts'
+import { type ElementType, type Element, keyElementOf, receiveElement } from '../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
-import type { CollectionMachine, MachineOptions, SetState } from './types.ts'
+import type { KindMachine, MachineOptions, SetState } from './types.ts'
 
 /** Creates the state machine of a Set. Throws `ERR_INVALID_OPTION` for an invalid type. */
-export function setMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<SetState<T>> {
+export function setMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<SetState<T>> {
   const element = keyElementOf(type, 'value')
   const state = new TreeSet<T>(createKeyTree(), element)
   const stamper = new Stamper()
@@ -26,11 +26,11 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
   return createMachine<SetState<T>>(options, {
     kind: 'set',
     state,
-    methods: methodsOf(state, stamper, element),
+    methods: () => methodsOf(state, stamper, element),
     result: element,
     schemaResults: [],
     stamper,
-    entries: mergeableKeyed(keyed),
+    entries: () => mergeableKeyed(keyed),
     size: () => state.size,
     heapBytes: () => state.tree.heapBytes,
     grows: (command) => ['insert', 'extend'].includes(command.method),

@@ -1,7 +1,10 @@
-import type { Datum, StoreId } from '@mosaik/core'
-import type { ApplyContext, MergingStateMachine } from '@mosaik/raft'
-import type { ReportMisfit } from '../logic/values/element.ts'
+import type { Codec, Fifo, StoreId } from '@mosaik/core'
+import type { ApplyContext, Coverage, MergingStateMachine, SnapshotSource } from '@mosaik/raft'
+import type { ElementType, ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
+import type { HistoryBudget } from '../logic/map/history.ts'
+import type { RemovalLog } from '../logic/map/renewals.ts'
+import type { GateDecision } from './locks-state.ts'
 import type { Timekeeper } from './time/timekeeper.ts'
 
 /**
@@ -13,13 +16,51 @@ export interface CollectionCommand {
   readonly args: readonly unknown[]
   /** The name and the arguments as they were sent. Set for a decoded command that has an older form, and for a held write. */
   readonly sent?: readonly unknown[] | undefined
+  /** The command's encoding, which then takes the place of `args`. */
+  readonly encoded?: Uint8Array | undefined
+  /** The command's position among those of its collection in one transaction. They all have the same stamp. */
+  readonly ordinal?: number
 }
 
 /**
  * The outcome of a write. It holds either the `result`, or in `refused` the reason why the command was invalid. A
  * refused command changes no member's state. A schema mismatch never causes a refusal.
  */
-export type WriteOutcome = { readonly result: unknown } | { readonly refused: string }
+export type WriteOutcome = { readonly result: unknown } | Refusal
+
+export interface Refusal {
+  readonly refused: string
+  /** Only databases set it. `refused` is then the whole message of the caller's error. */
+  readonly code?: 'ERR_CONFLICT' | 'ERR_FULL' | 'ERR_LEASE_LOST' | 'ERR_MACHINE_MISMATCH'
+}
+
+/** A collection's verdict on its part of a database's transaction. */
+export interface PreparedPart {
+  /** The commands to apply if no part objects. None of them can be refused. */
+  readonly writes?: readonly CollectionCommand[]
+  readonly refusal?: Refusal
+  /** Whether something that the transaction has read has changed. */
+  readonly isConflict?: boolean
+  /** Called if nothing is applied to this collection. `isFinal` is false if the caller will try again. */
+  skipped?(isFinal: boolean): void
+}
+
+/** What the collections of a database have in common. */
+export interface SharedState {
+  /** The clock and the leases. */
+  readonly time: Timekeeper
+  gate: GateDecision
+  /** The last fencing token, and the last serial of an attempt. */
+  token: number
+  attempt: number
+  /** Whether a restore keeps workers, consumers and schedules waiting. */
+  readonly isHeld: boolean
+  // The following is not replicated.
+  /** The machines that keep their methods, until `rest` is called. */
+  readonly active: Fifo<{ rest(): void }>
+  readonly history: HistoryBudget
+  readonly removals: RemovalLog
+}
 
 /**
  * The reply to a command. A primitive result is not wrapped in `{ result }`. That is cheaper, because a group stores a
@@ -72,7 +113,6 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
  * Applying a command never depends on the application's schemas, because they may differ between members.
  */
 export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
-  readonly kind: CollectionKind
   /**
    * The readable state, with all commands that this node has applied. The object stays the same as its content changes.
    */
@@ -95,6 +135,27 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
   observe(observer: MachineObserver | undefined): void
 }
 
+/** The machine of one of the nine kinds, with what a database needs to hold it. */
+export interface KindMachine<State> extends CollectionMachine<State> {
+  readonly kind: CollectionKind
+  /** Like the methods `stamps` and `receiver` of `merging`, which is built at each use. */
+  stamps(): SnapshotSource
+  readonly stampedReceiver: CollectionMachine<State>['merging']['receiver']
+  readonly commands: Codec<CollectionCommand>
+  /** Whether the last command has changed what readers see. */
+  readonly isTouched: boolean
+  readonly isObserved: boolean
+  /** What prevents a drop, such as `a lock is held`. */
+  readonly use: string | undefined
+  readonly applyStamped: CollectionMachine<State>['merging']['apply']
+  /** Records that the write with this stamp removes all entries. */
+  coverAll(session: string, number: number, coverage: Coverage): void
+  /** Whether a command brings a missing collection into existence. */
+  creates(command: CollectionCommand): boolean
+  /** Checks the collection's part of the transaction at `index`, and changes nothing. Throws `ERR_INVALID_DATUM`. */
+  prepare(commands: readonly CollectionCommand[], index: number): PreparedPart
+}
+
 /**
  * The options that the state machine of every collection takes. The id of the collection's Raft group is derived from
  * these options, together with the kind of collection.
@@ -102,15 +163,17 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
 export interface MachineOptions {
   readonly id: StoreId
   readonly version?: number | undefined
+  /** Given for a collection of a database. */
+  readonly shared?: SharedState
 }
 
 export interface MapTypes<K, V> {
-  readonly key?: Datum<K> | undefined
-  readonly value?: Datum<V> | undefined
+  readonly key?: ElementType<K>
+  readonly value?: ElementType<V>
 }
 
 export interface PriorityQueueTypes<P, K, V> extends MapTypes<K, V> {
-  readonly priority?: Datum<P> | undefined
+  readonly priority?: ElementType<P>
 }
 
 /**

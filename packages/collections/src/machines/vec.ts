@@ -1,32 +1,39 @@
-import type { Datum } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { Stamper } from '../logic/stamps/stamper.ts'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
 import { Sequence, SequenceBuilder } from '../logic/structures/sequence.ts'
 import { integerArgument, many, one } from '../logic/values/argument.ts'
-import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameAs } from '../logic/values/element.ts'
+import {
+  type ElementType,
+  decodeElement,
+  type Element,
+  elementOf,
+  encodeElement,
+  type ReportMisfit,
+  sameAs,
+} from '../logic/values/element.ts'
 import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { firstIndex, indexKey } from '../wire/index-key.ts'
 import type { StampReader } from '../wire/stamped-state.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { mergeableVec } from './merge/vec.ts'
-import type { CollectionMachine, MachineOptions, VecState } from './types.ts'
+import type { KindMachine, MachineOptions, VecState } from './types.ts'
 
 const ELEMENT_BYTES = 16
 
 /** Creates the state machine of a Vec. Throws `ERR_INVALID_OPTION` for an invalid type. */
-export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<VecState<T>> {
+export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<VecState<T>> {
   const element = elementOf(type)
   const state = new SequenceVec(element)
   const stamper = new Stamper()
   return createMachine<VecState<T>>(options, {
     kind: 'vec',
     state,
-    methods: { ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) },
+    methods: () => ({ ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) }),
     result: element,
-    schemaResults: element.schema === undefined ? [] : ['popBack', 'popFront', 'remove', 'set'],
+    schemaResults: ['popBack', 'popFront', 'remove', 'set'],
     stamper,
-    entries: mergeableVec(state, element),
+    entries: () => mergeableVec(state, element),
     size: () => state.length,
     heapBytes: () => ELEMENT_BYTES * state.length + state.valueBytes,
     grows: ({ method: name, args: [index, value] }) =>
@@ -208,8 +215,8 @@ class SequenceVec<T> implements VecState<T> {
   }
 
   indexOf(value: T): number {
-    const { schema } = this.#element
-    const isSame = schema === undefined ? sameAs(this.#element, value) : schema.matcher(value)
+    const { schema } = this.#element.typing
+    const isSame = schema === undefined ? sameAs(this.#element, value, this.#element.dataOfGiven) : schema.matcher(value)
     let start = 0
     for (const leaf of this.sequence.leaves()) {
       const found = leaf.findIndex(isSame)

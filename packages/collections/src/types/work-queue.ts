@@ -123,7 +123,9 @@ export interface ActiveJob<T> {
 }
 
 /** The argument of a handler. It extends `ActiveJob`, so that a test that builds an `ActiveJob` needs no `postpone`. */
-export interface RunningJob<T> extends ActiveJob<T> {
+export interface RunningJob<T, R = never> extends ActiveJob<T> {
+  /** Gives `tx.complete` the type of the result. It exists only for the compiler. */
+  readonly '~complete'?: (result: R) => void
   /** Returns an error for the handler to throw. The job then starts again after `duration`, and this attempt does not count. */
   postpone(duration: Duration): Error
 }
@@ -179,7 +181,7 @@ export interface WorkQueueWriter<T, R, Input = never> extends WorkQueueReader<T,
    *
    * The worker gets jobs once this node has caught up. A job that this node's schema rejects waits for another worker.
    */
-  work(handler: (job: RunningJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop
+  work(handler: (job: RunningJob<T, R>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop
   /** Keeps all workers from starting jobs until `resume`. Active jobs finish, and `add` works. Returns false if already paused. */
   pause(options?: CallOptions): Write<boolean>
   /** Ends a pause. Returns false if the queue was not paused. */

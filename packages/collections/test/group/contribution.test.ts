@@ -5,6 +5,7 @@ import type { LogStore } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { defineMap, defineVec } from '../../src/index.ts'
 import type { Collection, MapWriter } from '../../src/index.ts'
+import { IN_DATABASE } from '../forms.ts'
 import { CollectionWorld, outcome } from './world.ts'
 import type { Node } from './world.ts'
 
@@ -62,9 +63,9 @@ async function halfway(world: CollectionWorld, continuing: Collection<unknown>, 
     () => member.group.lineage === continuing.group.lineage,
     () => 'the member joins',
   )
-  const { index } = continuing.version
+  const { index } = continuing.group.position.value
   await world.until(
-    () => continuing.version.index >= index + FILES / 4,
+    () => continuing.group.position.value.index >= index + FILES / 4,
     () => 'pieces arrive',
   )
 }
@@ -215,13 +216,14 @@ it('values that the lineage holds are not sent, and a state that adds nothing is
       () => 'the member joins',
     )
     for (const node of nodes.slice(0, 2)) narrow(world, [nodes[2]!], node)
-    const [index, since] = [a!.version.index, world.sim.now]
+    const [index, since] = [a!.group.position.value.index, world.sim.now]
     await world.together(a!, c!)
-    const cost = { ms: world.sim.now - since, entries: a!.version.index - index }
+    const cost = { ms: world.sim.now - since, entries: a!.group.position.value.index - index }
     await world.pass(3_000)
     return cost
   }
-  expect((await merge(async () => {})).entries).toBeLessThan(3)
+  // Each lineage of a database writes the gate of its locks, so its keys are always sent.
+  expect((await merge(async () => {})).entries).toBeLessThan(IN_DATABASE ? FILES + 5 : 3)
   expect((await merge(() => world.run(c!.insert('new', 'value')))).ms).toBeLessThan(2_000)
   expect(a!.get('new')).toBe('value')
 })

@@ -40,7 +40,7 @@ async function conflict(secret?: string) {
     kept: prices.get('k1') as Value,
     lists: changes.flatMap((change) => (change.type === 'reset' && change.displaced !== undefined ? [change.displaced] : [])),
     warnings: warnings.filter((text) => text.includes('displaced')),
-    metric: /^mosaik_collections_displaced\S* (\d+)/m.exec(node.endpoint.metrics.text())?.[1],
+    metric: /^mosaik_collections_displaced\S* ([1-9]\d*)/m.exec(node.endpoint.metrics.text())?.[1],
     summary: node.collections.describe()[0]?.displaced,
   }))
 }

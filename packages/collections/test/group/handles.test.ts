@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { defineCell, defineMap, defineOnce } from '../../src/index.ts'
 import type { Change } from '../../src/index.ts'
+import { IN_DATABASE } from '../forms.ts'
 import { CollectionWorld } from './world.ts'
 
 const consensus = 'fast'
@@ -16,7 +17,8 @@ describe('handles of one collection on a node', () => {
   it('are one member, and read the same', async () => {
     await using world = new CollectionWorld(1)
     const [a, b] = await world.some(2)
-    const reader = a!.collections.reader(Ages)
+    // In a database, handles do not change the membership.
+    const reader = a!.collections.reader(Ages, IN_DATABASE ? { preference: 'normal' } : {})
     const writer = a!.collections.writer(Ages)
     const remote = b!.collections.writer(Ages)
     await world.together(reader, remote)
@@ -38,6 +40,7 @@ describe('handles of one collection on a node', () => {
     await world.together(stays, first)
     await world.run(first.insert('ada', 36))
     const closing = first.close()
+    if (IN_DATABASE) await world.run(closing) // the database closes after its last handle
     const second = a!.collections.reader(Ages)
     expect(second.size).toBe(0)
     await world.run(closing)
@@ -69,7 +72,7 @@ describe('handles of one collection on a node', () => {
     await using world = new CollectionWorld(4)
     const [a] = await world.some(1)
     const writer = a!.collections.writer(Ages)
-    await world.run(Promise.all([writer.group.when.isLeader(), writer.when.online()]))
+    await world.run(Promise.all([writer.group.when.isLeader(), writer.when.online(), writer.insert('ada', 36)]))
     expect(writer.group).toMatchObject({ leader: a!.id, isLeader: true, isOnline: true, lineage: writer.version.lineage })
     expect(writer.group.status().members).toHaveLength(1)
     expect(Object.keys(writer.group)).not.toContain('execute')

@@ -17,7 +17,8 @@ describe('a lease', () => {
     const held = await world.run(Promise.all(Array.from({ length: 100 }, (_, i) => b.locks.acquire(`lock ${i}`))))
     const { version } = b.locks
     const changes = collect(b.locks.changes())
-    expect(await entriesIn(30_750)).toBe(20)
+    await world.pass(2_250) // in a database, the first renewal also opens a session
+    expect(await entriesIn(30_000)).toBe(20)
     expect([a.locks.version, b.locks.version, held.filter(endOf), metric(a.node, 'leases.active')]).toEqual([version, version, [], 1])
     await world.run(Promise.all(held.map((lock) => lock.release())))
     await world.level(b.locks, a.locks)

@@ -3,6 +3,7 @@ import type { LogStore } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { defineMap } from '../../src/index.ts'
 import type { Change, Version } from '../../src/index.ts'
+import { IN_DATABASE } from '../forms.ts'
 import { CollectionWorld, errorOf, outcome } from './world.ts'
 
 const Prices = defineMap<string, number>('prices', undefined, { consensus: { preset: 'fast', recoveryTimeout: '5s' } })
@@ -37,7 +38,10 @@ describe('a lineage that loses a merge', () => {
     expect(events).toContainEqual(
       expect.objectContaining({
         type: 'superseded',
-        entries: [{ index: lost.version.index, command: { method: 'insert', args: ['ETH', 2] } }],
+        entries: [
+          ...(IN_DATABASE ? [expect.anything()] : []),
+          { index: lost.version.index, command: { method: 'insert', args: ['ETH', 2], ...(IN_DATABASE && { collection: 'prices' }) } },
+        ],
       }),
     )
     expect(changes[0]).toMatchObject({ type: 'reset', version: { lineage: one.group.lineage } })

@@ -31,7 +31,10 @@ async function members(world: CollectionWorld, count: number): Promise<Member[]>
 }
 
 function metric({ endpoint }: Node, name: string): number {
-  return Number(new RegExp(`^mosaik_${name}\\S* (\\d+)`, 'm').exec(endpoint.metrics.text())?.[1] ?? 0)
+  return endpoint.metrics
+    .text()
+    .matchAll(new RegExp(`^mosaik_${name}\\S* (\\d+)`, 'gm'))
+    .reduce((sum, [, value]) => sum + Number(value), 0)
 }
 
 /** Returns a member's warnings about values that do not fit. */

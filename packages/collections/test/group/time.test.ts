@@ -42,20 +42,20 @@ function itemsMachine(options: MachineOptions): CollectionMachine<Items> {
   return createMachine(options, {
     kind: 'set',
     state: { snapshot: () => [...tree.values()] },
-    methods: {
+    methods: () => ({
       add: method([countArgument('first'), countArgument('count'), countArgument('ms')], (first, count, ms) => {
         for (let item = first; item < first + count; item++) {
           stamper.set(tree, keyText(item), item)
           if (ms > 0) time.timers.set(keyText(item), ms)
         }
       }),
-    },
+    }),
     result: elementOf(undefined),
     schemaResults: [],
     stamper,
     scope,
     time,
-    entries: mergeableKeyed({ tree: () => tree, draft, encode: (item) => canonical(item), decode, displaced: undefined }),
+    entries: () => mergeableKeyed({ tree: () => tree, draft, encode: (item) => canonical(item), decode, displaced: undefined }),
     size: () => tree.size,
     heapBytes: () => 0,
     grows: () => false,

@@ -8,6 +8,7 @@ import { createGroups } from '@mosaik/raft'
 import type { Groups, JoinOptions } from '@mosaik/raft'
 import { createCollections } from '../../src/index.ts'
 import type { Collection, Collections } from '../../src/index.ts'
+import { inForm } from '../forms.ts'
 
 /** One run of a node, with all layers up to its collections. */
 export interface Node {
@@ -101,7 +102,7 @@ export class CollectionWorld implements AsyncDisposable {
     const bootstrap = this.nodes.slice(0, MAX_BOOTSTRAP).flatMap((node) => node.endpoint.addresses.slice(0, 1))
     const discovery = await createDiscovery(endpoint, { bootstrap })
     const groups = createGroups(discovery)
-    const collections = createCollections(retention === undefined ? groups : keeping(groups, retention))
+    const collections = inForm(createCollections(retention === undefined ? groups : keeping(groups, retention)))
     const node: Node = { id: endpoint.id, endpoint, discovery, groups, collections }
     this.nodes.push(node)
     return node

@@ -83,6 +83,9 @@ export function revealing<State>(machine: CollectionMachine<State>): CollectionM
   const { command, reply } = new Replica(machine).codecs
   return {
     ...machine,
+    query: () => null,
+    source: () => machine.source(),
+    receiver: () => machine.receiver(),
     codecs: { reply, command: { encode: command.encode, decode: (bytes) => machine.reveal?.(command.decode(bytes)) as CollectionCommand } },
     apply: (given, context) => reply.decode(reply.encode(machine.apply(command.decode(command.encode(given)), context))),
   }

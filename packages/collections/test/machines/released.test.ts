@@ -64,9 +64,9 @@ function encode(command: CanonicalValue): Uint8Array {
 const context = { index: 1, offset: 0, term: 1 } as ApplyContext
 
 /** What a member keeps in its sessions, as bytes. */
-function reply({ codecs, apply }: CollectionMachine<unknown>, payload: Uint8Array): string {
-  const { command, reply: replies } = codecs as { command: Codec<never>; reply: Codec<unknown> }
-  return Buffer.from(replies.encode(apply(command.decode(payload), context))).toString('hex')
+function reply(machine: CollectionMachine<unknown>, payload: Uint8Array): string {
+  const { command, reply: replies } = machine.codecs as { command: Codec<never>; reply: Codec<unknown> }
+  return Buffer.from(replies.encode(machine.apply(command.decode(payload), context))).toString('hex')
 }
 
 const stateOf = (machine: CollectionMachine<unknown>): string[] => hexOf([...machine.source().items()])

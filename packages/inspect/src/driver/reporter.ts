@@ -4,7 +4,7 @@ import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
 import { functionReports } from '../logic/calls.ts'
 import type { EventHistory } from '../logic/event-history.ts'
-import { MAX_REPORT_DETAILS } from '../logic/limits.ts'
+import { MAX_ITEMS, MAX_REPORT_DETAILS } from '../logic/limits.ts'
 import { withoutCallDetails, withoutGroupNames } from '../logic/withheld-names.ts'
 import type {
   CollectionReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
@@ -36,6 +36,10 @@ export class NodeReporter {
     const { clock } = discovery.endpoint
     const [links, disks] = await Promise.all([this.#links(), this.#disks(groups.describe())])
     const functions = this.#functions()
+    const databases = (collections.describeDatabases?.() ?? []).map(({ largest, ...database }, _, all) => ({
+      ...this.#replica(database),
+      collections: largest(Math.floor(MAX_ITEMS.collections / all.length)).map((collection) => this.#collection(collection)),
+    }))
     const warnings = (discovery.endpoint.warnings?.() ?? []).map((warning) => withoutCallDetails(warning, this.#areNamesShown))
     return {
       at: clock.now(),
@@ -45,6 +49,7 @@ export class NodeReporter {
       ...(functions.length > 0 && { functions }),
       groups: groups.describe().map((group) => this.#group(group)),
       collections: collections.describe().map((collection) => this.#collection(collection)),
+      ...(databases.length > 0 && { databases }),
       warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings, groups.describe()),
       disks,
       history: this.#history
@@ -118,7 +123,18 @@ export class NodeReporter {
     }
   }
 
-  #collection({ name, isOnline, options, displaced, details, ...collection }: CollectionDescription): CollectionReport {
+  #collection(collection: CollectionDescription): CollectionReport {
+    return { ...this.#replica(collection), kind: collection.kind }
+  }
+
+  #replica({
+    name,
+    isOnline,
+    options,
+    displaced,
+    details,
+    ...collection
+  }: Omit<CollectionDescription, 'kind'>): Omit<CollectionReport, 'kind'> {
     const { version, consensus, sync, capacity, secret, requireTicket, retention, attempts, backoff } = options
     const validators = [requireTicket ?? []].flat().length
     const isPublic = secret === undefined && validators === 0

@@ -9,6 +9,7 @@ export const MAX_ITEMS: Readonly<Record<ListName, number>> = {
   functions: 256,
   groups: 256,
   collections: 256,
+  databases: 256,
   warnings: 100,
   disks: 16,
 }
@@ -35,6 +36,14 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
     ...(report.functions !== undefined && { functions: cut('functions', report.functions).map((each) => withFewerPeers(each, peers)) }),
     groups: cut('groups', report.groups).map((group) => withFewerMembers(group, peers)),
     collections: cut('collections', report.collections).map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS))),
+    ...(report.databases !== undefined && {
+      databases: cut('databases', report.databases).map(({ collections, ...database }) => ({
+        ...database,
+        collections: collections
+          .slice(0, Math.floor(share * collections.length))
+          .map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS))),
+      })),
+    }),
     warnings: cut('warnings', report.warnings),
     disks: cut('disks', report.disks),
     ...(report.history !== undefined && { history: report.history.map(withShortName) }),

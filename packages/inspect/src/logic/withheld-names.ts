@@ -6,7 +6,7 @@ import type { GroupId, LoggedWarning } from '@mosaik/core'
  * matches any name, not only those of this node's open groups. That is needed because a warning may be about a group
  * that has since been closed.
  */
-const TITLE = /^(group|collection) .*?(?=(?: waits)?: )/
+const TITLE = /^(group|(?:the )?collection|database) .*?(?=(?: waits)?: | has a \w+ that | was read after | has no \w+\(\))/
 
 /**
  * Removes group and collection names from warnings, for a node that is configured not to reveal names. The names of
@@ -19,9 +19,14 @@ export function withoutGroupNames(
   // Replace the longest name first, since a shorter name may be a prefix of it.
   const named = groups.flatMap(({ id, name }) => (name === undefined ? [] : { id, name })).toSorted((a, b) => b.name.length - a.name.length)
   return warnings.map((warning) => {
-    let { text } = warning
+    // The collections of a database are no groups, but their names may begin with that of one.
+    const isKnown = (noun: string): boolean =>
+      named.some(({ name }) =>
+        [': ', ' waits: ', ' has a ', ' has no ', ' was read after '].some((rest) => warning.text.includes(`${noun} ${name}${rest}`)),
+      )
+    let text = warning.text.replace(TITLE, (title, noun: string) => (noun === 'group' || isKnown(noun) ? title : `${noun} …`))
     for (const { id, name } of named)
-      for (const noun of ['group', 'collection']) text = text.replaceAll(`${noun} ${name}`, `${noun} ${shortId(id)}`)
+      for (const noun of ['group', 'collection', 'database']) text = text.replaceAll(`${noun} ${name}`, `${noun} ${shortId(id)}`)
     return { ...warning, text: text === warning.text ? text.replace(TITLE, '$1 …') : text }
   })
 }

@@ -3,7 +3,7 @@ import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '
 import { MAX_HISTORY } from '../logic/event-history.ts'
 import { MAX_ITEMS, MAX_REPORT_DETAILS, MAX_REPORT_NAME, MAX_REPORT_PEERS, MAX_REPORT_TEXT, withinLimits } from '../logic/limits.ts'
 import type {
-  CallCounts, CallPeerReport, CallTraffic, ChannelReport, CollectionReport, DiskReport, FunctionReport, GroupReport, HistoryEvent, LinkReport,
+  CallCounts, CallPeerReport, CallTraffic, ChannelReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, HistoryEvent, LinkReport,
   MemberReport, NodeFacts, NodeReport, StreamReport, Traffic, WarningReport,
 } from '../report.ts' // prettier-ignore
 import { ReportFields, withoutUndefined } from './fields.ts'
@@ -47,6 +47,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   const omitted = Object.keys(MAX_ITEMS).map((name) => [name, report.record('omitted').amount(name)] as const)
   const history = report.list('history', MAX_HISTORY, readEvent)
   const functions = report.list('functions', MAX_ITEMS.functions, readFunction)
+  const databases = report.list('databases', MAX_ITEMS.databases, readDatabase)
   return {
     at,
     node,
@@ -55,6 +56,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     ...(functions.length > 0 && { functions }),
     groups: report.list('groups', MAX_ITEMS.groups, readGroup),
     collections: report.list('collections', MAX_ITEMS.collections, readCollection),
+    ...(databases.length > 0 && { databases }),
     warnings: report.list('warnings', MAX_ITEMS.warnings, readWarning),
     disks: report.list('disks', MAX_ITEMS.disks, readDisk),
     ...(history.length > 0 && { history }),
@@ -195,30 +197,38 @@ function readMember(member: ReportFields): MemberReport | undefined {
   )
 }
 
+function readDatabase(database: ReportFields): DatabaseReport | undefined {
+  const replica = readReplica(database)
+  return replica && { ...replica, collections: database.list('collections', MAX_ITEMS.collections, readCollection) }
+}
+
 function readCollection(collection: ReportFields): CollectionReport | undefined {
+  const [replica, kind] = [readReplica(collection), collection.oneOf('kind', KINDS)]
+  if (replica === undefined || kind === undefined) return undefined
+  const details = readDetails(collection.record('details'), kind)
+  return { ...replica, kind, ...(details !== undefined && { details }) }
+}
+
+function readReplica(collection: ReportFields): Omit<CollectionReport, 'kind'> | undefined {
   const [id, group, lineage] = [collection.id('id'), collection.id('group'), collection.record('version').id('lineage')]
-  const kind = collection.oneOf('kind', KINDS)
-  if (id === undefined || group === undefined || lineage === undefined || kind === undefined) return undefined
+  if (id === undefined || group === undefined || lineage === undefined) return undefined
   const definition = collection.record('definition')
   const options = definition.record('options')
   const consensus = options.oneOf('consensus', ['fast']) ?? options.scalars('consensus', MAX_OPTIONS)
   const nested = ['sync', 'retention', 'backoff'].map((name) => [name, options.scalars(name, MAX_OPTIONS)] as const)
   const { version, capacity, attempts } = definition.scalars('options', MAX_OPTIONS)
-  const details = readDetails(collection.record('details'), kind)
   const displaced = collection.record('displaced')
   const bytes = collection.amount('bytes')
   const count = displaced.amount('count')
   return {
     id,
     name: collection.text('name', MAX_REPORT_NAME),
-    kind,
     group,
     size: collection.amount('size'),
     ...(bytes > 0 && { bytes }),
     version: { lineage, index: collection.record('version').amount('index') },
     isCurrent: collection.flag('isCurrent'),
     ...(count > 0 && { displaced: { count, latest: displaced.list('latest', MAX_DISPLACED, readDisplaced) } }),
-    ...(details !== undefined && { details }),
     definition: {
       options: {
         ...(typeof version === 'number' && { version }),

@@ -92,6 +92,10 @@ class BondedGroupTransport implements GroupTransport {
     for (const peer of before) if (!wanted.has(peer)) this.#node.findPeer(peer)?.consider(this.#group, false)
   }
 
+  expectInterval(ms: number): void {
+    this.#group.deadlineMs = ms * this.#group.timing.maxMissed
+  }
+
   setObserver(observer: boolean): void {
     if (this.#group.left || this.#group.observer === observer) return
     this.#group.observer = observer

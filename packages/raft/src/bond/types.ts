@@ -128,6 +128,8 @@ export interface GroupTransport {
    * Replaces the previous set.
    */
   want(peers: Iterable<PeerId>): void
+  /** Waits for peers as if the group had this heartbeat interval, ms. A slower peer may set the pace of a bond. */
+  expectInterval(ms: number): void
   setObserver(observer: boolean): void
   /**
    * Returns true if this node has a link (bond) to every known node that advertises the group. Always returns false

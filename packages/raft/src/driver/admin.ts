@@ -17,7 +17,16 @@ import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { secretOf } from '../group-key.ts'
 import type { SnapshotSource } from '../types.ts'
 import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
-import { CannotLead, decodeSteerRequest, MAX_STEER_BYTES, STEER_PROTOCOL, steerProof, type SteerRequest } from '../wire/steering.ts'
+import {
+  CannotLead,
+  decodeSteerRequest,
+  ASK_PROTOCOL,
+  MAX_QUESTION_BYTES,
+  MAX_STEER_BYTES,
+  STEER_PROTOCOL,
+  steerProof,
+  type SteerRequest,
+} from '../wire/steering.ts'
 import type { GroupMember } from './member.ts'
 
 /**
@@ -45,21 +54,22 @@ export class AdminServer {
   constructor(discovery: Discovery, memberOf: (group: GroupId) => GroupMember | undefined) {
     this.#context = new PeerContext(discovery, 'mosaik:groups', SYNC_MS)
     this.#memberOf = memberOf
-    discovery.endpoint.handle(STEER_PROTOCOL, (stream) => void this.#serve(stream))
+    discovery.endpoint.handle(STEER_PROTOCOL, (stream) => void this.#serve(stream, false))
+    discovery.endpoint.handle(ASK_PROTOCOL, (stream) => void this.#serve(stream, true))
   }
 
   close(): void {
-    this.#context.endpoint.unhandle(STEER_PROTOCOL)
+    for (const protocol of [STEER_PROTOCOL, ASK_PROTOCOL]) this.#context.endpoint.unhandle(protocol)
     for (const link of this.#links) link.abort(CloseReasons.GracefulShutdown)
   }
 
-  async #serve(stream: ByteStream): Promise<void> {
+  async #serve(stream: ByteStream, isQuestion: boolean): Promise<void> {
     const { clock, logger } = this.#context
-    const link = createLink(stream, { clock, maxMessageBytes: MAX_STEER_BYTES })
+    const link = createLink(stream, { clock, maxMessageBytes: isQuestion ? MAX_QUESTION_BYTES : MAX_STEER_BYTES })
     const leave = this.#gate.enter(link.peerId)
     if (leave === undefined) return link.abort(CloseReasons.TooManyRequests)
     this.#links.add(link)
-    const answer = await this.#answer(link).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
+    const answer = await this.#answer(link, isQuestion).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
     if (answer !== CloseReasons.Success)
       logger.info(
         'an administrative request (transfer, recover or read) from %s failed: %s %s',
@@ -72,17 +82,17 @@ export class AdminServer {
     leave()
   }
 
-  async #answer(link: Link): Promise<CloseReason> {
+  async #answer(link: Link, isQuestion: boolean): Promise<CloseReason> {
     const request = decodeSteerRequest(await link.receive())
     const member = this.#memberOf(request.group)
     if (member === undefined) return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
     if (refusal !== undefined) return refusal
-    member.env.logger.info('peer %s requests the administrative action %s', link.peerId, request.action)
+    member.env.logger[isQuestion ? 'debug' : 'info']('peer %s requests the administrative action %s', link.peerId, request.action)
     try {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
-      else await sendState(link, member, request.action === 'read-stale')
+      else await sendState(link, member, request.action === 'read-stale', isQuestion)
       return CloseReasons.Success
     } catch (error) {
       if (MosaikError.is(error, 'ERR_INVALID_OPTION')) return because(CannotLead, error)
@@ -129,16 +139,20 @@ const STALL_MS = 30_000
  * the link. Unless `isStale` is set, a linearizable read first ensures that the state is up to date. Rejects with
  * `ERR_OFFLINE` or `ERR_TIMEOUT`.
  */
-async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {
+async function sendState(link: Link, member: GroupMember, isStale: boolean, isQuestion: boolean): Promise<void> {
   const { clock, host } = member.env
-  const take = (): readonly [StateHead, SnapshotSource] => {
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `the question has not arrived within ${STALL_MS} ms`)
+  const question = isQuestion ? await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), late) : undefined
+  const take = async (): Promise<readonly [StateHead, SnapshotSource]> => {
     if (member.isUnloaded)
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
     const { lineage, position } = member.view
-    const source = host.source()
-    return [{ lineage, index: position.value.index, count: source.count }, source]
+    const { index } = position.value
+    const source = question === undefined ? host.source() : await member.office.onQuestion?.(question)
+    if (source === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'this group answers no questions')
+    return [{ lineage, index, count: source.count }, source]
   }
-  const [head, source] = isStale ? take() : await member.reads.read(take, { timeout: READ_MS })
+  const [head, source] = await (isStale ? take() : member.reads.read(take, { timeout: READ_MS }))
   const stalled = (): Error =>
     new MosaikError('ERR_TIMEOUT', `the peer that requested the group's state has read nothing for ${STALL_MS} ms`)
   link.send(encodeStateHead(head))

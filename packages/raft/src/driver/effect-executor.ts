@@ -82,7 +82,7 @@ export class EffectExecutor {
         return reads.ready(effect.id)
       case 'refused':
         if (effect.id === 0) context.contributor.lost()
-        return calls.markRetry()
+        return calls.markRetry(effect.id)
       case 'read-refused':
         return reads.refused(effect.id)
       case 'prune':

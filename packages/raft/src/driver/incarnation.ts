@@ -16,7 +16,7 @@ import { encodeAppend } from '../wire/replication-codec.ts'
 import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
 import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
-import { decodeStatus, encodeStatus } from '../wire/status.ts'
+import { type AnnouncedStatus, decodeStatus, encodeStatus } from '../wire/status.ts'
 import { PeerAdmission } from './admission.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { DriverContext, Incarnation } from './context.ts'
@@ -77,6 +77,8 @@ class RunningIncarnation implements Incarnation {
   readonly id: string
   readonly membership: GroupTransport
   readonly fullPeers = new Set<PeerId>()
+  /** The peers whose heartbeats are rarer than this member's. */
+  readonly #slowPeers = new Map<PeerId, AnnouncedStatus>()
   readonly #context: IncarnationContext
   readonly #slabs = createSlabAllocator()
   readonly #gaps = new LostProposals()
@@ -170,7 +172,7 @@ class RunningIncarnation implements Incarnation {
   }
 
   announce(isUrgent?: boolean): void {
-    const { processes, settings } = this.#context.env
+    const { processes, settings, label } = this.#context.env
     const status = encodeStatus({
       version: versionOfLevel(settings.maxLevel),
       hasStamps: this.#holdings?.hasStamps === true,
@@ -179,6 +181,7 @@ class RunningIncarnation implements Incarnation {
       isCalm: this.#isCalm,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,
+      interval: label.kind === 'database' ? settings.timing.heartbeatInterval : undefined,
     })
     this.membership.setStatus(status, isUrgent)
   }
@@ -210,6 +213,17 @@ class RunningIncarnation implements Incarnation {
     if (state.leading !== undefined && this.#context.env.ticker.loop.isStalling) this.runner.submit({ type: 'loop-stalling' })
     this.#awaitElection(elapsed)
     this.#bootstrapEarly(now)
+  }
+
+  /** Stretches this member's timeouts to the heartbeats of its slowest peer. An observer delays no election. */
+  #noteInterval(peerId: PeerId, status: AnnouncedStatus | undefined): void {
+    const { heartbeatInterval: own, electionTimeout } = this.#context.env.settings.timing
+    if (status?.interval !== undefined && status.interval > own) this.#slowPeers.set(peerId, status)
+    else if (!this.#slowPeers.delete(peerId)) return
+    const all = [...this.#slowPeers.values()]
+    const slowest = (peers: readonly AnnouncedStatus[]): number => Math.max(own, ...peers.map(({ interval = 0 }) => interval))
+    this.membership.expectInterval(slowest(all))
+    this.runner.submit({ type: 'election-timeout', ms: (electionTimeout * slowest(all.filter(({ quorum }) => quorum > 0))) / own })
   }
 
   #pass(now: number, heard: ReadonlyMap<PeerId, number>): void {
@@ -332,6 +346,7 @@ class RunningIncarnation implements Incarnation {
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
         this.fullPeers.delete(peerId)
+        this.#noteInterval(peerId, undefined)
         this.#admission.onBondDown(peerId)
         context.snapshots.disconnected(peerId)
         this.#updateView()
@@ -343,6 +358,7 @@ class RunningIncarnation implements Incarnation {
         this.runner.submit({ type: 'peer-status', peerId, ...announced })
         if (announced.isFull) this.fullPeers.add(peerId)
         else this.fullPeers.delete(peerId)
+        this.#noteInterval(peerId, announced)
         context.compareQuorum(peerId, announced.quorum)
         if (announced.process !== undefined) this.#processes.onAnnounced(peerId, announced.process)
         for (const frame of held) this.#receive(peerId, frame)

@@ -17,6 +17,7 @@ export class MemberOffice implements GroupOffice<unknown> {
   onElected: (() => boolean) | undefined
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
   onFirstSend?: (command: unknown) => void
+  onQuestion?: NonNullable<GroupOffice<unknown>['onQuestion']>
   isFull = false
   readonly #context: OfficeContext
   /** While calls wait: the term, and the client session of the appended commands, with their number. */

@@ -91,8 +91,8 @@ export class GracefulShutdown {
     if (incarnation !== undefined && !this.#isOver) {
       calls.flush()
       reads.flush()
-      const proposal = calls.closingProposal()
-      if (proposal !== undefined) incarnation.runner.propose([proposal])
+      const proposals = calls.closingProposals()
+      if (proposals.length > 0) incarnation.runner.propose(proposals)
       incarnation.close(false)
       await this.#departed.promise
     }

@@ -21,7 +21,7 @@ import { onOffice, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
-import { resetElectionTimer } from './election-timeout.ts'
+import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
 import { onSnapshotTaken, proposeMark } from './snapshot.ts'
 import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
@@ -131,6 +131,8 @@ function dispatch(s: State, event: Event): void {
       return transferLeadership(s, event.to)
     case 'loop-stalling':
       return onLoopStalling(s)
+    case 'election-timeout':
+      return setElectionTimeout(s, event.ms)
     case 'preference':
       return prefer(s, event.preference)
     case 'all-met':

@@ -22,6 +22,12 @@ export function resetElectionTimer(s: State): void {
   randomizeElectionTimeout(s)
 }
 
+export function setElectionTimeout(s: State, electionTimeout: number): void {
+  if (electionTimeout === s.options.timing.electionTimeout) return
+  s.options = { ...s.options, timing: { ...s.options.timing, electionTimeout } }
+  if (s.fastElectionsLeft === 0) randomizeElectionTimeout(s)
+}
+
 export function randomizeElectionTimeout(s: State): void {
   const { electionTimeout, electionJitter } = s.options.timing
   s.randomizedElectionTimeout = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * electionDelayFactor(s.options.preference)

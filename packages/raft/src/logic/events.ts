@@ -84,6 +84,7 @@ export type Event =
    * and the group would count on a vote that never comes.
    */
   | { readonly type: 'preference'; readonly preference: Preference }
+  | { readonly type: 'election-timeout'; readonly ms: number }
   /**
    * Tells a member that has not found an existing lineage (history) of the group to start one now. The driver sends
    * this event when there is nobody left to wait for: the node has been in the network for `bootstrapDelay`, and is

@@ -4,6 +4,7 @@ import { advanceCommit } from './commit.ts'
 import type { RefusalReason } from './effects.ts'
 import { beginsStamps, commandAt, entryCountOf, type RunData, sizeOf } from './entry.ts'
 import type { Event } from './events.ts'
+import { hasMergeName } from './lineage/unmerged.ts'
 import { isShuttingDown } from './membership/successors.ts'
 import type { ForwardResponse, Proposal } from './messages.ts'
 import type { Peer } from './peer.ts'
@@ -11,21 +12,24 @@ import type { Leadership, State } from './state.ts'
 import type { Index } from './types.ts'
 
 /** Returns the reason why this member cannot append proposals now, or undefined if it can. */
-function rejectionReason(s: State): RefusalReason | undefined {
+function rejectionReason(s: State, isUrgent: boolean): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
   if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s))) return 'leaving'
-  return s.leading.isClosed !== true && hasRoom(s, 0, 0) ? undefined : 'busy'
+  return s.leading.isClosed !== true && hasRoom(s, 0, 0, isUrgent ? 2 : 1) ? undefined : 'busy'
 }
 
-/** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
-function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
+/** Whether the uncommitted part of the log would stay below `times` its limits if it grew by `entries` and `bytes`. */
+function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number, times: number = 1): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
   // Count an entry towards the limits until it is both committed and on the leader's own disk. The followers alone can
   // form a majority and commit entries. If only uncommitted entries counted, a leader with a slow disk could therefore
   // queue disk writes without limit.
   const settled = Math.min(commit, stored)
-  return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
+  return (
+    log.lastIndex + entries - settled < times * uncommittedEntries &&
+    log.bytesBetween(settled, log.lastIndex) + bytes < times * uncommittedBytes
+  )
 }
 
 /**
@@ -58,10 +62,12 @@ function split({ id, again }: Proposal, run: RunData): Proposal[] {
 }
 
 /** Appends one proposal and returns its index, or returns the reason for refusing it. */
-function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
+function admit(s: State, { id, data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
   if (again === true) leading?.refusing.delete(data.session)
-  const reason = rejectionReason(s) ?? (leading?.refusing.has(data.session) === true ? 'busy' : undefined)
+  // Apart from merges, the id 0 marks small entries that must pass a flood of writes, such as the renewals of leases.
+  const isUrgent = id === 0 && data.kind !== 'piece' && !hasMergeName(data)
+  const reason = rejectionReason(s, isUrgent) ?? (leading?.refusing.has(data.session) === true ? 'busy' : undefined)
   if (reason === undefined) return appendOnce(s, data)
   refuseSession(leading, data.session)
   return reason

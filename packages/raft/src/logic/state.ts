@@ -70,7 +70,7 @@ export interface PendingWrite {
  * handling of one input).
  */
 export interface State {
-  /** The core's options. Only `preference` can change. */
+  /** The core's options. Only `preference` and the election timeout can change. */
   options: CoreOptions
   readonly prng: Prng
   readonly out: EffectCollector

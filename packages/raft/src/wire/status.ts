@@ -15,6 +15,8 @@ export interface AnnouncedStatus extends PeerStatus {
   readonly quorum: number
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
+  /** The member's `heartbeatInterval`. Only the members of a database announce it, since only they may differ. */
+  readonly interval?: number | undefined
 }
 
 /**
@@ -22,11 +24,27 @@ export interface AnnouncedStatus extends PeerStatus {
  * flags, the `quorum` option, and the length of the process id. The process id follows. Later versions may append
  * fields.
  */
-export function encodeStatus({ version, hasStamps, mayLackWrites, isFull, isCalm, quorum, process }: AnnouncedStatus): Uint8Array {
+export function encodeStatus({
+  version,
+  hasStamps,
+  mayLackWrites,
+  isFull,
+  isCalm,
+  quorum,
+  process,
+  interval,
+}: AnnouncedStatus): Uint8Array {
   const id = process ?? []
   const flags =
     (hasStamps ? HAS_STAMPS : 0) | (mayLackWrites ? MAY_LACK_WRITES : 0) | (isFull ? IS_FULL : 0) | (isCalm === true ? IS_CALM : 0)
-  return Uint8Array.of(version, flags, quorum, id.length, ...id)
+  return Uint8Array.of(
+    version,
+    flags,
+    quorum,
+    id.length,
+    ...id,
+    ...(interval === undefined ? [] : [16, 8, 0].map((bits) => interval >> bits)),
+  )
 }
 
 export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): AnnouncedStatus {
@@ -38,5 +56,6 @@ export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ..
     isCalm: (flags & IS_CALM) !== 0,
     quorum,
     process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),
+    ...(rest.length >= length + 3 && { interval: Buffer.from(rest).readUIntBE(length, 3) }),
   }
 }

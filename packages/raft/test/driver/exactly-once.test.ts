@@ -197,7 +197,7 @@ test.each([
 /** Makes a node leave gracefully. Its earlier messages may still be in flight, and its bonds close later. */
 function leave(cluster: Callers, name: string): void {
   const node = cluster.node(name)
-  const closingProposal = cluster.of(node).calls.closingProposal()
-  if (closingProposal !== undefined) cluster.step(node, { type: 'propose', proposals: [closingProposal] })
+  const proposals = cluster.of(node).calls.closingProposals()
+  if (proposals.length > 0) cluster.step(node, { type: 'propose', proposals })
   cluster.step(node, { type: 'close' })
 }

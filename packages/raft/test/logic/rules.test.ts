@@ -261,3 +261,15 @@ test('a leader that has told its successor to campaign appends nothing more, whi
   expect(cluster.leader()).toBe(leader)
   expect(state.snapshot?.index).toBeGreaterThan(0)
 })
+
+test('a leader whose log is full accepts urgent proposals, up to twice its limit', () => {
+  const cluster = new Cluster('urgent')
+  cluster.found(['a', 'b'], { limits: { uncommittedEntries: 3 } })
+  cluster.tick(4_000)
+  const leader = cluster.leader() as Node
+  const accepted = []
+  cluster.watch = (_, effect) => effect.type === 'accepted' && accepted.push(effect.id)
+  const proposals = [1, 2, 3, 4, 0, 0, 0, 0].map((id) => ({ id, data: { ...commandOf('x'), session: id === 0 ? 'urgent' : 'flood' } }))
+  cluster.step(leader, { type: 'propose', proposals })
+  expect(accepted).toEqual([1, 2, 3, 0, 0, 0])
+})

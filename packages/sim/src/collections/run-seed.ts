@@ -21,11 +21,13 @@ export async function runCollectionsSeed(seed: string, options: CollectionsRunOp
     ask: (client, run, of) => callCollection(sim, client, run, of),
     burstCalls: collectionBurstCalls(sim),
     writeFresh: async (client, run, timeout) => {
+      sim.orders?.stop()
       if (!run.mayWrite) return
       await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: { timeout, signal: undefined } })
     },
     goals: [allOnline(sim), allReported(sim)],
     counts: () => ({
+      ...sim.orders?.counts,
       'writes told': sim.told.writes,
       'resets told': sim.told.resets,
       merges: sim.oracles.reduce((sum, { merges }) => sum + merges.size, 0),

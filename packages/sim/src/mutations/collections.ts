@@ -213,8 +213,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'write-returns-previous-version',
     file: 'collections/src/driver/replica.ts',
-    find: 'lineage: this.version.lineage, index }',
-    replacement: 'lineage: this.version.lineage, index: index - 1 }',
+    find: '?? NO_LINEAGE, index }',
+    replacement: '?? NO_LINEAGE, index: index - 1 }',
     invariant: 'own-writes-are-readable',
     seed: 1,
   },
@@ -255,7 +255,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'online-before-caught-up',
     file: 'collections/src/driver/replica.ts',
-    find: 'this.#isCaughtUp && this.group.isOnline',
+    find: 'this.membership.isCaughtUp && this.group.isOnline',
     replacement: 'this.group.isOnline',
     invariant: 'online-is-current',
     seed: 2,

@@ -1,5 +1,6 @@
 import { COLLECTIONS_FAULTS } from './collections.ts'
 import { JOBS_FAULTS, LOCKS_FAULTS, MAP_FAULTS, TOPIC_FAULTS } from './coordination.ts'
+import { DATABASE_FAULTS } from './database.ts'
 import { FUNCTIONS_FAULTS } from './functions.ts'
 import { GROUPS_FAULTS } from './groups.ts'
 import type { Mutation } from './mutation.ts'
@@ -14,6 +15,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...OPERATIONS_FAULTS.map((fault) => ({ ...fault, world: 'operations' as const })),
   ...RELEASES_FAULTS.map((fault) => ({ ...fault, world: 'releases' as const })),
   ...FUNCTIONS_FAULTS.map((fault) => ({ ...fault, world: 'functions' as const })),
+  ...DATABASE_FAULTS.map((fault) => ({ ...fault, world: 'database' as const })),
   ...MAP_FAULTS.map((fault) => ({ ...fault, world: 'map' as const })),
   ...LOCKS_FAULTS.map((fault) => ({ ...fault, world: 'locks' as const })),
   ...JOBS_FAULTS.map((fault) => ({ ...fault, world: 'jobs' as const })),

@@ -23,6 +23,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   operations: 53,
   releases: 100,
   functions: 20,
+  database: 60,
   map: 40,
   locks: 40,
   jobs: 40,

@@ -2,6 +2,7 @@ import { format } from 'node:util'
 import type { Clock } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, fileLog, secretKey } from '@mosaik/node'
 import type { Logger, Network } from '@mosaik/node'
+import { openerOf, usesDatabase } from '../form.ts'
 import type { DataCopy } from './oracle/oracle.ts'
 import type { Ending, OperationsKind } from './plan.ts'
 import { ObservedReplica } from './replica.ts'
@@ -140,6 +141,12 @@ export class OperationsCluster {
     })
     const process: Process = { name, machine, network, replicas, warnings, state: 'running' }
     this.processes.push(process)
+    run.orders?.join(network.database(plan.system.kinds[0] as string), {
+      name,
+      clock: network.discovery.endpoint.clock,
+      mayWrite: machine.role === 'writer',
+      isRunning: () => process.state === 'running',
+    })
     if (this.sides > 1) this.#cutOff(process)
     return process
   }
@@ -308,6 +315,8 @@ export class OperationsCluster {
       ...(quorum !== undefined && { quorum }),
       ...(role === 'client' && { preference: 'observer' as const }),
     }
+    if (usesDatabase(plan.seed))
+      return openerOf(network, kind, { ...options, ...(role === 'reader' && { preference: 'observer' }) })(definition)
     return role === 'reader' ? network.collections.reader(definition, options) : network.collections.writer(definition, options)
   }
 

@@ -126,6 +126,7 @@ export class Load {
 
   stop(): void {
     this.#isStopped = true
+    this.#run.orders?.stop()
   }
 
   #isHeld({ oracle }: ObservedReplica): boolean {

@@ -1,4 +1,5 @@
 import { FAILS_ALONE } from '../calls.ts'
+import { ORDER_RULES } from '../orders.ts'
 
 /** The invariants of the `operations` simulation, and the guarantee that each one checks. */
 export const RULES = {
@@ -20,6 +21,9 @@ export const RULES = {
   'roles-follow-health':
     'a slow peer stays bonded, a learner that keeps pace gets a vote, and a leader whose disk hangs hands over (docs/consistency.md)',
   'quorum-excludes': 'with a sufficient quorum, only one lineage takes writes at a time (docs/consistency.md)',
+  'all-or-nothing': ORDER_RULES['all-or-nothing'],
+  'exactly-once': ORDER_RULES['exactly-once'],
+  'drops-last': ORDER_RULES['drops-last'],
   'no-surprises': 'calls fail only as their documentation says, and no rejection is unhandled',
 } as const
 

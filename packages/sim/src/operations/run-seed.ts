@@ -26,7 +26,7 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   //
   // Do not await the closes. They never finish, because virtual time has stopped.
   for (const { network } of cluster.processes) network.close().catch(() => {})
-  return { ...outcome, counts: { ...outcome.counts, ...run.gathering.counts } }
+  return { ...outcome, counts: { ...outcome.counts, ...run.gathering.counts, ...run.orders?.counts } }
 }
 
 /** Returns how long the replicas took to converge after the last operation. */

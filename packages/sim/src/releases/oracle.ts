@@ -1,5 +1,6 @@
 import { MosaikError } from '@mosaik/node'
 import type { MapWriter } from '@mosaik/node'
+import { usesDatabase } from '../form.ts'
 import type { Pod, PodPlatform } from './platform.ts'
 import type { ReleasesRun } from './run.ts'
 
@@ -146,7 +147,11 @@ export class ReleasesOracle {
       if (process?.maps.get(map) !== handle || process.isClosing) continue
       const what = `${map} on ${name} has failed: ${error.message}`
       if (!volume.hasFailed) this.#run.violate('sound-disks-work', what)
-      if (!new RegExp(`^mosaik_groups_failed.*"${map}".* 1$`, 'm').test(process.network.metrics.text()))
+      if (
+        !new RegExp(`^mosaik_groups_failed.*"${usesDatabase(this.#run.plan.seed) ? 'shop' : map}".* 1$`, 'm').test(
+          process.network.metrics.text(),
+        )
+      )
         this.#run.violate('failures-show', `no series shows that ${what}`)
     }
   }

@@ -1,6 +1,7 @@
 import type { Endpoint } from '@mosaik/core'
 import { defineMap, fileLog, healthFetchHandler, networkOn, secretKey } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
+import { openerOf, usesDatabase } from '../form.ts'
 import { printingLogger } from '../operations/cluster.ts'
 import type { ServiceRelease } from './plan.ts'
 import type { ReleasesRun } from './run.ts'
@@ -102,7 +103,8 @@ export class PodPlatform {
     })
     const names = hasCoupons ? ['orders', 'coupons'] : ['orders']
     const options = hasScanner ? { retention: { entries: 8, resubmitBytes: 0 } } : {}
-    const maps = new Map(names.map((name) => [name, network.collections.writer(defineMap<string, number>(name), options)]))
+    const open = openerOf(network, usesDatabase(run.plan.seed) && 'shop', options)
+    const maps = new Map(names.map((name) => [name, open(defineMap<string, number>(name))]))
     pod.process = { endpoint, network, maps, copy: hasDataDir ? pod.volume : new StateCopy(), isClosing: false, failedProbes: 0 }
     this.networks.push(network)
     this.names.set(network.local.id, pod.name)

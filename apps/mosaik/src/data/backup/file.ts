@@ -25,7 +25,7 @@ export function isSavedKind(kind: string): kind is SavedKind {
   return hasAdapter(kind) || kind === 'work-queue' || kind === 'topic'
 }
 
-export interface SavedCollection extends Pick<CollectionState, 'id' | 'name' | 'group' | 'definition'> {
+export interface SavedCollection extends Pick<CollectionState, 'id' | 'name' | 'group' | 'definition' | 'database'> {
   readonly kind: SavedKind
   readonly version: { readonly lineage: string | undefined; readonly index: number }
   /** Whether the copy comes from a single replica, at a version that no majority has confirmed. */

@@ -1,13 +1,15 @@
-import type { Codec } from '@mosaik/core'
+import { holdDatabase } from '@mosaik/collections/internal'
+import { abortable, type Codec } from '@mosaik/core'
 import { type Collection, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
-import type { CollectionState, Overview } from '../../monitor/index.ts'
+import type { CollectionState } from '../../monitor/index.ts'
+import { referenceOf } from '../../monitor/collections.ts'
+import { restoreTargetOf, type TargetOptions } from './targets.ts'
 import { formatCount, plural } from '../../terminal/units.ts'
 import { type CollectionCopy, copyCollection } from '../collections/copy.ts'
-import { definitionFor } from '../collections/find.ts'
 import { decodeItem, pack, type StoredItem, unpack } from '../collections/items.ts'
 import { type CollectionKindName, hasAdapter, KIND_ADAPTERS } from '../collections/kinds.ts'
-import { openCollection } from '../collections/open.ts'
+import { joinDatabase, openFound } from '../collections/open.ts'
 import {
   countDifferences,
   type Differences,
@@ -21,12 +23,12 @@ import type { Failure, SavedCollection } from './file.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 import { assertRestored, itemsToRestore, refusedError } from './whole.ts'
 
-export interface RestoreOptions {
+export interface RestoreOptions extends TargetOptions {
   /** Whether the restore may overwrite a collection that already has entries (`--replace`). */
   readonly replace: boolean
-  readonly secrets: readonly string[]
-  readonly signal: AbortSignal
   readonly onProgress: (title: string, done: number, total: number) => void
+  /** Gets the collections of a target database that have entries and are not restored. */
+  readonly onOthers?: (names: readonly string[]) => void
   readonly onRestored: (saved: SavedCollection, result: RestoreResult) => void
 }
 
@@ -69,16 +71,24 @@ const OPAQUE_PRIORITY: Codec<unknown> = {
 export async function restoreCollections(
   client: NetworkClient,
   collections: readonly SavedCollection[],
-  options: RestoreOptions,
+  given: RestoreOptions,
 ): Promise<void> {
+  let options = given
   const overview = await refreshGroups(client, options.signal)
-  const targets: (readonly [SavedCollection, CollectionState])[] = []
+  const targets: (readonly [SavedCollection, CollectionState, secret: string | undefined])[] = []
+  const taken = new Set<string>()
   const failures: Failure[] = []
   for (const saved of collections) {
     try {
-      const target = targetOf(saved, collections, overview)
-      await (hasEntries(saved) ? compare(client, saved, target, options) : checkWhole(client, target, options))
-      targets.push([saved, target])
+      const target = await restoreTargetOf(client, saved, collections, overview, options)
+      if (taken.has(referenceOf(target)))
+        throw new MosaikError('ERR_NOT_ALLOWED', 'another collection of the file has the same target; restore only one')
+      taken.add(referenceOf(target))
+      targets.push([
+        saved,
+        target,
+        hasEntries(saved) ? (await compare(client, saved, target, options)).secret : await checkWhole(client, target, options),
+      ])
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
@@ -89,6 +99,22 @@ export async function restoreCollections(
     const which = `${formatCount(failures.length)} of ${plural(collections.length, 'collection')}`
     throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
   }
+  await using holds = new AsyncDisposableStack()
+  for (const [, { database, group }, secret] of new Map(targets.map((each) => [each[1].group, each])).values()) {
+    if (database === undefined) continue
+    const joined = await joinDatabase(client, { ...database, group }, secret, options.signal)
+    const hold = holds.use(await abortable(holdDatabase(joined), options.signal))
+    options = { ...options, signal: AbortSignal.any([options.signal, hold.signal]) }
+    const restored = new Set(
+      targets.flatMap(([, target]) => (target.group === group ? [`${target.definition.options.version} ${target.name}`] : [])),
+    )
+    options.onOthers?.(
+      joined.list().flatMap(({ name, version, entries }) => (entries === 0 || restored.has(`${version} ${name}`) ? [] : [name])),
+    )
+  }
+  // Restoring a queue ends its running attempts, which could otherwise write to collections that are already restored.
+  const rank = ([{ kind }, { database }]: (typeof targets)[number]): number => Number(kind !== 'work-queue' || database === undefined)
+  targets.sort((a, b) => rank(a) - rank(b))
   for (const [done, [saved, target]] of targets.entries()) {
     try {
       options.onRestored(
@@ -100,31 +126,6 @@ export async function restoreCollections(
       throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
     }
   }
-}
-
-/**
- * Finds the running collection into which a saved one is restored. The first choice is the collection with exactly the
- * saved definition. If there is none, a collection with the same name, version and kind is used, provided that the
- * match is unambiguous.
- */
-function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { collections }: Overview): CollectionState {
-  const isNamesake = ({ id, kind }: Pick<CollectionState, 'id' | 'kind'>): boolean => id === saved.id && kind === saved.kind
-  const namesakes = collections.filter(isNamesake)
-  const isUnique = namesakes.length === 1 && all.filter(isNamesake).length === 1
-  const target = namesakes.find(({ group }) => group === saved.group) ?? (isUnique ? namesakes[0] : undefined)
-  if (target === undefined) {
-    const how = namesakes.length === 0 ? '' : ` with the options ${JSON.stringify(saved.definition.options)}`
-    throw new MosaikError(
-      'ERR_NOT_FOUND',
-      `no program has the collection open${how}, so no node would keep its entries; start the program first`,
-    )
-  }
-  if (saved.definition.hasSecret && !target.definition.hasSecret)
-    throw new MosaikError(
-      'ERR_NOT_ALLOWED',
-      'the collection was saved with a secret, but the running collection has none; give its definition a secret',
-    )
-  return target
 }
 
 /**
@@ -141,6 +142,8 @@ async function compare(
   const replacement = { kind, current: copy.items, wanted, lifetimes: lifetimesOf(extra) }
   const obstacle = whyNotReplaceable(replacement, entries, target.definition.options.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', obstacle)
+  if (target.database !== undefined && hasEncodedPriorities(replacement))
+    throw new MosaikError('ERR_NOT_ALLOWED', 'its priorities have a codec, which a database cannot order; keep it standalone')
   const { written, removed } = countDifferences(replacement)
   if (!replace && copy.count > 0 && written + removed > 0) {
     const has = plural(copy.count, 'entry', 'entries')
@@ -164,10 +167,10 @@ async function restoreOne(
 ): Promise<RestoreResult> {
   const { secrets, signal } = options
   const { written, removed, secret, ...replacement } = await compare(client, saved, target, options)
-  const result = { written, removed, differing: 0, hasOtherOptions: target.group !== saved.group }
+  const result = { written, removed, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if (written + removed === 0) return result
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
-  await using handle = await openCollection(client, definitionFor(target, secret, target.name, types), options)
+  await using handle = await openFound(client, target, { secret, types, signal, isLive: true })
   const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
   await replaceEntries(handle, replacement, { signal, onProgress })
   const copy = await copyCollection(client, target, { secrets, stale: false, signal })
@@ -194,14 +197,17 @@ async function checkWhole(client: NetworkClient, target: CollectionState, option
 async function restoreWhole(
   client: NetworkClient,
   saved: SavedCollection,
-  { group }: CollectionState,
+  { group, database }: CollectionState,
   options: RestoreOptions,
 ): Promise<RestoreResult> {
   // Look again, since the program may have written to the collection while other collections were restored.
-  const target = (await refreshGroups(client, options.signal)).collections.find((each) => each.group === group)
+  const target =
+    database !== undefined
+      ? await restoreTargetOf(client, saved, [saved], client.monitor.overview.value, options)
+      : (await refreshGroups(client, options.signal)).collections.find((each) => each.group === group)
   if (target === undefined) throw new MosaikError('ERR_NOT_FOUND', 'no program has the collection open any more')
   const secret = await checkWhole(client, target, options)
-  await using handle = (await openCollection(client, definitionFor(target, secret, target.name), options)) as Restorable
+  await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(itemsToRestore(saved), 'written')) {
     options.signal.throwIfAborted()
@@ -216,7 +222,7 @@ async function restoreWhole(
     await handle.when.reaches({ lineage: copy.lineage, index: copy.index }, { signal })
     assertRestored(saved, copy, handle)
   }
-  return { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: group !== saved.group }
+  return { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
 }
 
 /**
@@ -237,6 +243,10 @@ async function isRefused(
   if (lineage !== handle.version.lineage) return false
   await handle.when.reaches({ lineage, index }, { signal })
   return handle.version.index === index && Buffer.compare(pack(kind, KIND_ADAPTERS[kind].entries(handle as never)), wanted) === 0
+}
+
+function hasOtherOptions(saved: SavedCollection, target: CollectionState): boolean {
+  return target.group !== saved.group && target.database?.id === saved.database?.id
 }
 
 function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {

@@ -1,8 +1,10 @@
 import type { NetworkClient } from '../../connect.ts'
+import { unreportedCount } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { copyCollection, type CopyOptions } from '../collections/copy.ts'
+import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, stateIn } from '../collections/copy.ts'
+import { splitSnapshot } from '../collections/sections.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedKind } from './file.ts'
-import { type Candidate, type CollectionFilter, collectionTitle, refreshGroups, select } from './selection.ts'
+import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select } from './selection.ts'
 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
@@ -13,15 +15,19 @@ export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProg
   readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
 }
 
-/** Copies the selected collections into memory, one after the other. Those that cannot be read are listed as missing. */
+/** Copies the selected collections into memory, one after the other, and each database at one version. Those that cannot be read are listed as missing. */
 export async function saveCollections(client: NetworkClient, options: SaveOptions): Promise<Backup> {
   const { signal, onProgress, onCopied } = options
   const createdAt = new Date(client.network.discovery.endpoint.clock.now()).toISOString()
   const overview = await refreshGroups(client, signal)
   const collections: SavedCollection[] = []
   const missing: Failure[] = []
-  const reported = overview.collections.filter(({ kind }) => isSavedKind(kind))
-  for (const candidate of select<CollectionState | Candidate>([...reported, ...unreported(overview)], options)) {
+  const reported = overview.collections.filter(({ kind, database }) => isSavedKind(kind) && database === undefined)
+  const copies = await copyDatabases(client, overview, options, missing)
+  const candidates = [...reported, ...copies.keys(), ...unreported(overview)]
+  const databases = overview.databases.flatMap((each) => [each, ...overview.collections.filter(({ group }) => group === each.group)])
+  const selected = new Set(select<Candidate>([...candidates, ...databases], options))
+  for (const candidate of candidates.filter((each) => selected.has(each)) as (CollectionState | Candidate)[]) {
     const title = collectionTitle(candidate)
     if (!('replicas' in candidate)) {
       missing.push({
@@ -31,8 +37,10 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
       continue
     }
     try {
-      const copy = await copyCollection(client, candidate, { ...options, onProgress: (done, total) => onProgress(title, done, total) })
-      const { id, name, kind, group, definition } = candidate
+      const copy =
+        copies.get(candidate) ??
+        (await copyCollection(client, candidate, { ...options, onProgress: (done, total) => onProgress(title, done, total) }))
+      const { id, name, kind, group, definition, database } = candidate
       const { lineage, index, count: entries, items, extra, staleFrom } = copy
       const version = { lineage, index }
       const saved = {
@@ -41,6 +49,7 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
         id,
         group,
         definition,
+        ...(database !== undefined && { database }),
         version,
         isStale: staleFrom !== undefined,
         entries,
@@ -57,16 +66,68 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   return { createdAt, collections, missing }
 }
 
+/** Copies each database that may hold a selected collection. Adds those that cannot be read to `missing`. */
+async function copyDatabases(
+  client: NetworkClient,
+  overview: Overview,
+  options: SaveOptions,
+  missing: Failure[],
+): Promise<Map<CollectionState, CollectionCopy>> {
+  const { only, exclude, signal, onProgress } = options
+  const copies = new Map<CollectionState, CollectionCopy>()
+  for (const database of overview.databases) {
+    const reported = overview.collections.filter(({ group }) => group === database.group)
+    if (exclude.some((word) => matches(database, word))) continue
+    const isSelected = only.length === 0 || only.some((word) => [database, ...reported].some((each) => matches(each, word)))
+    if (!isSelected && !(await mayHold(client, database, overview, options))) continue
+    const title = collectionTitle(database)
+    try {
+      const { collections, now, ...origin } = await copyDatabase(
+        client,
+        database,
+        {},
+        { ...options, onProgress: (done, total) => onProgress(title, done, total) },
+      )
+      for (const each of collections)
+        if (isSavedKind(each.kind)) copies.set(stateIn(database, each), { ...origin, ...splitSnapshot(each.kind, each.items, now) })
+    } catch (error) {
+      signal.throwIfAborted()
+      missing.push({ title, reason: (error as Error).message })
+    }
+  }
+  return copies
+}
+
+/** Whether `only` may select a collection that the database's reports leave out. */
+async function mayHold(client: NetworkClient, database: CollectionState, overview: Overview, options: SaveOptions): Promise<boolean> {
+  const { only, secrets, signal } = options
+  if (unreportedCount(database, overview) === 0) return false
+  for (const word of only) {
+    const isHeld = await copyDatabase(
+      client,
+      database,
+      { name: word.replace(/^\//, ''), keys: 'none' },
+      { secrets, signal, stale: true },
+    ).then(
+      ({ collections }) => collections.length > 0,
+      // A database that cannot be read matters only for a name that is found nowhere else.
+      () => ![...overview.collections, ...overview.databases].some((each) => matches(each, word)),
+    )
+    if (isHeld) return true
+  }
+  return false
+}
+
 /**
  * Returns the groups that may hold a collection, but that the backup cannot include. Saving a collection requires its
  * definition, and no node has reported one for these groups.
  */
-function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
-  const described = new Set(collections.map(({ group }) => group))
+function unreported({ groups, collections, databases, nodes }: Overview): readonly Candidate[] {
+  const described = new Set([...collections, ...databases].map(({ group }) => group))
   const kinds = new Map(nodes.flatMap(({ report }) => report?.groups ?? []).map(({ id, kind }) => [id, kind]))
   return groups.flatMap(({ id, name, kind: announced }) => {
     const kind = kinds.get(id) ?? (name === undefined ? undefined : announced)
-    const isCandidate = !described.has(id) && (kind === undefined || isSavedKind(kind))
+    const isCandidate = !described.has(id) && (kind === undefined || kind === 'database' || isSavedKind(kind))
     return isCandidate ? [{ name, kind: kind ?? 'group', group: id }] : []
   })
 }

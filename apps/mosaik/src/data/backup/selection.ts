@@ -1,4 +1,4 @@
-import { shortId, sleep } from '@mosaik/core'
+import { shortId, sleep, uniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { commandNameOf, isCalled } from '../collections/find.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
@@ -14,14 +14,14 @@ const RETRY_DELAY_MS = 5_000
 /** Minimum length of a group id prefix that selects a collection. */
 const MIN_PREFIX = 8
 
-/** The values of `--only` and `--exclude`: collection names or prefixes of group ids. */
+/** The values of `--only` and `--exclude`: names of collections or databases, or prefixes of group ids. */
 export interface CollectionFilter {
   readonly only: readonly string[]
   readonly exclude: readonly string[]
 }
 
 /** A candidate for a backup or restore: a collection, or a group that may hold a collection. */
-export type Candidate = Pick<CollectionState, 'name' | 'kind' | 'group'> & Partial<Pick<CollectionState, 'id' | 'definition'>>
+export type Candidate = Pick<CollectionState, 'name' | 'kind' | 'group'> & Partial<Pick<CollectionState, 'id' | 'definition' | 'database'>>
 
 /** Returns the candidates that pass the filter. Throws `ERR_NOT_FOUND` if a value of `only` matches nothing. */
 export function select<T extends Candidate>(candidates: readonly T[], { only, exclude }: CollectionFilter): readonly T[] {
@@ -33,6 +33,15 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
       `--only: there is no collection ${JSON.stringify(sanitize(unknown))}${suggestNames(unknown, known)}`,
     )
   }
+  for (const word of [...only, ...exclude]) {
+    const isCollection = candidates.some((each) => each.kind !== 'database' && hasName(each, word))
+    if (!isCollection || !candidates.some((each) => isOfDatabase(each, word))) continue
+    const name = sanitize(word)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${name} names both a database and a collection; write ${name}/ for the database, or /${name} for the collection`,
+    )
+  }
   const isAmong = (each: T, words: readonly string[]): boolean => words.some((word) => matches(each, word))
   return candidates.filter((each) => (only.length === 0 || isAmong(each, only)) && !isAmong(each, exclude))
 }
@@ -41,9 +50,11 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
  * Returns a title such as `map prices (version 2)`. If no node reports the collection's name, the group id is used
  * instead.
  */
-export function collectionTitle({ kind, name, group, definition }: Candidate): string {
+export function collectionTitle({ kind, name, group, definition, database }: Candidate): string {
   const version = definition?.options.version
-  return sanitize(`${commandNameOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}`)
+  return sanitize(
+    `${commandNameOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}${database === undefined ? '' : ` of ${database.name ?? shortId(group)}`}`,
+  )
 }
 
 /**
@@ -58,7 +69,17 @@ export async function refreshGroups({ monitor, network }: NetworkClient, signal:
   return look()
 }
 
-function matches({ id, definition, name, group }: Candidate, word: string): boolean {
-  if (word === name || (word.length >= MIN_PREFIX && group.startsWith(word))) return true
-  return id !== undefined && definition !== undefined && isCalled({ id, definition }, word)
+export function matches(candidate: Candidate, word: string): boolean {
+  if (isOfDatabase(candidate, word.replace(/(?<=.)\/$/, '')) || hasName(candidate, word)) return true
+  if (candidate.kind !== 'database' && /^\/./.test(word) && hasName(candidate, word.slice(1))) return true
+  return word.length >= MIN_PREFIX && candidate.group.startsWith(word)
+}
+
+/** Whether the candidate is the database `name`, or one of its collections. */
+function isOfDatabase({ id, kind, database }: Candidate, name: string): boolean {
+  return (kind === 'database' ? id : database?.id) === uniqueId(name)
+}
+
+function hasName({ id, definition, name }: Candidate, word: string): boolean {
+  return word === name || (id !== undefined && definition !== undefined && isCalled({ id, definition }, word))
 }

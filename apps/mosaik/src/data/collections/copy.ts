@@ -1,6 +1,7 @@
+import { type CopiedCollection, databaseKeyOf, RemoteDatabase } from '@mosaik/collections/internal'
 import { deriveId, uniqueId } from '@mosaik/core'
 import { groupKey, MosaikError } from '@mosaik/node'
-import { type GroupStateCopy, readGroupState } from '@mosaik/raft'
+import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
 import { type SplitSnapshot, splitSnapshot } from './sections.ts'
@@ -24,7 +25,9 @@ export interface CopyOptions {
 }
 
 /** The contents of a collection at one version. */
-export interface CollectionCopy extends GroupStateCopy, SplitSnapshot {
+export interface CollectionCopy extends GroupStateCopy, SplitSnapshot, Origin {}
+
+interface Origin {
   /**
    * Name of the replica that the copy came from. It is set only if no majority has confirmed the copied version, which
    * means that the copy may be stale.
@@ -35,13 +38,61 @@ export interface CollectionCopy extends GroupStateCopy, SplitSnapshot {
 }
 
 /** Copies the stored bytes of a collection from one replica. Rejects with an error whose message says why it cannot be read. */
-export async function copyCollection(client: NetworkClient, collection: CollectionState, options: CopyOptions): Promise<CollectionCopy> {
+export function copyCollection(client: NetworkClient, collection: CollectionState, options: CopyOptions): Promise<CollectionCopy> {
+  const { endpoint } = client.network.discovery
+  const { id, name = '', kind, database } = collection
+  return fromReplica(client, collection, options, async (asking) => {
+    if (database === undefined) {
+      const copy = await readGroupState(endpoint, asking)
+      return { ...copy, ...splitSnapshot(kind, copy.items) }
+    }
+    const { lineage, index, now, collections } = await new RemoteDatabase(endpoint, asking).copy({ name })
+    return { lineage, index, ...splitSnapshot(kind, collections.find((each) => each.id === id)?.items ?? new Uint8Array(), now) }
+  })
+}
+
+type Copy = RemoteDatabase['copy']
+
+/** Like `copyCollection`, for the selected collections of a database. */
+export function copyDatabase(
+  client: NetworkClient,
+  database: CollectionState,
+  selection: Parameters<Copy>[0],
+  options: CopyOptions,
+): Promise<Awaited<ReturnType<Copy>> & Origin> {
+  return fromReplica(client, database, options, (asking) => new RemoteDatabase(client.network.discovery.endpoint, asking).copy(selection))
+}
+
+/** Describes a collection of a database as a report would. */
+export function stateIn(
+  database: CollectionState,
+  { id, name, kind, size, version, capacity }: Omit<CopiedCollection, 'items'>,
+): CollectionState {
+  const options = { ...(version !== undefined && { version }), ...(capacity !== undefined && { capacity }) }
+  return {
+    ...database,
+    id,
+    name,
+    kind,
+    size,
+    database: { id: database.id, name: database.name },
+    definition: { ...database.definition, options },
+  }
+}
+
+/** Calls `read` for one replica of a collection or database after another, with each secret, until it succeeds. */
+export async function fromReplica<T extends { readonly index: number }>(
+  client: NetworkClient,
+  collection: CollectionState,
+  options: CopyOptions,
+  read: (asking: ReadStateOptions) => Promise<T>,
+): Promise<T & Origin> {
   const { hasSecret, validators } = collection.definition
   if (validators > 0)
     throw new MosaikError('ERR_NOT_ALLOWED', 'the collection admits only nodes with a ticket, and this program cannot present one')
   for (const secret of hasSecret ? options.secrets : [undefined]) {
     try {
-      return await copyWith(client, collection, secret, options)
+      return await copyWith(client, collection, secret, options, read)
     } catch (error) {
       if (!hasSecret || !MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
     }
@@ -50,19 +101,21 @@ export async function copyCollection(client: NetworkClient, collection: Collecti
   throw new MosaikError('ERR_NOT_ALLOWED', `the collection has ${which} secret; give it with --collection-secret`)
 }
 
-async function copyWith(
+async function copyWith<T extends { readonly index: number }>(
   client: NetworkClient,
   collection: CollectionState,
   secret: string | undefined,
   options: CopyOptions,
-): Promise<CollectionCopy> {
+  ask: (asking: ReadStateOptions) => Promise<T>,
+): Promise<T & Origin> {
   const { signal, onProgress = () => {} } = options
   const { id, group } = collection
-  const key = groupKey(secret === undefined ? deriveId(id, 'collection') : deriveId(uniqueId(secret), id))
-  const read = async ({ peerId: member }: ReplicaState, stale: boolean): Promise<GroupStateCopy & SplitSnapshot> => {
-    const copy = await readGroupState(client.network.discovery.endpoint, { member, group, key, stale, signal, onProgress })
-    return { ...copy, ...splitSnapshot(collection.kind, copy.items) }
-  }
+  const database = collection.kind === 'database' ? collection : collection.database
+  const key =
+    database === undefined
+      ? groupKey(secret === undefined ? deriveId(id, 'collection') : deriveId(uniqueId(secret), id))
+      : databaseKeyOf(database.id, secret)
+  const read = ({ peerId: member }: ReplicaState, stale: boolean): Promise<T> => ask({ member, group, key, stale, signal, onProgress })
   const replicas = collection.replicas.toSorted((a, b) => b.version - a.version)
   const state = client.monitor.overview.value.groups.find((each) => each.id === group)
   const isSplit = (state?.rivals.length ?? 0) > 1
@@ -78,7 +131,10 @@ async function copyWith(
     const why = isSplit
       ? 'the collection has split into separate Raft logs (lineages), each with its own leader, which have not merged yet'
       : 'the collection has no majority of its voters'
-    throw new MosaikError('ERR_OFFLINE', `${why}; run "mosaik group" for details, or save the best remaining copy with --stale`)
+    throw new MosaikError(
+      'ERR_OFFLINE',
+      `${why}; run "mosaik group" for details, or save the best remaining copy with ${database === undefined ? '' : 'export or backup '}--stale`,
+    )
   }
   return firstOf(replicas, signal, async (replica) => {
     const copy = await read(replica, true)

@@ -1,13 +1,16 @@
 import type { CollectionReport } from '@mosaik/inspect'
 import type { Collection, PeerId } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
+import { homeOf } from './open.ts'
 
 /** Returns all lock requests or cursors of a collection that this program has opened. Nodes report only the first few. */
 export function allDetailsOf(
-  { network }: NetworkClient,
-  handle: Pick<Collection<unknown>, 'group'>,
+  client: NetworkClient,
+  handle: Pick<Collection<unknown>, 'id' | 'group'>,
 ): NonNullable<CollectionReport['details']> {
-  const description = network.collections.describe().find(({ group }) => group === handle.group.id)
+  const description = homeOf(client, handle)
+    .describe()
+    .find(({ id, group }) => id === handle.id && group === handle.group.id)
   return description?.details?.(Infinity) ?? {}
 }
 

@@ -11,7 +11,10 @@ import {
   defineWorkQueue,
   MosaikError,
 } from '@mosaik/node'
+import type { NetworkClient } from '../../connect.ts'
+import { copyDatabase, stateIn } from './copy.ts'
 import type { Collection, Definition } from '@mosaik/node'
+import { unreportedCount } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
 import { sanitize } from '../../terminal/text.ts'
@@ -24,6 +27,8 @@ export interface CollectionQuery {
   readonly secret: string | undefined
   /** Prefix of the group id, which distinguishes collections with the same name. */
   readonly group: string | undefined
+  /** Name of the database that holds the collection. */
+  readonly database?: string | undefined
 }
 
 const DEFINE = {
@@ -58,7 +63,52 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
   if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot present; use a program of your own`)
   if (hasSecret && secret === undefined) throw refused(`the ${title} has a secret; give it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw refused(`the ${title} has no secret; leave out --collection-secret`)
-  return found
+  return { ...found, name }
+}
+
+/** Like `findCollection`, but among the results of `searchCollections`. */
+export async function locateCollection(client: NetworkClient, wanted: CollectionQuery, signal: AbortSignal): Promise<CollectionState> {
+  const overview = await client.monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
+  return findCollection(wanted, await searchCollections(client, overview, wanted, signal))
+}
+
+/**
+ * Returns the reported collections, and those of the wanted name that a database's reports leave out. It fails if it finds
+ * none of that name, and such a database cannot be asked.
+ */
+export async function searchCollections(
+  client: NetworkClient,
+  overview: Overview,
+  { name, secret, database: within }: Pick<CollectionQuery, 'name' | 'secret' | 'database'>,
+  signal: AbortSignal,
+): Promise<readonly CollectionState[]> {
+  const databases = within === undefined ? overview.databases : databasesCalled(within, overview)
+  const candidates = overview.collections.filter((each) => within === undefined || databases.some(({ group }) => group === each.group))
+  const options = { secrets: secret === undefined ? [] : [secret], stale: true, signal }
+  let failure: string | undefined
+  for (const database of databases.filter((each) => unreportedCount(each, overview) > 0)) {
+    try {
+      const { collections } = await copyDatabase(client, database, { name, keys: 'none' }, options)
+      for (const each of collections)
+        if (!candidates.some(({ id, group }) => id === each.id && group === database.group)) candidates.push(stateIn(database, each))
+    } catch (error) {
+      if (within !== undefined || signal.aborted) throw error
+      failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
+    }
+  }
+  if (failure === undefined || candidates.some((each) => isCalled(each, name))) return candidates
+  throw new MosaikError('ERR_NOT_FOUND', `no node reports a collection ${JSON.stringify(sanitize(name))}, and ${failure}`)
+}
+
+/** Returns the databases with this name. There are several if their secrets or tickets differ. Throws `ERR_NOT_FOUND`. */
+export function databasesCalled(name: string, { databases }: Overview): readonly CollectionState[] {
+  const found = databases.filter((each) => isCalled(each, name))
+  if (found.length > 0) return found
+  const hint = suggestNames(
+    name,
+    databases.flatMap((each) => each.name ?? []),
+  )
+  throw new MosaikError('ERR_NOT_FOUND', `no program has a database ${JSON.stringify(sanitize(name))} open${hint}`)
 }
 
 /**
@@ -69,22 +119,42 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
  * the name, and the define function uses it unchanged. `version` is then left out, because the id already reflects it.
  */
 export function definitionFor(
-  { id, kind, size, definition }: CollectionState,
+  { id, kind, size, definition, database }: CollectionState,
   secret: string | undefined,
   name: string | undefined,
   types?: object,
 ): Definition<unknown, Collection<unknown>> {
-  const options = { ...definition.options, ...(name === undefined && { version: undefined }), ...(secret !== undefined && { secret }) }
+  const options = {
+    ...definition.options,
+    ...(name === undefined && { version: undefined }),
+    ...(secret !== undefined && database === undefined && { secret }),
+  }
   const define = DEFINE[kind as AnyKindName] as (name: string, types: unknown, options: object) => Definition<unknown, Collection<unknown>>
   // A topic with entries has its limits. One node's definition must not replace those that another has set.
   return define(name ?? id, types, kind === 'topic' && size > 0 ? { ...options, retention: undefined } : options)
 }
 
+/** Returns the id that `--group` takes. The versions of a collection in one database have the same group. */
+function selectorOf({ group, id, database }: CollectionState): CollectionState['group'] {
+  return database === undefined ? group : deriveId(group, id)
+}
+
 function choose({ name, kind, group }: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
   const named = collections.filter((collection) => isCalled(collection, name))
-  const fitting = named.filter((collection) => collection.kind === kind && (group === undefined || collection.group.startsWith(group)))
+  const fitting = named.filter(
+    (collection) => collection.kind === kind && (group === undefined || selectorOf(collection).startsWith(group)),
+  )
   const [found, ...others] = fitting
   if (found !== undefined && others.length === 0) return found
+  if (fitting.some(({ database }) => database !== undefined)) {
+    const listed = fitting.map((each) => {
+      const { database, definition } = each
+      const isAlone = database?.name !== undefined && fitting.every((other) => other === each || other.database?.id !== database.id)
+      const place = database === undefined ? 'standalone' : `in a database, ${JSON.stringify(definition.options)}`
+      return isAlone ? `--database ${sanitize(database.name as string)}` : `--group ${shortId(selectorOf(each))} (${place})`
+    })
+    throw refused(`${fitting.length} collections are called ${JSON.stringify(sanitize(name))}; choose one with ${listed.join(' or ')}`)
+  }
   if (found !== undefined) {
     const listed = fitting.map((each) => `${shortId(each.group)} (${each.size} entries, ${JSON.stringify(each.definition.options)})`)
     throw refused(

@@ -1,8 +1,12 @@
 import type { Run } from '@mosaik/cli'
-import { deadline } from '@mosaik/core'
+import { RemoteDatabase } from '@mosaik/collections/internal'
+import { deadline, uniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
-import type { Collection, Definition } from '@mosaik/node'
+import type { Collection, Collections, Database, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
+import type { CollectionState } from '../../monitor/index.ts'
+import { fromReplica } from './copy.ts'
+import { definitionFor } from './find.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
@@ -11,6 +15,71 @@ const ONLINE_MS = 15_000
  * node.
  */
 const FETCH_MS = 600_000
+
+/** The database of each handle that `openFound` has opened in one. */
+const homes = new WeakMap<object, Collections>()
+
+export function homeOf({ network }: NetworkClient, handle: object): Collections {
+  return homes.get(handle) ?? network.collections
+}
+
+interface Access extends Pick<Run, 'signal'> {
+  readonly secret: string | undefined
+  /** Whether the handle must follow later changes, or take a lease. Only then does this node join a database. */
+  readonly isLive: boolean
+  /** The only keys of a Map or Set that will be read. */
+  readonly keys?: readonly unknown[] | undefined
+  readonly types?: object | undefined
+}
+
+/** Opens a standalone collection as `openCollection` does, or a collection of a database. */
+export async function openFound(client: NetworkClient, found: CollectionState, access: Access): Promise<Collection<unknown>> {
+  const { secret, isLive, keys, types, signal } = access
+  const { database, name = '' } = found
+  const definition = definitionFor(found, secret, found.name, types)
+  if (database === undefined) return openCollection(client, definition, access)
+  const ask = async (): Promise<Database> => {
+    const { copy } = await fromReplica(
+      client,
+      found,
+      { secrets: secret === undefined ? [] : [secret], stale: false, signal },
+      async (asking) => {
+        const { replicas } = client.monitor.overview.value.databases.find(({ group }) => group === found.group) ?? found
+        const members = replicas.map(({ peerId }) => peerId)
+        const opened = await new RemoteDatabase(client.network.discovery.endpoint, asking, members).open(database.id, {
+          name,
+          ...(keys && { keys }),
+        })
+        return { copy: opened, index: opened.version.index }
+      },
+    )
+    return copy
+  }
+  const home = await (isLive ? joinDatabase(client, { ...database, group: found.group }, secret, signal) : ask())
+  const handle = home.writer(definition)
+  homes.set(handle, home)
+  return handle
+}
+
+/** Joins a database as an observer, and waits for its whole state. It closes with the network. */
+export async function joinDatabase(
+  client: NetworkClient,
+  { id, name, group }: Pick<CollectionState, 'id' | 'name' | 'group'>,
+  secret: string | undefined,
+  signal: AbortSignal,
+): Promise<Database> {
+  // A reported name may be missing or cut short, and an id stands for its name.
+  const database = client.network.database(name !== undefined && uniqueId(name) === id ? name : id, {
+    preference: 'observer',
+    ...(secret !== undefined && { secret }),
+  })
+  if (database.group.id !== group) {
+    await database.close()
+    throw new MosaikError('ERR_NOT_ALLOWED', 'the database has another secret; give it with --collection-secret')
+  }
+  await untilOnline(client, database, (within) => database.ready({ signal: within }), signal)
+  return database
+}
 
 /**
  * Joins a collection as an observer, which never votes. The collection must appear in the client's overview of the
@@ -39,19 +108,27 @@ export async function openCollection<Handle extends Collection<unknown>>(
   { signal }: Pick<Run, 'signal'>,
 ): Promise<Handle> {
   const handle = await joinCollection(client, definition)
+  await untilOnline(client, handle, (within) => handle.when.online({ signal: within }), signal)
+  return handle
+}
+
+async function untilOnline(
+  client: NetworkClient,
+  handle: Pick<Collection<unknown>, 'group' | 'close'>,
+  wait: (signal: AbortSignal) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
   const late = (): Error =>
     new MosaikError(
       'ERR_OFFLINE',
       `the collection cannot be read or written now: ${handle.group.status().missing ?? 'its state is still being transferred'}`,
     )
-  const online = (ms: number): Promise<void> =>
-    deadline(client.network.discovery.endpoint.clock, ms, (within) => handle.when.online({ signal: within }), late, { signal })
+  const online = (ms: number): Promise<void> => deadline(client.network.discovery.endpoint.clock, ms, wait, late, { signal })
   try {
     await online(ONLINE_MS).catch((error: unknown) => {
       if (!MosaikError.is(error, 'ERR_OFFLINE') || handle.group.leader === undefined) throw error
       return online(FETCH_MS)
     })
-    return handle
   } catch (error) {
     await handle.close()
     throw error

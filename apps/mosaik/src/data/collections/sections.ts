@@ -24,7 +24,8 @@ export function isSectionItem([key]: StoredItem): boolean {
   return (key[0] ?? 0) >= TIMERS
 }
 
-export function splitSnapshot(kind: string, snapshot: PackedItems): SplitSnapshot {
+/** `databaseTime` is the replicated time of the database that holds the collection. */
+export function splitSnapshot(kind: string, snapshot: PackedItems, databaseTime?: number): SplitSnapshot {
   let [count, end] = [0, 0]
   for (const item of unpack(snapshot)) {
     if (isSectionItem(item)) break
@@ -38,7 +39,8 @@ export function splitSnapshot(kind: string, snapshot: PackedItems): SplitSnapsho
     unpack(sections).flatMap(([key, value]) => (key[0] === prefix ? [[key.subarray(1), value] as const] : []))
   const leased = new Set(section(LEASED_ENTRIES).map(([key]) => key.toString('latin1')))
   const isKept = ([key]: StoredItem): boolean => !leased.has(key.toString('latin1'))
-  const [[now = 0] = []] = section(COUNTERS).map(([, value]) => decodeCanonical(value) as number[])
+  const [[ownTime = 0] = []] = section(COUNTERS).map(([, value]) => decodeCanonical(value) as number[])
+  const now = databaseTime ?? ownTime
   const lifetimes = Array.from(section(TIMERS).filter(isKept), ([key, value]) => {
     const [ms, , due = now + ms] = decodeCanonical(value) as [number, number, number?]
     return [key, canonical(Math.max(1, due - now))] as const

@@ -40,12 +40,31 @@ export class JobAttempt {
   progress: number | undefined
   /** Cancels the attempt's timeout. */
   cancelTimeout: (() => void) | undefined
+  /** The pending transactions that may complete the job. These promises never reject. Undefined if there never was one. */
+  transactions: Set<Promise<unknown>> | undefined
+  /** Whether such a transaction is known to have committed. */
+  hasCommitted = false
   /** Created on first use, because most handlers never read their signal. */
   #controller: AbortController | undefined
 
   constructor(job: Job, registration: Registration) {
     this.job = job
     this.registration = registration
+  }
+
+  /** Whether a transaction has completed the job. The state tells if the transaction's own outcome is unknown. */
+  get isCompleted(): boolean {
+    if (this.hasCommitted || this.transactions === undefined) return this.hasCommitted
+    const now = this.registration.replica.machine.state.queue.job(this.job.id)
+    return (
+      now?.state === 'completed' && now.order === this.job.order && now.attempt === this.job.attempt && now.startedAt === this.job.startedAt
+    )
+  }
+
+  /** Calls `then` once no transaction is pending: at once, if none is. */
+  afterTransactions(then: () => void): void {
+    if (this.transactions === undefined || this.transactions.size === 0) then()
+    else void Promise.all(this.transactions).then(() => this.afterTransactions(then))
   }
 
   get controller(): AbortController {
@@ -62,6 +81,10 @@ export class HandlerJob<T> implements RunningJob<T> {
   readonly attempt: number
   readonly #attempt: JobAttempt
   readonly #onProgress: ProgressListener
+
+  static attemptOf(job: unknown): JobAttempt | undefined {
+    return job instanceof HandlerJob ? job.#attempt : undefined
+  }
 
   constructor(attempt: JobAttempt, data: T, onProgress: ProgressListener) {
     this.id = attempt.job.id

@@ -2,10 +2,10 @@ import { mapWatch } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
 import { stateLabel } from '../../logic/jobs/job-index.ts'
 import { type Job, JOB_STATES } from '../../logic/jobs/job.ts'
-import { WORKER_LOST } from '../../machines/jobs/queue.ts'
+import { type JobListener, WORKER_LOST } from '../../machines/jobs/queue.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
 import type { CollectionDetails } from '../../types/details.ts'
-import type { CollectionReplica } from '../replica.ts'
+import { addListener, type CollectionReplica } from '../replica.ts'
 import { CronDriver } from './cron.ts'
 import { VoterGuard } from './voter-guard.ts'
 
@@ -26,6 +26,9 @@ export function driveQueue(replica: QueueReplica): void {
   pauseUnreachableWorkers(replica)
   void new VoterGuard(replica)
   void new CronDriver(replica)
+  // In a database, the machine outlives the replica.
+  const { queue } = replica.machine.state
+  replica.signal.addEventListener('abort', () => (queue.onSchedule = queue.onSkipped = undefined))
 }
 
 export function queueDetails({ counts, queue }: WorkQueueState<unknown, unknown>): CollectionDetails {
@@ -73,7 +76,7 @@ function reportGauges(replica: QueueReplica): void {
 /** The leader counts the jobs that fail for good, and logs those that have no worker left to do so. */
 function reportFailures(replica: QueueReplica): void {
   const failures = replica.metrics.counter('jobs.failures')
-  replica.machine.state.queue.listeners.add((id, before, job) => {
+  const onJob: JobListener = (id, before, job) => {
     if (job?.state !== 'failed' || before?.state !== 'active' || !replica.isLeading) return
     failures.add()
     if (job.error !== WORKER_LOST) return
@@ -83,7 +86,8 @@ function reportFailures(replica: QueueReplica): void {
       job.attempt,
       id,
     )
-  })
+  }
+  addListener(replica.machine.state.queue.listeners, onJob, replica.signal)
 }
 
 function reportSkippedTimes(replica: QueueReplica): void {

@@ -19,7 +19,7 @@ export class Registration {
   /** The worker's id in the replicated state. */
   readonly id: string
   readonly lease: Lease
-  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
   readonly #retention: GivenRetention | null
   #reports: AttemptReport[] = []
   /** The stacks of the failures in `#reports`. */
@@ -33,13 +33,13 @@ export class Registration {
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.lease = lease
-    this.#replica = replica
+    this.replica = replica
     this.#retention = retention
   }
 
   /** Registers the worker's places, unless the queue has them. The leader withdraws them while it cannot reach this node. */
   offer(places: number): void {
-    if (this.#isRegistering || this.#isStopping || this.#replica.machine.state.queue.workers.byId.get(this.id)?.places === places) return
+    if (this.#isRegistering || this.#isStopping || this.replica.machine.state.queue.workers.byId.get(this.id)?.places === places) return
     this.#isRegistering = true
     void this.#send('work', [this.id, this.lease.id, places, this.#now()]).then((reply) => {
       const again = (): void => {
@@ -48,7 +48,7 @@ export class Registration {
       }
       if (reply === true) return again()
       if (reply === FULL) this.#warnOfLimit()
-      if (!this.lease.signal.aborted) this.#replica.clock.after(FULL_MS, again)
+      if (!this.lease.signal.aborted) this.replica.clock.after(FULL_MS, again)
     })
   }
 
@@ -56,7 +56,7 @@ export class Registration {
   report(report: AttemptReport, bytes: number): void {
     if (this.#bytes + bytes > BATCH_BYTES) this.#flush()
     this.#bytes += bytes + report[0].length
-    if (this.#reports.push(report) === 1) this.#replica.clock.turn(this.#flush)
+    if (this.#reports.push(report) === 1) this.replica.clock.turn(this.#flush)
   }
 
   reportFailure({ id, serial }: Job, error: string, stack: string, delay: number | null): void {
@@ -74,7 +74,7 @@ export class Registration {
   giveBack({ id, serial }: Job, reason: ReturnReason): void {
     this.#flush()
     const args = [this.id, id, serial, reason, this.#now()]
-    this.#replica.executeUntilApplied('return', args, this.lease.signal).catch((error: unknown) => this.#onFailed('return', error))
+    this.replica.executeUntilApplied('return', args, this.lease.signal).catch((error: unknown) => this.#onFailed('return', error))
   }
 
   /** Asks for no further jobs. */
@@ -96,10 +96,20 @@ export class Registration {
     return this.#send('leave', [this.id, this.#now()])
   }
 
+  reportArguments(reports: readonly AttemptReport[], stacks: readonly string[]): readonly unknown[] {
+    return [
+      this.id,
+      reports,
+      retentionAfter(this.#retention, this.replica.machine.state.queue.retention),
+      this.#retention,
+      this.#now(),
+      stacks,
+    ]
+  }
+
   readonly #flush = (): void => {
     if (this.#reports.length === 0) return
-    const limits = retentionAfter(this.#retention, this.#replica.machine.state.queue.retention)
-    this.#lastReport = this.#send('report', [this.id, this.#reports, limits, this.#retention, this.#now(), this.#stacks])
+    this.#lastReport = this.#send('report', this.reportArguments(this.#reports, this.#stacks))
     this.#stacks = []
     this.#reports = []
     this.#bytes = 0
@@ -107,7 +117,7 @@ export class Registration {
 
   /** Resolves with the command's reply, or with undefined if it was given up. */
   async #send(method: string, args: readonly unknown[]): Promise<unknown> {
-    const replica = this.#replica
+    const replica = this.replica
     try {
       const send = async (): Promise<unknown> =>
         method === 'work' && this.#isStopping ? undefined : (await replica.execute(method, args)).result
@@ -120,19 +130,19 @@ export class Registration {
 
   #onFailed(method: string, error: unknown): void {
     if (this.lease.signal.aborted) return // the end of the lease removes the worker, and frees its jobs
-    this.#replica.logger.error("collection %s: a worker's %s command has failed: %o", this.#replica.publicName, method, error)
+    this.replica.logger.error("collection %s: a worker's %s command has failed:\n%o", this.replica.publicName, method, error)
   }
 
   #now(): number {
-    return wallTime(this.#replica.clock)
+    return wallTime(this.replica.clock)
   }
 
   #warnOfLimit(): void {
     if (this.#hasWarned) return
     this.#hasWarned = true
-    this.#replica.logger.warn(
+    this.replica.logger.warn(
       'collection %s: a worker gets no jobs until another one closes, because the queue already has %d workers; start fewer, with a higher `concurrency`',
-      this.#replica.publicName,
+      this.replica.publicName,
       MAX_WORKERS,
     )
   }

@@ -93,7 +93,7 @@ export class ResultWaiters {
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
       if (seen?.state === 'completed') await this.#replica.group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
-      else await this.#replica.confirmCurrent(this.#ended)
+      else await this.#replica.membership.confirmCurrent(this.#ended)
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }
@@ -106,9 +106,11 @@ export class ResultWaiters {
     for (const waiter of this.#take(id, only)) {
       if (waiter.signal?.aborted === true) waiter.reject(waiter.signal.reason)
       else if (job?.state === 'completed')
-        waiter.resolve(job.result === undefined ? undefined : machine.state.queue.elements.result.copy(job.result))
+        resolveWith(waiter, () => (job.result === undefined ? undefined : machine.state.queue.elements.result.copy(job.result)))
       else if (job === undefined)
-        waiter.reject(new MosaikError('ERR_NOT_FOUND', `the queue ${name} has no job ${JSON.stringify(id)}: ${whyMissing}`))
+        waiter.reject(
+          this.#replica.mismatch ?? new MosaikError('ERR_NOT_FOUND', `the queue ${name} has no job ${JSON.stringify(id)}: ${whyMissing}`),
+        )
       else
         waiter.reject(
           new MosaikError(
@@ -126,5 +128,14 @@ export class ResultWaiters {
     if (waiters.size === 0) this.#waiters.delete(id)
     for (const waiter of taken) if (waiter.signal !== undefined) this.#aborts.release(waiter.signal, waiter)
     return taken
+  }
+}
+
+/** In a database, a result may be stored that this node's codec cannot read. */
+function resolveWith(waiter: Waiter, read: () => unknown): void {
+  try {
+    waiter.resolve(read())
+  } catch (error) {
+    waiter.reject(error)
   }
 }

@@ -29,6 +29,8 @@ export class AttemptRunner {
   readonly #counters: Readonly<Record<Outcome, Counter>>
   /** The attempts whose handlers run and have not been aborted, by job id. */
   readonly #running = new Map<string, JobAttempt>()
+  /** The attempts that the queue no longer has, but whose own transaction may have been the cause. Their handlers still run. */
+  readonly #ending = new Set<JobAttempt>()
   /** Number of calls of `onFailure` that are due or running. */
   #hooks = 0
   readonly #progressed = new Set<JobAttempt>()
@@ -48,7 +50,7 @@ export class AttemptRunner {
   }
 
   get isIdle(): boolean {
-    return this.#running.size === 0 && this.#hooks === 0
+    return this.#running.size + this.#ending.size === 0 && this.#hooks === 0
   }
 
   /** Never rejects. */
@@ -57,30 +59,45 @@ export class AttemptRunner {
     const { data } = replica.machine.state.queue.elements
     const attempt = new JobAttempt(job, registration)
     this.#running.set(job.id, attempt)
-    const misfit = job.spec.isCheckable === true ? data.schema?.misfit(data.open(job.spec.data)) : undefined
+    const misfit = job.spec.isCheckable === true ? data.typing.schema?.misfit(data.open(job.spec.data)) : undefined
     if (misfit !== undefined) return this.#reject(attempt, misfit)
-    if (timeout !== undefined) attempt.cancelTimeout = replica.clock.after(timeout, () => this.#onTimeout(attempt, timeout))
+    if (timeout !== undefined)
+      attempt.cancelTimeout = replica.clock.after(timeout, () => attempt.afterTransactions(() => this.#onTimeout(attempt, timeout)))
     let result: unknown
     try {
       attempt.shown = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
       result = await handler(attempt.shown)
     } catch (error) {
-      if (this.#isRunning(attempt)) this.#onThrown(attempt, error)
-      return
+      return this.#conclude(attempt, () => this.#onThrown(attempt, error))
     }
-    if (this.#isRunning(attempt)) this.#complete(attempt, result)
+    this.#conclude(attempt, () => this.#complete(attempt, result))
+  }
+
+  /** Calls `report` for a handler that has ended, unless the attempt has ended in another way. */
+  #conclude(attempt: JobAttempt, report: () => void): void {
+    attempt.afterTransactions(() => {
+      if (attempt.isCompleted) this.#end(attempt, 'completed')
+      else if (this.#isRunning(attempt)) report()
+    })
   }
 
   /** Ends the attempt of one job, if it runs. The handler's outcome is then ignored. */
   abort(id: string, outcome: Outcome, reason: () => Error): void {
     const attempt = this.#running.get(id)
     if (attempt === undefined) return
-    this.#end(attempt, outcome)
-    this.#signal(attempt, reason())
+    this.#running.delete(id)
+    this.#ending.add(attempt)
+    attempt.afterTransactions(() => {
+      if (!attempt.isCompleted) this.#interrupt(attempt, outcome, reason())
+    })
   }
 
   abortAll(outcome: Outcome, reason: Error): void {
-    for (const id of [...this.#running.keys()]) this.abort(id, outcome, () => reason)
+    for (const attempt of [...this.#running.values(), ...this.#ending]) this.#interrupt(attempt, outcome, reason)
+  }
+
+  #interrupt(attempt: JobAttempt, outcome: Outcome, reason: Error): void {
+    if (this.#end(attempt, attempt.isCompleted ? 'completed' : outcome)) this.#signal(attempt, reason)
   }
 
   #complete(attempt: JobAttempt, result: unknown): void {
@@ -122,6 +139,8 @@ export class AttemptRunner {
 
   #onTimeout(attempt: JobAttempt, ms: number): void {
     const reason = new MosaikError('ERR_TIMEOUT', `the attempt has exceeded the worker's timeout of ${ms} ms`)
+    if (attempt.isCompleted) return this.#interrupt(attempt, 'timeout', reason)
+    if (!this.#isRunning(attempt)) return
     this.#fail(attempt, 'timeout', reason, false)
     this.#signal(attempt, reason)
   }
@@ -142,7 +161,8 @@ export class AttemptRunner {
     this.#end(attempt, outcome)
   }
 
-  async #callHook({ job, shown, registration }: JobAttempt, error: unknown, isFinal: boolean): Promise<void> {
+  async #callHook(attempt: JobAttempt, error: unknown, isFinal: boolean): Promise<void> {
+    const { job, shown, registration } = attempt
     const { replica, onFailure } = this.#init
     if (onFailure === undefined || shown === undefined) return
     this.#hooks++
@@ -150,7 +170,7 @@ export class AttemptRunner {
     const slice = timeSlice(replica.clock)
     if (slice.isOver) await slice.next()
     try {
-      await onFailure(shown, error, { isFinal })
+      if (!attempt.isCompleted) await onFailure(shown, error, { isFinal })
     } catch (thrown) {
       replica.logger.error(
         'collection %s: onFailure has thrown, which does not affect the job\njob %j: %o',
@@ -167,12 +187,15 @@ export class AttemptRunner {
     return this.#running.get(attempt.job.id) === attempt
   }
 
-  #end(attempt: JobAttempt, outcome: Outcome): void {
-    this.#running.delete(attempt.job.id)
+  /** Returns false if the attempt had already ended. */
+  #end(attempt: JobAttempt, outcome: Outcome): boolean {
+    if (this.#isRunning(attempt)) this.#running.delete(attempt.job.id)
+    else if (!this.#ending.delete(attempt)) return false
     this.#progressed.delete(attempt)
     attempt.cancelTimeout?.()
     this.#counters[outcome].add()
     if (this.isIdle) this.#onIdle()
+    return true
   }
 
   readonly #onProgress = (attempt: JobAttempt, value: number): void => {

@@ -1,4 +1,4 @@
-import { mapWatch, type PeerId } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
 import type { MemberStatus } from '@mosaik/raft'
 import { type Clearance, clearanceFor } from '../../logic/jobs/clearance.ts'
@@ -46,10 +46,8 @@ export class VoterGuard {
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#decide())
-    mapWatch(replica.group.bonds, () => this.#observe())
-    mapWatch(replica.group.members, () => this.#observe())
-    const connections = mapWatch(replica.connections, () => this.#observe())
-    replica.signal.addEventListener('abort', () => connections.close())
+    for (const watch of [replica.group.bonds, replica.group.members, replica.connections])
+      replica.follow<unknown>(watch, () => this.#observe())
     replica.listen(() => {
       if (!this.#isNeeded) return
       const isAwaited = replica.machine.state.queue.clearance === undefined

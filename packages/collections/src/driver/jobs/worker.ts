@@ -18,6 +18,8 @@ export interface WorkerInit extends AttemptRunnerInit {
   readonly leases: LeaseKeeper
   readonly concurrency: number
   readonly retention: GivenRetention | null
+  /** Called before each registration, which creates the queue again if it was dropped. */
+  readonly registering: () => void
   /** Called once, when the worker no longer needs the handle's lease. */
   readonly ended: () => void
 }
@@ -114,6 +116,7 @@ export class JobWorker implements WorkLoop {
   #register(): void {
     const { replica, leases, retention } = this.#init
     try {
+      this.#init.registering()
       const lease = leases.take()
       const { signal } = lease
       this.#registration = new Registration(replica, lease, retention)
@@ -140,7 +143,7 @@ export class JobWorker implements WorkLoop {
 
   #stop(error: unknown): void {
     const { logger, publicName } = this.#init.replica
-    if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('collection %s: a worker has stopped: %o', publicName, error)
+    if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('collection %s: a worker has stopped:\n%o', publicName, error)
     this.#leave()
   }
 

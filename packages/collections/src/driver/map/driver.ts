@@ -1,26 +1,32 @@
 import type { MapEntries } from '../../machines/map/entries.ts'
-import { ANNOUNCER, announceRemovals, removeRevived } from './revivals.ts'
-import { MapTransactions } from './transactions.ts'
+import { undoRevivals } from './revivals.ts'
+import { Contention } from './contention.ts'
+import { Transactions } from '../transactions.ts'
 import type { CollectionReplica } from '../replica.ts'
 
-const transactions = new WeakMap<object, unknown>()
+interface MapDrivers<K, V> {
+  readonly contention: Contention<K, V>
+  readonly transactions: Transactions
+}
+
+const drivers = new WeakMap<object, unknown>()
 
 /** Connects the state of a Map's replica to its metrics and drivers, and tells its history where a replaced state begins. */
 export function driveMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>): void {
   const { state } = replica.machine
   const expired = replica.metrics.counter('map.expired')
   state.onExpired = () => expired.add()
+  // The machine of a database's Map may be older than its replica, and may outlive it.
+  state.history.reached(replica.version.index || replica.group.position.value.index)
+  replica.signal.addEventListener('abort', () => (state.onExpired = state.onTransaction = undefined))
   replica.onReplaced(() => state.history.reached(replica.version.index))
-  const own = new MapTransactions(replica)
-  transactions.set(replica, own)
-  state.onRemovalsUndone = (texts) => announceRemovals(replica, texts)
-  state.onTransaction = (contender, isCommitted, index) => {
-    if (contender.node === ANNOUNCER) removeRevived(replica, contender.reads)
-    else own.applied(contender, isCommitted, index)
-  }
+  const own = new Contention(replica)
+  drivers.set(replica, { contention: own, transactions: new Transactions(replica, 'collection') })
+  undoRevivals(replica, state, (args) => replica.execute('transaction', args))
+  state.onTransaction = (contender, isCommitted, index) => own.applied(contender, isCommitted, index)
 }
 
-/** Returns the transactions that all handles of a replica share. */
-export function transactionsOf<K, V>(replica: CollectionReplica<MapEntries<K, V>>): MapTransactions<K, V> {
-  return transactions.get(replica) as MapTransactions<K, V>
+/** Returns the drivers that all handles of a replica share. */
+export function driversOf<K, V>(replica: CollectionReplica<MapEntries<K, V>>): MapDrivers<K, V> {
+  return drivers.get(replica) as MapDrivers<K, V>
 }

@@ -41,7 +41,9 @@ export class KeyQueues {
       if (queue.writer !== undefined) front.push(queue.writer)
       if (written.has(text)) {
         if (queue.readers !== undefined) front.push(queue.readers)
-        Object.assign(queue, { writer: left, readers: undefined, writers: queue.writers + 1 })
+        queue.writer = left
+        queue.readers = undefined
+        queue.writers++
       } else queue.readers = queue.readers?.then(() => left) ?? left
     }
     const ready = front.length === 0 ? undefined : Promise.all(front).then(() => {})

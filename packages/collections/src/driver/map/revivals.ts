@@ -3,38 +3,50 @@ import { renderError } from '@mosaik/core/internal'
 import { NO_BYTES } from '../../logic/structures/key-tree.ts'
 import { valueDigestOf } from '../../machines/map/arguments.ts'
 import type { MapEntries } from '../../machines/map/entries.ts'
+import { ANNOUNCER } from '../../machines/map/methods.ts'
 import type { CollectionReplica } from '../replica.ts'
 
 // A merge keeps an entry that one side has removed and the other has renewed, and all releases must merge alike. The
 // members therefore remove such an entry directly afterwards. Those of the first side announce their removals, and
 // those of the second side know which of these entries were only renewed.
 
-/** The `node` of a transaction that only announces removed keys. */
-export const ANNOUNCER = '~removed'
 /** Size from which an announcement takes no further key. A key counts as its length plus 32. */
 const BATCH_SIZE = 64 * 1024
 
-export function announceRemovals<K, V>(replica: CollectionReplica<MapEntries<K, V>>, texts: readonly string[]): void {
+/** Sends the Map's command `transaction` with these arguments. */
+type Transact = (args: readonly unknown[]) => Promise<unknown>
+
+/** Makes a member take part in this. `replica` is the Map's own or its database's; the first call decides. */
+export function undoRevivals<K, V>(replica: CollectionReplica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
+  state.onRemovalsUndone ??= (texts) => announceRemovals(replica, transact, texts)
+  state.onAnnounced ??= (keys) => removeRevived(replica, state, transact, keys)
+}
+
+function announceRemovals(replica: CollectionReplica<unknown>, transact: Transact, texts: readonly string[]): void {
   afterApplying(replica, async () => {
     if (replica.group.level === 0) return // no side has used `expire`
     for (let next = 0; next < texts.length;) {
-      const reads = []
+      const reads: unknown[] = []
       for (let size = 0; size < BATCH_SIZE && next < texts.length;) {
         const text = texts[next++] as string
         reads.push({ text, digest: NO_BYTES, isWanted: false })
         size += text.length + 32
       }
-      await replica.executeUntilApplied('transaction', [reads, [], ANNOUNCER, 0], replica.signal)
+      await replica.retry(() => transact([reads, [], ANNOUNCER, 0]), replica.signal)
     }
   })
 }
 
-export function removeRevived<K, V>(replica: CollectionReplica<MapEntries<K, V>>, announced: readonly { readonly text: string }[]): void {
-  const { state } = replica.machine
+function removeRevived<K, V>(
+  replica: CollectionReplica<unknown>,
+  state: MapEntries<K, V>,
+  transact: Transact,
+  announced: readonly { readonly text: string }[],
+): void {
   const remove = async (text: string): Promise<void> => {
     if (!state.isRevived(text)) return
     const read = { text, digest: valueDigestOf(state.value, state.tree.get(text)), isWanted: false }
-    await replica.execute('transaction', [[read], [{ text, value: undefined, ending: null }], '~', 0])
+    await transact([[read], [{ text, value: undefined, ending: null }], '~', 0])
   }
   afterApplying(replica, () => Promise.all(announced.map(({ text }) => replica.retry(() => remove(text), replica.signal))))
 }

@@ -2,8 +2,8 @@ import type { CallOptions } from '@mosaik/raft'
 import { findKeyText } from '../../logic/keys/key-text.ts'
 import type { Contender, MapEntries } from '../../machines/map/entries.ts'
 import type { CollectionCommand } from '../../machines/types.ts'
-import { type Execution, HeldWrites } from '../held-writes.ts'
-import type { CollectionReplica } from '../replica.ts'
+import { HeldWrites } from '../held-writes.ts'
+import type { CollectionReplica, Execution } from '../replica.ts'
 
 /** Maximum time for which a write waits for a transaction, ms. */
 const MAX_HOLD_MS = 2_000
@@ -56,7 +56,7 @@ export class RightOfWay<K, V> {
   /** Sends a write, at once unless it must wait for a transaction or for an earlier write that does. */
   execute(command: CollectionCommand, options: CallOptions | undefined): Execution {
     const isHeld = !this.#held.isEmpty || (this.#claims.size > 0 && this.#beginsToWait(command))
-    return isHeld ? this.#held.add(command, options) : this.#replica.group.execute(command, options)
+    return isHeld ? this.#held.add(command, options) : this.#replica.submit(command, options)
   }
 
   release(): void {

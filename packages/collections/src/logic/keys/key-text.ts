@@ -98,8 +98,12 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
  * example, a schema that trims strings stores `' a'` as `'a'`. So if `keys` lacks the key exactly as given, this
  * function encodes the schema's output instead.
  */
-export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
-  const text = tryKeyText(key, dataOf)
+export function findKeyText<K>(
+  { dataOfGiven, typing: { schema } }: Element<K>,
+  key: K,
+  keys: { has(text: string): boolean },
+): string | undefined {
+  const text = tryKeyText(key, dataOfGiven)
   if (schema === undefined || (text !== undefined && keys.has(text))) return text
   const output = schema.parse(key)
   return output === undefined || output === key ? text : tryKeyText(output)
@@ -111,7 +115,7 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
  * is looked up.
  */
 export function findValue<K, V>(element: Element<K>, key: K, tree: Pick<SortedTree<V>, 'get'>): V | undefined {
-  const text = tryKeyText(key, element.dataOf)
+  const text = tryKeyText(key, element.dataOfGiven)
   const value = text === undefined ? undefined : tree.get(text)
   if (value !== undefined) return value
   const other = outputText(element, key)
@@ -123,7 +127,7 @@ export function findValue<K, V>(element: Element<K>, key: K, tree: Pick<SortedTr
  * fails, the key is passed through the schema and looked up again.
  */
 export function hasKey<K, V>(element: Element<K>, key: K, tree: Pick<SortedTree<V>, 'has'>): boolean {
-  const text = tryKeyText(key, element.dataOf)
+  const text = tryKeyText(key, element.dataOfGiven)
   if (text !== undefined && tree.has(text)) return true
   const other = outputText(element, key)
   return other !== undefined && tree.has(other)
@@ -133,7 +137,7 @@ export function hasKey<K, V>(element: Element<K>, key: K, tree: Pick<SortedTree<
  * Passes a key through the schema, and returns the result encoded by `keyText`. Returns undefined if the schema rejects
  * the key or leaves it unchanged.
  */
-function outputText<K>({ schema }: Element<K>, key: K): string | undefined {
+function outputText<K>({ typing: { schema } }: Element<K>, key: K): string | undefined {
   const output = schema?.parse(key)
   return output === undefined || output === key ? undefined : tryKeyText(output)
 }

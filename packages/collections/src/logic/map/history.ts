@@ -1,4 +1,4 @@
-import { createFifo } from '@mosaik/core'
+import { createFifo, type Fifo } from '@mosaik/core'
 
 /** Limits of a Map's history, and of the writes that wait for one reader of `watch`. */
 const MAX_WRITES = 4_096
@@ -44,6 +44,10 @@ export class ChangeQueue<V> {
     return this.#writes
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   get isOverfull(): boolean {
     return this.#writes > MAX_WRITES || this.#bytes > MAX_BYTES
   }
@@ -82,20 +86,47 @@ export interface HistoryListener<V> {
   replaced(texts?: readonly string[]): void
 }
 
+/** Applies the limits to the sum of several histories. The oldest write of all goes first. */
+export class HistoryBudget {
+  /** For each write that is kept, its history. */
+  readonly writes: Fifo<{ forgetOldest(): void }> = createFifo()
+  bytes = 0
+  /** Whether a Map may have had entries before its history was created, because of a drop or a snapshot. */
+  hasGaps = false
+}
+
 /** The latest changes of one replica of a Map. They are not part of the replicated state. */
 export class MapHistory<V> {
   readonly listeners: Set<HistoryListener<V>> = new Set()
   #queue = new ChangeQueue<V>()
   /** The log index after which the history has every change. Undefined until the index of a replaced state is known. */
-  #start: number | undefined = 0
+  #start: number | undefined
+  /** Number of writes that `replace` has forgotten, and that the budget still lists. */
+  #replaced = 0
+  readonly #budget: HistoryBudget
+
+  constructor(budget: HistoryBudget = new HistoryBudget()) {
+    this.#budget = budget
+    this.#start = budget.hasGaps ? undefined : 0
+  }
 
   add(change: EntryChange<V>): void {
     if (this.listeners.size > 0) for (const listener of this.listeners) listener.changed(change)
     this.#start ??= change.index - 1
     if (change.index <= this.#start) return // an earlier part of this write has exceeded the limit
-    const queue = this.#queue
-    queue.push(change)
-    while (queue.isOverfull) this.#start = queue.shift()
+    const budget = this.#budget
+    const { writes } = this.#queue
+    this.#queue.push(change)
+    budget.bytes += change.bytes
+    if (this.#queue.writes > writes) budget.writes.push(this)
+    while (budget.writes.length > MAX_WRITES || budget.bytes > MAX_BYTES) budget.writes.shift()?.forgetOldest()
+  }
+
+  forgetOldest(): void {
+    if (this.#replaced > 0) return void this.#replaced--
+    const { bytes } = this.#queue
+    this.#start = this.#queue.shift()
+    this.#budget.bytes -= bytes - this.#queue.bytes
   }
 
   /** Whether further changes of the write at `index` have any use. */
@@ -105,6 +136,8 @@ export class MapHistory<V> {
 
   /** Forgets all changes, because the state has changed in another way than by a write. See `HistoryListener`. */
   replace(texts?: readonly string[]): void {
+    this.#replaced += this.#queue.writes
+    this.#budget.bytes -= this.#queue.bytes
     this.#queue = new ChangeQueue()
     this.#start = undefined
     for (const listener of this.listeners) listener.replaced(texts)

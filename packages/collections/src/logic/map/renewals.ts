@@ -28,15 +28,37 @@ export interface RenewalReview {
   commit(): readonly string[]
 }
 
+/** The latest removals of one Map, or of all Maps of a database. */
+export class RemovalLog {
+  #newer = new Map<Renewals, Removal[]>()
+  #older = new Map<Renewals, Removal[]>()
+  #size = 0
+
+  add(owner: Renewals, removal: Removal): void {
+    if (this.#newer.get(owner)?.push(removal) === undefined) this.#newer.set(owner, [removal])
+    this.#size += (removal.text?.length ?? 0) + 32
+    if (this.#size < GENERATION_SIZE) return
+    this.#older = this.#newer
+    this.#newer = new Map()
+    this.#size = 0
+  }
+
+  of(owner: Renewals): Removal[] {
+    return [...(this.#older.get(owner) ?? []), ...(this.#newer.get(owner) ?? [])]
+  }
+}
+
 /**
  * The renewals and removals that this member has applied. The replicated state cannot tell a renewal from a write, nor
  * a removal from an expiry. This record is not replicated, so it must affect only which commands the member sends.
  */
 export class Renewals {
   readonly #renewals = new Map<string, Renewal>()
-  #removals: Removal[] = []
-  #olderRemovals: Removal[] = []
-  #size = 0
+  readonly #removals: RemovalLog
+
+  constructor(removals: RemovalLog = new RemovalLog()) {
+    this.#removals = removals
+  }
 
   /** Records that `expire` has changed the stamp of one of `entries`. */
   renewed(text: string, before: WriteId, latest: WriteId, entries: Pick<ReadonlySet<string>, 'has' | 'size'>): void {
@@ -51,12 +73,7 @@ export class Renewals {
   removed(text: string | undefined, write: WriteId | undefined): void {
     if (write === undefined) return
     if (text === undefined) this.#renewals.clear()
-    this.#removals.push({ text, session: write.session, number: write.number })
-    this.#size += (text?.length ?? 0) + 32
-    if (this.#size < GENERATION_SIZE) return
-    this.#olderRemovals = this.#removals
-    this.#removals = []
-    this.#size = 0
+    this.#removals.add(this, { text, session: write.session, number: write.number })
   }
 
   /** Whether the entry with this stamp has outlasted a merge only by renewals, and has not been written since. */
@@ -65,7 +82,7 @@ export class Renewals {
   }
 
   review(): RenewalReview {
-    const removals = new Map([...this.#olderRemovals, ...this.#removals].map((removal) => [removal.text, removal]))
+    const removals = new Map(this.#removals.of(this).map((removal) => [removal.text, removal]))
     const revived: Renewal[] = []
     const removed: string[] = []
     return {

@@ -50,8 +50,11 @@ export class Stamper {
   #coveredSession: string | undefined
   #coveredNumber = 0
   #contentStamps = 0
+  /** See `CollectionCommand.ordinal`. */
+  ordinal = 0
 
-  begin(session: string, number: number, coverage: Coverage): void {
+  begin(session: string, number: number, coverage: Coverage, ordinal: number = 0): void {
+    this.ordinal = ordinal
     this.#coverage = coverage
     this.#session = session
     this.#number = number

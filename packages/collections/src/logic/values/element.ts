@@ -14,6 +14,63 @@ export type Part = 'key' | 'value' | 'priority'
 /** Reports a *misfit*: a received value that this member's schema rejects. `reason` is the schema's error message. */
 export type ReportMisfit = (part: Part, reason: string) => void
 
+/** What a program has said about the type of an {@link Element}. Only that of a {@link LateType} changes. */
+export interface Typing {
+  readonly schema: Schema | undefined
+  readonly hasCodec: boolean
+}
+
+/**
+ * The type of a part of a collection in a database. Its machine exists before a handle brings the type, so it stores plain
+ * data, and only writers and readers run the codec.
+ */
+export class LateType implements Typing {
+  schema: Schema | undefined
+  hasCodec = false
+  /** Whether values have been read under another schema. What those reads have learned is void. */
+  hadSchema = false
+  #datum: Datum<unknown> | undefined
+  #bound: Element<unknown> = unchecked
+  #part: Part = 'value'
+  #isIdentity = false
+
+  bind(datum: Datum<unknown> | undefined): void {
+    if (datum === this.#datum) return
+    this.hadSchema ||= this.schema !== undefined
+    this.#datum = datum
+    this.#bound = elementOf(datum, this.#part, this.#isIdentity)
+    Object.assign(this, this.#bound.typing)
+  }
+
+  element(part: Part, isIdentity: boolean): Element<unknown> {
+    this.#part = part
+    this.#isIdentity = isIdentity
+    const decode = (data: unknown): unknown => this.#bound.receive(copyOf(data) as CanonicalValue)
+    return {
+      ...unchecked,
+      typing: this,
+      accept: (value) => this.#bound.accept(value),
+      inspect: (value, report) => this.#bound.inspect?.(value, report),
+      dataOfGiven: (value) => this.#bound.dataOf(value),
+      valueOf: isIdentity ? (data) => (this.hasCodec ? decode(data) : this.#bound.valueOf(data)) : plain.valueOf,
+      copy: (data) => (this.hasCodec ? decode(data) : this.#bound.copy(data)),
+    }
+  }
+}
+
+/** A type as a machine takes it. */
+export type ElementType<T> = Datum<T> | LateType | undefined
+
+/** Whether a reader needs `copy` even for a value that `valueOf` has just created. */
+export function convertsReads({ typing }: Pick<Element<unknown>, 'typing'>): boolean {
+  return typing.schema !== undefined || (typing.hasCodec && typing instanceof LateType)
+}
+
+/** Whether the machine runs a program's codec, and stores what it returns. */
+export function appliesCodec({ typing }: Pick<Element<unknown>, 'typing'>): boolean {
+  return typing.hasCodec && !(typing instanceof LateType)
+}
+
 /**
  * The type of a collection's keys, values or priorities. It converts between the user's values and plain data. Plain
  * data is the form in which members send and compare values.
@@ -22,8 +79,7 @@ export type ReportMisfit = (part: Part, reason: string) => void
  * if its own schema rejects it.
  */
 export interface Element<T> {
-  /** The schema. Missing if the type is a codec or was not given. */
-  readonly schema?: Schema
+  readonly typing: Typing
   /** Set if `receive` takes data that has been left encoded. */
   readonly layout?: Layout
   /** Validates a caller's value and converts it to data. Throws `ERR_INVALID_DATUM`. */
@@ -41,6 +97,8 @@ export interface Element<T> {
   /** Converts a stored value to data without validating it. `valueOf` does the reverse. */
   dataOf(value: T): CanonicalValue
   valueOf(data: CanonicalValue): T
+  /** Like `dataOf`, for a value that a caller looks up. */
+  dataOfGiven(value: T): CanonicalValue
   /** Returns a copy of a stored value for a reader, with the schema's defaults filled in. */
   copy(value: T): T
 }
@@ -54,8 +112,9 @@ export interface Element<T> {
  * If `isIdentity` is true, the `Element` stores exactly the schema's output, and adds no defaults on a read. Keys and
  * priorities need that, because their stored form identifies or orders the entries.
  */
-export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
+export function elementOf<T>(datum: ElementType<T>, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>
+  if (datum instanceof LateType) return datum.element(part, isIdentity) as Element<T>
   if ('~standard' in datum) return ofSchema(new Schema(datum), part, isIdentity)
   if (typeof datum.encode === 'function' && typeof datum.decode === 'function') return ofCodec(datum)
   throw new MosaikError(
@@ -78,13 +137,15 @@ const unchecked: Element<unknown> = {
   accept: (value) => present(value, value) as CanonicalValue,
   receive: (data) => data,
   inspect: undefined,
+  typing: { schema: undefined, hasCodec: false },
+  dataOfGiven: plain.dataOf,
   ...plain,
 }
 
 function ofSchema<T>(schema: Schema, part: Part, isIdentity: boolean): Element<T> {
   const view = (value: unknown): T => (isIdentity ? schema.keyView(value) : schema.view(value)) as T
   return {
-    schema,
+    typing: { schema, hasCodec: false },
     accept: (value) => (isIdentity ? schema.storeOutput(value) : schema.store(value)) as CanonicalValue,
     receive: (data) => data as T,
     inspect: (value, report) => {
@@ -92,6 +153,7 @@ function ofSchema<T>(schema: Schema, part: Part, isIdentity: boolean): Element<T
       if (reason !== undefined) report(part, reason)
     },
     dataOf: plain.dataOf,
+    dataOfGiven: plain.dataOf,
     valueOf: isIdentity ? view : (data) => data as T,
     copy: (value) => copyOf(view(value)),
   }
@@ -118,7 +180,9 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
     },
     receive,
     inspect: undefined,
+    typing: { schema: undefined, hasCodec: true },
     dataOf: (value) => codec.encode(value),
+    dataOfGiven: (value) => codec.encode(value),
     valueOf: (data) => codec.decode(data as Uint8Array),
     // Copy the value by encoding and decoding it. The encoded bytes are copied too, because `encode` may return the
     // value's own buffer, and `decode` a view of its input.
@@ -164,9 +228,9 @@ export function sameElement<T>(element: Element<T>, a: T, b: T): boolean {
 }
 
 /** Returns a test for equality with `value`, which is encoded only once. */
-export function sameAs<T>({ dataOf }: Element<T>, value: T): (other: T) => boolean {
+export function sameAs<T>({ dataOf }: Element<T>, value: T, convert: Element<T>['dataOf'] = dataOf): (other: T) => boolean {
   try {
-    const wanted = dataOf(value)
+    const wanted = convert(value)
     if (typeof wanted !== 'object' || wanted === null) return (other) => sameScalar(dataOf(other), wanted)
     const bytes = canonical(wanted)
     return (other) => {
@@ -210,7 +274,7 @@ export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report:
  * Creates the `Element` (the object that checks and converts values) for a collection's keys or a Set's elements. In
  * addition to the usual checks, it refuses NaN.
  */
-export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key'): Element<K> {
+export function keyElementOf<K>(datum: ElementType<K>, part: Part = 'key'): Element<K> {
   const element = elementOf(datum, part, true)
   const ordered = (data: CanonicalValue): CanonicalValue => {
     if (Number.isNaN(data)) throw invalidDatum('NaN cannot be a key: it equals nothing', data, REFUSALS.nanKey)
@@ -220,7 +284,7 @@ export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key')
 }
 
 /** Creates the `Element` for priorities. In addition to the usual checks, it refuses values that cannot be ordered. */
-export function priorityElementOf<P>(datum: Datum<P> | undefined): Element<P> {
+export function priorityElementOf<P>(datum: ElementType<P>): Element<P> {
   const element = elementOf(datum, 'priority', true)
   return {
     ...element,

@@ -22,10 +22,9 @@ type Keys = () => { has(text: string): boolean }
  * creating a second one.
  */
 export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
-  const { schema } = element
-  if (schema === undefined) return element
   const standsForItself = (key: unknown): boolean => {
-    if (!isStored(key, keys)) return false
+    const { schema } = element.typing
+    if (schema === undefined || !isStored(key, keys)) return false
     const output = schema.parse(key)
     return output === key || output === undefined || schema.isSettled(output)
   }
@@ -38,9 +37,11 @@ export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
  * the key is used unchanged. Otherwise it goes through the schema.
  */
 export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
-  if (element.schema === undefined) return element
   const { accept } = comparand(element)
-  return { ...element, accept: (key) => (isStored(key, keys) ? (key as CanonicalValue) : accept(key)) }
+  return {
+    ...element,
+    accept: (key) => (element.typing.schema !== undefined && isStored(key, keys) ? (key as CanonicalValue) : accept(key)),
+  }
 }
 
 /**
@@ -52,11 +53,13 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
  * back.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
-  const { schema } = element
-  if (schema === undefined) return element
+  const { typing } = element
   return {
     ...element,
-    accept: (value) => (schema.hasRejectedStored && schema.parse(value) === undefined ? (value as CanonicalValue) : element.accept(value)),
+    accept: (value) =>
+      typing.schema?.hasRejectedStored === true && typing.schema.parse(value) === undefined
+        ? (value as CanonicalValue)
+        : element.accept(value),
   }
 }
 
@@ -68,7 +71,6 @@ export function comparand<T>(element: Element<T>): Element<T> {
  */
 export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
   const found = one('key', keyToFind(element, keys))
-  if (element.schema === undefined) return found
   return { ...found, accept: (key, args) => (args?.[1] === undefined && !isStored(key, keys) ? element.accept(key) : found.accept(key)) }
 }
 
@@ -80,13 +82,11 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
  * it that key, in encoded form.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
-  const { schema } = element
-  const argument = one('expected', element)
-  if (schema === undefined) return argument
   return {
-    ...argument,
+    ...one('expected', element),
     accept: (value, _, command = []) => {
-      if (value === undefined) return element.accept(value)
+      const { schema } = element.typing
+      if (value === undefined || schema === undefined) return element.accept(value)
       return schema.expected(
         value,
         current(() => keyText(command[1] as CanonicalValue)),

@@ -1,6 +1,6 @@
-import { type CanonicalLimits, canonicalPooled, type CanonicalValue, type Datum } from '@mosaik/core'
+import { type CanonicalLimits, canonicalPooled, type CanonicalValue } from '@mosaik/core'
 import { decodeCanonicalAt, decodePartly, Encoded } from '@mosaik/core/internal'
-import { type Element, elementOf } from './element.ts'
+import { appliesCodec, convertsReads, type Element, elementOf, type ElementType, LateType } from './element.ts'
 import type { Schema } from './schema.ts'
 
 const SCALAR_BYTES = 9
@@ -67,7 +67,6 @@ export type Stored<T> = T | StoredBytes
 
 /** An element whose `receive` leaves values encoded, except for numbers, booleans and null. */
 export interface StoredElement<T> extends Element<Stored<T>> {
-  readonly hasCodec: boolean
   valueOf(data: CanonicalValue): T
   copy(stored: Stored<T>): T
   /** Decodes a value without applying the schema. */
@@ -77,16 +76,16 @@ export interface StoredElement<T> extends Element<Stored<T>> {
 }
 
 /** Throws `ERR_INVALID_OPTION` for an invalid type. */
-export function storedElementOf<T>(datum: Datum<T> | undefined): StoredElement<T> {
+export function storedElementOf<T>(datum: ElementType<T>): StoredElement<T> {
   const element = elementOf(datum)
-  const { schema, inspect } = element
-  const hasCodec = datum !== undefined && schema === undefined
+  const { typing, inspect } = element
+  const hasCodec = appliesCodec(element)
+  const keepsReadings = (): boolean => typing.schema !== undefined && !(typing instanceof LateType && typing.hadSchema)
   const open = (stored: Stored<T>): T => (stored instanceof StoredBytes ? element.valueOf(stored.decode()) : stored)
   const asRead = (stored: Stored<T>): T =>
-    schema !== undefined && stored instanceof StoredBytes ? (read(stored, schema) as T) : open(stored)
+    keepsReadings() && stored instanceof StoredBytes ? (read(stored, typing.schema as Schema) as T) : open(stored)
   return {
     ...element,
-    hasCodec,
     layout: 'encoded',
     open,
     asRead,
@@ -97,18 +96,18 @@ export function storedElementOf<T>(datum: Datum<T> | undefined): StoredElement<T
       if (hasCodec) element.receive(stored instanceof StoredBytes ? stored.decode() : data)
       return stored
     },
-    inspect: inspect && ((stored, report) => inspect(open(stored), report)),
+    inspect: inspect && ((stored, report) => typing.schema && inspect(open(stored), report)),
     dataOf: (stored) => (stored instanceof StoredBytes ? (stored as unknown as CanonicalValue) : element.dataOf(stored)),
     copy: (stored) => {
       if (!(stored instanceof StoredBytes)) return element.copy(stored)
       const value = asRead(stored)
-      return schema === undefined || stored.reading === true ? value : element.copy(value)
+      return !convertsReads(element) || (keepsReadings() && stored.reading === true) ? value : element.copy(value)
     },
   }
 }
 
 /** Like `storedElementOf`, for values that no `RecordTree` holds. Each gets its own buffer, or is decoded if it is small. */
-export function detachingElementOf<T>(datum: Datum<T> | undefined): StoredElement<T> {
+export function detachingElementOf<T>(datum: ElementType<T>): StoredElement<T> {
   const element = storedElementOf(datum)
   const receive = (data: CanonicalValue): Stored<T> => {
     const stored = element.receive(data)

@@ -1,7 +1,15 @@
 import { type CanonicalValue, isBytes } from '@mosaik/core'
 import { invalidDatum } from '../../logic/invalid.ts'
 import type { Clearance } from '../../logic/jobs/clearance.ts'
-import { isSelected, JOB_STATES, MAX_CONCURRENCY, MAX_JOB_NAME, type QueueEntry, type ReturnReason } from '../../logic/jobs/job.ts'
+import {
+  type AttemptReport,
+  isSelected,
+  JOB_STATES,
+  MAX_CONCURRENCY,
+  MAX_JOB_NAME,
+  type QueueEntry,
+  type ReturnReason,
+} from '../../logic/jobs/job.ts'
 import { retentionAfter } from '../../logic/jobs/settings.ts'
 import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { type GivenRetention, givenRetentionArgument, retentionArgument, type RetentionLimits } from '../../logic/retention.ts'
@@ -15,8 +23,9 @@ import {
   specArgument,
   timesArgument,
 } from '../../wire/job-records.ts'
-import { atLevel, customMethod, extended, housekeepingMethod, type Method } from '../method.ts'
+import { atLevel, creating, customMethod, extended, housekeepingMethod, type Method } from '../method.ts'
 import { leaseArgument } from '../time/timekeeper.ts'
+import type { CollectionCommand, PreparedPart } from '../types.ts'
 import { FULL, type JobQueue } from './queue.ts'
 
 // The commands of a WorkQueue. docs/protocol/work-queue.md describes them.
@@ -34,6 +43,32 @@ const GIVEN = nullable(givenRetentionArgument())
 export function queueCommands(queue: JobQueue): Record<string, Method> {
   const all = { ...jobCommands(queue), ...operatorCommands(queue), ...driverCommands(queue) }
   return Object.fromEntries(Object.entries(all).map(([name, method]) => [name, timed(queue, method)]))
+}
+
+/** Checks a queue's part of a database's transaction: `report` commands with one completion each, and then `add` commands. */
+export function prepareQueuePart(queue: JobQueue, commands: readonly CollectionCommand[]): PreparedPart {
+  const added = commands.length > 1 ? new Set<string>() : undefined
+  const writes: CollectionCommand[] = []
+  let { uncompleted } = queue.index
+  for (const command of commands) {
+    if (command.method === 'report') {
+      const [worker, [[id, serial]]] = command.args as [string, [AttemptReport]]
+      const job = queue.job(id)
+      if (job?.worker !== worker || job.serial !== serial)
+        return { refusal: { code: 'ERR_LEASE_LOST', refused: `this attempt of the job ${JSON.stringify(id)} has already ended` } }
+      uncompleted--
+    } else {
+      const [id, , , capacity] = command.args as [string, unknown, number, number]
+      if (added?.has(id) === true || queue.job(id) !== undefined) continue
+      added?.add(id)
+      if (uncompleted++ >= capacity) {
+        const refused = `the queue is at its capacity of ${capacity} jobs; start workers, remove failed jobs, or raise \`capacity\``
+        return { refusal: { code: 'ERR_FULL', refused } }
+      }
+    }
+    writes.push(command)
+  }
+  return { writes }
 }
 
 /** Makes a command set the queue's wall-clock time first, if it carries one. */
@@ -158,7 +193,7 @@ function driverCommands(queue: JobQueue): Record<string, Method> {
     },
   )
   return {
-    work: extended(work, 3),
+    work: creating(true, extended(work, 3)),
     pause: housekeepingMethod([worker], (id) => queue.pause(id)),
     leave: extended(leave, 1),
     report: extended(report, 3),

@@ -1,4 +1,3 @@
-import type { Datum } from '@mosaik/core'
 import type { Clearance } from '../../logic/jobs/clearance.ts'
 import { JobIndex } from '../../logic/jobs/job-index.ts'
 import type { Job, QueueEntry } from '../../logic/jobs/job.ts'
@@ -7,24 +6,25 @@ import type { RetentionLimits } from '../../logic/retention.ts'
 import { createKeyTree, treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
 import { detachingElementOf } from '../../logic/values/stored.ts'
 import { decodeQueueEntry, entryData, type JobElements, workerData, decodeWorker } from '../../wire/job-records.ts'
+import type { ElementType } from '../../logic/values/element.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
 import { type Section, treeSection, valueSection } from '../sections.ts'
-import type { CollectionMachine, MachineOptions } from '../types.ts'
-import { queueCommands } from './commands.ts'
+import type { KindMachine, MachineOptions } from '../types.ts'
+import { prepareQueuePart, queueCommands } from './commands.ts'
 import { mergeableQueue } from './merge.ts'
 import { JobQueue } from './queue.ts'
 import { findJob, infoOf, assignedWorker, WorkQueueState } from './state.ts'
 
 export interface WorkQueueTypes<T, R> {
-  readonly data?: Datum<T> | undefined
-  readonly result?: Datum<R> | undefined
+  readonly data?: ElementType<T>
+  readonly result?: ElementType<R>
 }
 
 /** Creates the state machine of a WorkQueue. Throws `ERR_INVALID_OPTION` for invalid types. */
-export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueueTypes<T, R> = {}): CollectionMachine<WorkQueueState<T, R>> {
+export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueueTypes<T, R> = {}): KindMachine<WorkQueueState<T, R>> {
   const elements = { data: detachingElementOf(types.data), result: detachingElementOf(types.result) } as JobElements
-  const queue = new JobQueue(elements)
+  const queue = new JobQueue(elements, options.shared)
   const scope = new CommandScope()
   /** The jobs that the current command has changed, as they are now. It is filled only while `changes()` is read. */
   const changed = new Map<string, Job | undefined>()
@@ -42,20 +42,22 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
   return createMachine(options, {
     kind: 'work-queue',
     state: new WorkQueueState<T, R>(queue),
-    methods: queueCommands(queue),
+    methods: () => queueCommands(queue),
     preferredLevel: 2,
     result: elements.result,
     schemaResults: [],
     stamper: queue.stamper,
     // Readers get a `reset` for a merge, instead of the changes of the jobs that the merge assigns.
-    entries: mergeableQueue(queue, () => changed.clear()),
+    entries: () => mergeableQueue(queue, () => changed.clear()),
     time: queue.time,
     scope,
-    sections: sectionsOf(queue),
+    sections: () => sectionsOf(queue),
     afterCommand: () => {
       queue.settle()
       if (changed.size > 0) publish()
     },
+    prepare: (commands) => prepareQueuePart(queue, commands),
+    use: () => (queue.workers.byId.size > 0 ? 'a worker is registered' : undefined),
     size: () => queue.index.uncompleted + queue.index.count('completed'),
     heapBytes: () => queue.entries.heapBytes + queue.index.memory,
     // A service sets its schedules at every start, so `schedule` must work while it is full.

@@ -31,6 +31,7 @@ import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { completedBytes, type JobElements } from '../../wire/job-records.ts'
 import { TICK_LIMIT, Timekeeper } from '../time/timekeeper.ts'
+import type { SharedState } from '../types.ts'
 import { RateWindow } from './rate-window.ts'
 
 /** The numbers that a queue issues next. */
@@ -78,7 +79,7 @@ export class JobQueue {
   readonly stamper: Stamper = new Stamper()
   readonly time: Timekeeper = new Timekeeper({
     timerFired: (key, due) => this.#onTimer(key, due),
-    leaseEnded: (lease, _, wall) => this.#onLeaseEnded(lease, wall),
+    leaseEnded: (lease, wall) => this.#onLeaseEnded(lease, wall),
     ticking: (wall) => (this.wall = wall),
     aging: {
       start: () => this.index.oldestCompleted?.serial ?? this.counters.completion,
@@ -94,8 +95,10 @@ export class JobQueue {
   /** Called on this member when a schedule skips a time, because the queue is full or its last job is unfinished. */
   onSkipped: ((schedule: Schedule, reason: 'full' | 'unfinished') => void) | undefined
   readonly elements: JobElements
+  readonly #shared: SharedState | undefined
 
-  constructor(elements: JobElements) {
+  constructor(elements: JobElements, shared?: SharedState) {
+    this.#shared = shared
     this.elements = elements
   }
 
@@ -280,13 +283,13 @@ export class JobQueue {
   #assign(): void {
     const { paused, concurrency = Infinity, rateLimit } = this.index.controls
     const maxStarts = rateLimit?.[0] ?? Infinity
-    if (paused === true) return
+    if (paused === true || this.#shared?.isHeld === true) return
     while (this.workers.hasFreePlace && this.rate.starts < maxStarts && this.index.count('active') < concurrency) {
       const next = nextAssignment(this.index, this.workers, this.clearance)
       if (next === undefined) return
       const { job, worker } = next
       const attempt = job.attempt + 1
-      const serial = this.counters.attempt++
+      const serial = this.#shared === undefined ? this.counters.attempt++ : ++this.#shared.attempt
       const isOffered = attempt >= job.spec.attempts
       const startedAt = notBefore(this.wall, job.addedAt)
       this.#update(job, { ...job, state: 'active', attempt, serial, worker: worker.id, isOffered, progress: undefined, startedAt })
@@ -368,6 +371,7 @@ export class JobQueue {
 
   /** Adds the job for one time of a schedule, unless that time must be skipped. Returns the schedule as it is then. */
   #fire(schedule: Schedule, id: string): Schedule {
+    if (this.#shared?.isHeld === true) return schedule
     const last = schedule.lastJob === undefined ? undefined : this.job(schedule.lastJob)
     const isFree = last === undefined || isFinished(last)
     if (isFree && this.add(id, schedule.spec, 0, schedule.capacity) !== FULL) return { ...schedule, lastJob: id }

@@ -6,7 +6,7 @@ import type { KeyInterval } from '../../logic/keys/key-range.ts'
 import { bytesOfKeyText, keyOfText, keyText, keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { NO_BYTES } from '../../logic/structures/key-tree.ts'
 import { type Argument, asArray, checkedArgument, countArgument } from '../../logic/values/argument.ts'
-import { type Element, encodeElement } from '../../logic/values/element.ts'
+import { type Element, encodeElement, type Typing } from '../../logic/values/element.ts'
 import type { Stored } from '../../logic/values/stored.ts'
 import { leaseArgument } from '../time/timekeeper.ts'
 import type { EntryEnding, MapEntries } from './entries.ts'
@@ -49,10 +49,10 @@ export function leasesArgument(): Argument<readonly string[]> {
   return converted<readonly string[]>('leases', same, (data) => asArray(data, 'leases').map((id) => receive(id)))
 }
 
-export function addendArgument(hasValueCodec: boolean): Argument<number> {
+export function addendArgument(values: Typing): Argument<number> {
   const by = checkedArgument<number>('by', 'a finite number', Number.isFinite)
-  if (!hasValueCodec) return by
-  const accept = (value: unknown): never => {
+  const accept = (value: unknown): CanonicalValue => {
+    if (!values.hasCodec) return by.accept(value)
     throw invalidDatum('increment() cannot add to values that have a codec; use update(), or define the values with a schema', value)
   }
   return { ...by, accept }

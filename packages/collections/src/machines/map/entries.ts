@@ -1,4 +1,3 @@
-import type { Datum } from '@mosaik/core'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../logic/keys/key-text.ts'
 import { type Cause, EntryChange, MapHistory } from '../../logic/map/history.ts'
@@ -18,7 +17,7 @@ import { encodeNote, NO_NOTE } from '../../wire/map-notes.ts'
 import { contentNumber } from '../../wire/merge-records.ts'
 import { CommandScope } from '../command-scope.ts'
 import { Timekeeper } from '../time/timekeeper.ts'
-import type { MapTypes } from '../types.ts'
+import type { MapTypes, SharedState } from '../types.ts'
 import { TreeMap } from './tree-map.ts'
 
 /** A lifetime as commands carry it: the `ttl` in ms or 0, and the id of a lease or null. */
@@ -43,8 +42,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** For the numbers that were incremented, which session has added what. Empty while the state has no stamps. */
   counters: KeyTree<MapCounter> = createKeyTree()
   leased: LeasedKeys = new LeasedKeys()
-  readonly history: MapHistory<Stored<V>> = new MapHistory()
-  readonly renewals: Renewals = new Renewals()
+  readonly history: MapHistory<Stored<V>>
+  readonly renewals: Renewals
   readonly stamper: Stamper = new Stamper()
   readonly scope: CommandScope = new CommandScope()
   /** An entry's `ttl` is the timer with the entry's key. */
@@ -57,22 +56,24 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   readonly keyToPut: Element<K>
   readonly keyToFind: Element<K>
   readonly value: StoredElement<V>
-  readonly hasKeyCodec: boolean
   /** Called on this member for each entry whose lifetime has ended. */
   onExpired: (() => void) | undefined
   /** Called on this member for each transaction in the log. */
   onTransaction: ((contender: Contender, isCommitted: boolean, index: number) => void) | undefined
   /** Called on this member with the keys that a merge has kept, although this member has applied their removal. */
   onRemovalsUndone: ((texts: readonly string[]) => void) | undefined
+  /** Called instead of `onTransaction` with the keys that `ANNOUNCER` names. */
+  onAnnounced: ((keys: readonly { readonly text: string }[]) => void) | undefined
   /** The cause that was passed to the running `perKey` call. */
   #cause: Cause | undefined
   /** A lease that the current command has used, although it has already ended. */
   #endedLease: string | undefined
 
-  constructor(types: MapTypes<K, V>) {
+  constructor(types: MapTypes<K, V>, shared?: SharedState) {
     const [key, value] = [keyElementOf(types.key), storedElementOf(types.value)]
     super(new RecordTree(), key, value)
-    this.hasKeyCodec = isCodec(types.key)
+    this.history = new MapHistory(shared?.history)
+    this.renewals = new Renewals(shared?.removals)
     this.key = key
     this.keyToPut = keyToPut(key, () => this.tree)
     this.keyToFind = keyToFind(key, () => this.tree)
@@ -129,10 +130,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** Adds to a number, and returns the sum. Only a new entry gets the `ending`. Throws before it changes anything. */
   increment(text: string, by: number, ending: EntryEnding): number {
     const previous = this.tree.get(text)
-    const start = previous === undefined ? 0 : this.numberOf(previous)
-    if (start === undefined) throw invalidDatum(REFUSALS.noNumber, previous)
-    const sum = start + by
-    if (!Number.isFinite(sum)) throw invalidDatum(REFUSALS.noSum, sum)
+    const sum = incremented(previous, by)
     const value = this.value.receive(sum)
     this.#count(text, value, by)
     if (previous === undefined) this.#setEnding(text, ending)
@@ -252,6 +250,10 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 }
 
-function isCodec<T>(datum: Datum<T> | undefined): boolean {
-  return datum !== undefined && !('~standard' in datum)
+/** Adds to a stored number, or to 0 if there is none. Throws `ERR_INVALID_DATUM`. */
+export function incremented(stored: unknown, by: number): number {
+  if (stored !== undefined && !Number.isFinite(stored)) throw invalidDatum(REFUSALS.noNumber, stored)
+  const sum = ((stored ?? 0) as number) + by
+  if (!Number.isFinite(sum)) throw invalidDatum(REFUSALS.noSum, sum)
+  return sum
 }

@@ -1,21 +1,26 @@
 import { keyText } from '../../logic/keys/key-text.ts'
 import { type Argument, countArgument, many, one, optionalOne, textArgument, tuples } from '../../logic/values/argument.ts'
+import { appliesCodec } from '../../logic/values/element.ts'
 import { expectedOrNone, keyToExchange } from '../../logic/values/lookup.ts'
 import { isSameStored, type Stored, StoredBytes, type StoredElement, storedSizeOf } from '../../logic/values/stored.ts'
-import { customMethod, method, type Method } from '../method.ts'
-import type { CollectionCommand } from '../types.ts'
+import { creating, customMethod, method, type Method } from '../method.ts'
+import type { CollectionCommand, PreparedPart } from '../types.ts'
 import {
   addendArgument,
   valueDigestOf,
   endingArgument,
   intervalArgument,
+  type KeyRead,
   type KeyWrite,
   leasesArgument,
   readsArgument,
   writesArgument,
 } from './arguments.ts'
-import { type EntryEnding, type MapEntries, NEVER } from './entries.ts'
+import { type EntryEnding, type MapEntries, NEVER, incremented } from './entries.ts'
 import { within } from './tree-map.ts'
+
+/** The `node` of a transaction that only announces removed keys. Mosaik's own transactions all begin with `~`. */
+export const ANNOUNCER = '~removed'
 
 /** Whether release 0.4.0 has a method. All others need the group's upgrade. */
 export function isReleasedMethod(name: string): boolean {
@@ -62,9 +67,7 @@ export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, Meth
     compareExchangeWith: perKey<[K, Stored<V> | undefined, Stored<V> | undefined, EntryEnding]>([...exchange, lifetime], compareExchange),
     removeInterval: perKey([intervalArgument()], (interval) => removeAll(Array.from(within(entries.tree, interval), ([at]) => at))),
     expire: perKey([one('key', found), countArgument('ttl')], (k, ttl) => entries.setTtl(text(k), ttl)),
-    increment: perKey([one('key', put), addendArgument(value.hasCodec), lifetime], (k, by, ending) =>
-      entries.increment(text(k), by, ending),
-    ),
+    increment: perKey([one('key', put), addendArgument(value.typing), lifetime], (k, by, ending) => entries.increment(text(k), by, ending)),
     ...conditionalMethods(entries),
   }
 }
@@ -80,29 +83,41 @@ export function growthOf<K, V>({ key, tree }: MapEntries<K, V>, { method: name, 
   return name === 'transaction' ? (args[1] as KeyWrite<V>[]).reduce((sum, { text, value }) => sum + ofText(text, value), 0) : 0
 }
 
+/** Checks a Map's part of a database's transaction: a `transaction`, and then increments of keys that it does not write. */
+export function prepareMapPart<K, V>(entries: MapEntries<K, V>, commands: readonly CollectionCommand[], index: number): PreparedPart {
+  const [reads, writes, node, patience] = (commands[0] as CollectionCommand).args as [KeyRead[], KeyWrite<V>[], string, number]
+  const skipped = (isFinal: boolean): void => entries.onTransaction?.({ node, patience, reads }, isFinal, index)
+  if (!isUnchanged(entries, reads)) return { isConflict: true, skipped }
+  for (const { args } of commands.slice(1)) incremented(entries.tree.get(keyText(entries.key.dataOf(args[0] as K))), args[1] as number)
+  return writes.length > 0 || commands.length > 1 ? { writes: commands, skipped } : { skipped }
+}
+
+function isUnchanged<K, V>({ value, tree }: MapEntries<K, V>, reads: readonly KeyRead[]): boolean {
+  return reads.every(({ text, digest }) => Buffer.compare(valueDigestOf(value, tree.get(text)), digest) === 0)
+}
+
 /** Returns a replaced value as a write's result. The form of a reply depends on whether the value is an object. */
 function resultOf<V>(element: StoredElement<V>, stored: Stored<V> | undefined): unknown {
-  return stored instanceof StoredBytes && (element.hasCodec || stored.isText) ? element.open(stored) : stored
+  return stored instanceof StoredBytes && (appliesCodec(element) || stored.isText) ? element.open(stored) : stored
 }
 
 /** Returns the methods whose keys and values the handle has already converted to their stored form. */
 function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Method> {
   const [perKey, writeList] = [perKeyMethods(entries), writesArgument(entries)]
   return {
-    transaction: perKey(
-      [readsArgument(), writeList, textArgument('node', 64), countArgument('patience')],
-      (reads, writes, node, patience) => {
-        const isValid = reads.every(
-          ({ text, digest }) => Buffer.compare(valueDigestOf(entries.value, entries.tree.get(text)), digest) === 0,
-        )
-        entries.onTransaction?.({ node, patience, reads }, isValid, entries.scope.context.index)
+    transaction: creating(
+      ([, , node]) => !(node as string).startsWith('~'),
+      perKey([readsArgument(), writeList, textArgument('node', 64), countArgument('patience')], (reads, writes, node, patience) => {
+        const isValid = isUnchanged(entries, reads)
+        if (node === ANNOUNCER) entries.onAnnounced?.(reads)
+        else entries.onTransaction?.({ node, patience, reads }, isValid, entries.scope.context.index)
         if (!isValid) return entries.stamper.refuse()
         for (const { text, value, ending } of writes) {
           if (value === undefined) entries.remove(text)
           else entries.put(text, value, false, ending)
         }
         return true
-      },
+      }),
     ),
     // Inserts the entries of lost leases again. An entry that one of these leases still holds moves to the new one.
     reinsert: perKey([writeList, leasesArgument()], (writes, lost) => {

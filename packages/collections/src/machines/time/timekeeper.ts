@@ -17,6 +17,16 @@ export interface LeaseRecord {
   /** Time without a renewal after which the leader ends the lease, ms. */
   readonly timeout: number
   readonly renewals: number
+  /** In a database, the address of the collection that the lease belongs to. */
+  readonly owner?: string
+}
+
+/** What a `Housekeeper` needs to know of a collection, or of all collections of a database. */
+export interface TimeView extends Pick<Timekeeper, 'now' | 'tickId' | 'nextDue' | 'waiting' | 'hasUnmarked' | 'periods'> {
+  /** Whether anything has or may get a timer or an age. */
+  readonly isTimed: boolean
+  /** Returns the arguments of a tick that say which timers and aging items the leader has seen. */
+  seen(): readonly unknown[]
 }
 
 /** What a kind of collection does when time passes. The callbacks run inside a command, and must be deterministic. */
@@ -24,10 +34,10 @@ export interface TimeHooks {
   /** Called when a timer fires. The timer has been removed by then. `due` is the replicated time for which it was set. */
   timerFired?(key: string, due: number): void
   /**
-   * Called when a lease has been removed: by its holder (`revoked`), or for lack of renewals (`expired`). `wall` is the
+   * Called when a lease has been removed, by its holder or for lack of renewals. `wall` is the
    * wall time of the node that sent the command, ms.
    */
-  leaseEnded?(id: string, cause: 'revoked' | 'expired', wall: number): void
+  leaseEnded?(id: string, wall: number, owner?: string): void
   /** Called with the leader's wall time before a tick fires timers. Only the ticks of a kind with this hook carry it, from level 2 on. */
   ticking?(wall: number): void
   readonly aging?: Aging
@@ -43,12 +53,13 @@ export function leaseArgument(): Argument<string> {
  * in commands. docs/protocol/time-and-leases.md describes these commands.
  */
 export class Timekeeper {
-  /** Replicated time of the last tick, ms. It has no relation to any wall clock, nor to the time of another lineage. */
-  now = 0
+  #now = 0
   /** Random id of the last tick. */
   tickId = 0
   timers: Timers = new Timers()
-  leases: KeyTree<LeaseRecord> = createKeyTree()
+  #leases: KeyTree<LeaseRecord> = createKeyTree()
+  /** The keeper of the clock and the leases: this one, or that of its database. */
+  #source: Timekeeper = this
   readonly ages: Ages | undefined
   /**
    * Log index of the last command that changed what readers see. Undefined before the first housekeeping command and
@@ -64,6 +75,59 @@ export class Timekeeper {
     this.ages = hooks.aging && new Ages(hooks.aging)
   }
 
+  /** Replicated time of the last tick, ms. It has no relation to any wall clock, nor to the time of another lineage. */
+  get now(): number {
+    return this.#source.#now
+  }
+
+  get leases(): KeyTree<LeaseRecord> {
+    return this.#source.#leases
+  }
+
+  /** Number of timers that wait for a tick to start them. */
+  get waiting(): number {
+    return this.timers.waiting
+  }
+
+  get hasUnmarked(): boolean {
+    return this.ages?.hasUnmarked === true
+  }
+
+  get isTimed(): boolean {
+    return this.timers.size > 0 || this.ages !== undefined
+  }
+
+  /** A number that grows whenever a period begins. */
+  get periods(): number {
+    return this.timers.serial + (this.ages?.end ?? 0)
+  }
+
+  seen(): readonly [serial: number, end: number] {
+    return [this.timers.serial, this.ages?.end ?? 0]
+  }
+
+  /** Makes a collection use the clock and the leases of its database. */
+  follow(source: Timekeeper): void {
+    this.#source = source
+  }
+
+  /** Moves the clock, unless the tick `previous` is no longer the last one. */
+  advance(previous: number, id: number, elapsed: number): boolean {
+    if (previous !== this.tickId) return false
+    this.tickId = id
+    this.#now += elapsed
+    return true
+  }
+
+  open(id: string, lease: LeaseRecord): boolean {
+    return this.leases.size < MAX_LEASES && !this.leases.has(id) && this.#store(id, lease)
+  }
+
+  renew(id: string): boolean {
+    const found = this.leases.get(id)
+    return found !== undefined && this.#store(id, { ...found, renewals: found.renewals + 1 })
+  }
+
   /** Replicated time at which a tick has work to do, or `Infinity`. */
   get nextDue(): number {
     return Math.min(this.timers.nextDue, this.ages?.nextDue ?? Infinity)
@@ -72,32 +136,31 @@ export class Timekeeper {
   /** Returns the housekeeping commands. `term` returns the term of the entry that is being applied. */
   methods(term: () => number): Record<string, Method> {
     const [lease, count] = [leaseArgument(), countArgument]
+    // A database applies the commands of the log itself, and passes on these two.
+    if (this.#source !== this)
+      return {
+        '~pass': housekeepingMethod([count('serial'), count('end'), count('wall')], (serial, end, wall) => this.#pass(serial, end, wall)),
+        '~ended': housekeepingMethod([lease, count('wall')], (id, wall) => this.#hooks.leaseEnded?.(id, wall)),
+      }
     const ofTick = [count('term'), count('previous'), count('id'), count('elapsed'), count('serial'), count('end')] as const
     const tick = (
       ...[sentIn, previous, id, elapsed, serial, end, wall]: [number, number, number, number, number, number, number?]
     ): boolean => {
-      if (sentIn !== term() || previous !== this.tickId) return false
-      if (wall !== undefined) this.#hooks.ticking?.(wall)
-      return this.#tick(id, elapsed, serial, end)
+      return sentIn === term() && this.advance(previous, id, elapsed) && this.#pass(serial, end, wall)
     }
     return {
       '~tick':
         this.#hooks.ticking === undefined
           ? housekeepingMethod<Parameters<typeof tick>>([...ofTick], tick)
           : extended(housekeepingMethod<Required<Parameters<typeof tick>>>([...ofTick, count('wall')], tick), ofTick.length),
-      '~open': housekeepingMethod(
-        [lease, textArgument('peer', 128), count('timeout')],
-        (id, peer, timeout) =>
-          this.leases.size < MAX_LEASES && !this.leases.has(id) && this.#store(id, { peer: peer as PeerId, timeout, renewals: 0 }),
+      '~open': housekeepingMethod([lease, textArgument('peer', 128), count('timeout')], (id, peer, timeout) =>
+        this.open(id, { peer: peer as PeerId, timeout, renewals: 0 }),
       ),
-      '~renew': housekeepingMethod([lease], (id) => {
-        const found = this.leases.get(id)
-        return found !== undefined && this.#store(id, { ...found, renewals: found.renewals + 1 })
-      }),
-      '~revoke': housekeepingMethod([lease, count('wall')], (id, wall) => this.leases.has(id) && this.#end(id, 'revoked', wall)),
+      '~renew': housekeepingMethod([lease], (id) => this.renew(id)),
+      '~revoke': housekeepingMethod([lease, count('wall')], (id, wall) => this.leases.has(id) && this.#end(id, wall)),
       '~expire': housekeepingMethod(
         [lease, count('renewals'), count('wall')],
-        (id, renewals, wall) => this.leases.get(id)?.renewals === renewals && this.#end(id, 'expired', wall),
+        (id, renewals, wall) => this.leases.get(id)?.renewals === renewals && this.#end(id, wall),
       ),
     }
   }
@@ -115,9 +178,9 @@ export class Timekeeper {
         },
       ),
       treeSection(
-        () => this.leases,
-        ({ peer, timeout, renewals }) => [peer, timeout, renewals],
-        () => ({ add: (_, data) => leaseOf(data), commit: (tree) => void (this.leases = tree) }),
+        () => this.#leases,
+        ({ peer, timeout, renewals, owner }) => [peer, timeout, renewals, ...(owner === undefined ? [] : [owner])],
+        () => ({ add: (_, data) => leaseOf(data), commit: (tree) => void (this.#leases = tree) }),
       ),
       treeSection(
         () => ages.marks,
@@ -126,12 +189,13 @@ export class Timekeeper {
       ),
       valueSection(
         () => {
-          const counters = [this.now, this.tickId, this.timers.serial, ...(this.changedAt === undefined ? [] : [this.changedAt])]
+          const counters = [this.#now, this.tickId, this.timers.serial, ...(this.changedAt === undefined ? [] : [this.changedAt])]
           return counters.length === 3 && counters.every((counter) => counter === 0) ? undefined : counters
         },
         (data) => {
           const [now = 0, tickId = 0, serial = 0, changedAt] = (data ?? []) as readonly number[]
-          Object.assign(this, { now, tickId, changedAt })
+          this.#now = now
+          Object.assign(this, { tickId, changedAt })
           this.timers.serial = serial
         },
       ),
@@ -139,9 +203,8 @@ export class Timekeeper {
   }
 
   /** `serial` and `end` tell which timers and aging items the leader had seen when it read its clock. */
-  #tick(id: number, elapsed: number, serial: number, end: number): true {
-    this.tickId = id
-    this.now += elapsed
+  #pass(serial: number, end: number, wall: number | undefined): true {
+    if (wall !== undefined) this.#hooks.ticking?.(wall)
     this.timers.start(this.now, serial, TICK_LIMIT)
     for (let left = TICK_LIMIT; left > 0; left--) {
       const timer = this.timers.takeDue(this.now)
@@ -158,10 +221,10 @@ export class Timekeeper {
     return true
   }
 
-  #end(id: string, cause: 'revoked' | 'expired', wall: number): true {
-    this.leases.delete(id)
+  #end(id: string, wall: number): true {
+    const lease = this.leases.delete(id)
     this.onLease?.(id)
-    this.#hooks.leaseEnded?.(id, cause, wall)
+    this.#hooks.leaseEnded?.(id, wall, lease?.owner)
     return true
   }
 }
@@ -178,8 +241,8 @@ function restoreTimer(timers: Timers, key: string, data: CanonicalValue): Timer 
 }
 
 function leaseOf(data: CanonicalValue): LeaseRecord {
-  const [peer, timeout, renewals] = asArray(data, 'lease', 3, 3) as [PeerId, number, number]
-  return { peer, timeout, renewals }
+  const [peer, timeout, renewals, owner] = asArray(data, 'lease', 3, 4) as [PeerId, number, number, string?]
+  return { peer, timeout, renewals, ...(owner !== undefined && { owner }) }
 }
 
 function markOf(data: CanonicalValue): AgeMark {

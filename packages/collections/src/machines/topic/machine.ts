@@ -1,4 +1,4 @@
-import { type CanonicalValue, type Datum, isBytes } from '@mosaik/core'
+import { type CanonicalValue, isBytes } from '@mosaik/core'
 import type { SnapshotItem } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { keyText } from '../../logic/keys/key-text.ts'
@@ -13,17 +13,18 @@ import { Stamper } from '../../logic/stamps/stamper.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { type Argument, checkedArgument, countArgument, one, textArgument } from '../../logic/values/argument.ts'
 import { type Stored, storedElementOf, StoredBytes, storedSizeOf } from '../../logic/values/stored.ts'
+import type { ElementType } from '../../logic/values/element.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
 import { mergeableTopic } from '../merge/topic.ts'
-import { atLevel, customMethod, extended, housekeepingMethod, type Method } from '../method.ts'
+import { atLevel, creating, customMethod, extended, housekeepingMethod, type Method } from '../method.ts'
 import { leaseArgument } from '../time/timekeeper.ts'
-import type { CollectionCommand, CollectionMachine, MachineOptions } from '../types.ts'
+import type { CollectionCommand, KindMachine, MachineOptions } from '../types.ts'
 import { entryReceiver, entrySource, readSaved, topicSections } from './snapshot.ts'
 import { MAX_TOPIC_TEXT, NO_LIMITS, shiftExcess, TopicState } from './state.ts'
 
 /** Creates the state machine of a Topic. Throws `ERR_INVALID_OPTION` for an invalid type. */
-export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<TopicState<T>> {
+export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<TopicState<T>> {
   const [stamper, scope] = [new Stamper(), new CommandScope()]
   const state: TopicState<T> = new TopicState(storedElementOf(type), (position) => {
     while (state.log.start < position) stamper.drop(state.log.shift())
@@ -32,17 +33,18 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
   const machine = createMachine(options, {
     kind: 'topic',
     state,
-    methods: {
+    methods: () => ({
       append: appendMethod(state, stamper, scope),
       ...cursorMethods(state, scope),
       restore: restoreMethod(state, stamper, scope, false),
       restoreWith: atLevel(2, restoreMethod(state, stamper, scope, true)),
-    },
+    }),
     preferredLevel: 2,
     result: state.element,
     schemaResults: [],
     stamper,
-    entries: mergeableTopic(state),
+    entries: () => mergeableTopic(state),
+    use: () => (state.listCursors().some(({ peer }) => peer !== undefined) ? 'a consumer is registered' : undefined),
     size: () => state.log.size,
     heapBytes: () => state.log.heapBytes,
     bufferBytes: () => state.log.bytes,
@@ -51,8 +53,10 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
     receiver: (replaced, misfit, stamps) => entryReceiver(state, replaced, misfit, stamps),
     time: state.time,
     scope,
-    sections: topicSections(state),
+    sections: () => topicSections(state),
   })
+  // A database is never below level 2.
+  state.hasCaughtUp = options.shared !== undefined
   // Below level 2, an `append` sets all three limits. The sender repeats those that it omits, and cuts nothing by guessing.
   const fallback = ({ method, args: [value, id, , given], sent }: CollectionCommand): CollectionCommand | undefined => {
     if (method !== 'append') return undefined
@@ -85,7 +89,7 @@ function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandS
     const key = id === null ? undefined : keyText(id)
     const existing = key === undefined ? undefined : log.positionOf(key)
     const result = existing ?? log.end
-    if (existing === undefined) log.push(element.dataOf(value), key, stamper.stamp(false), time)
+    if (existing === undefined) log.push(element.dataOf(value), key, stamper.stamp(false, stamper.ordinal), time)
     state.retention = retention
     for (let stamp = shiftExcess(log, retention); stamp !== undefined; stamp = shiftExcess(log, retention)) stamper.drop(stamp)
     if (scope.hasReaders) scope.publish(() => ({ method: 'append', value: element.copy(value), id: id ?? undefined, result }))
@@ -114,17 +118,20 @@ function cursorMethods<T>(state: TopicState<T>, scope: CommandScope): Record<str
       return result
     }),
     // Makes a consumer the active one, unless the cursor has another. Returns whether the consumer is active.
-    claim: housekeepingMethod([name, lease, consumer, orNull(countArgument('from'))], (cursor, id, number, from) => {
-      const key = keyText(cursor)
-      const found = state.cursors.get(key)
-      const owner = state.ownerOf(found)
-      if (owner !== undefined) return owner.lease === id && owner.consumer === number
-      if (!state.time.leases.has(id) || !state.hasRoomFor(key)) return false
-      if (found === undefined) scope.touch()
-      const position = found?.position ?? from ?? state.log.start
-      state.cursors.set(key, { position, seeks: found?.seeks ?? 0, owner: { lease: id, consumer: number, from } })
-      return true
-    }),
+    claim: creating(
+      true,
+      housekeepingMethod([name, lease, consumer, orNull(countArgument('from'))], (cursor, id, number, from) => {
+        const key = keyText(cursor)
+        const found = state.cursors.get(key)
+        const owner = state.ownerOf(found)
+        if (owner !== undefined) return owner.lease === id && owner.consumer === number
+        if (!state.time.leases.has(id) || !state.hasRoomFor(key)) return false
+        if (found === undefined) scope.touch()
+        const position = found?.position ?? from ?? state.log.start
+        state.cursors.set(key, { position, seeks: found?.seeks ?? 0, owner: { lease: id, consumer: number, from } })
+        return true
+      }),
+    ),
     // Stores the position of the active consumer, unless a seek has moved the cursor since. `isLast` frees the cursor.
     store: housekeepingMethod(
       [name, lease, consumer, countArgument('seeks'), orNull(countArgument('position')), flagArgument('isLast')],

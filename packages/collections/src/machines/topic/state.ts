@@ -5,6 +5,7 @@ import type { PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'
+import { convertsReads } from '../../logic/values/element.ts'
 import type { StoredElement } from '../../logic/values/stored.ts'
 import { Timekeeper } from '../time/timekeeper.ts'
 
@@ -86,7 +87,7 @@ export class TopicState<T> {
   valueAt(position: number, log: EntryLog = this.log): T {
     const { element } = this
     const value = element.valueOf(decodeCanonical(log.valueAt(position)))
-    return element.schema === undefined ? value : element.copy(value)
+    return convertsReads(element) ? element.copy(value) : value
   }
 
   snapshot(): readonly T[] {

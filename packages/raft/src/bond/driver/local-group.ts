@@ -24,7 +24,7 @@ export class LocalGroup {
   readonly validators: readonly TicketValidator[]
   readonly timing: HeartbeatTiming
   /** Time without a response after which a peer counts as down, in ms. */
-  readonly deadlineMs: number
+  deadlineMs: number
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
   observer: boolean
   status: Uint8Array | undefined

@@ -53,6 +53,8 @@ export class PendingCall<Result> {
   sentTo: string | undefined
   /** The term in which the call was sent, or -1 if there were several. */
   sentIn = -1
+  /** The part of the window that the call takes, in bytes. */
+  flightBytes = 0
   isOver = false
   earlier: PendingCall<unknown> | undefined
   later: PendingCall<unknown> | undefined

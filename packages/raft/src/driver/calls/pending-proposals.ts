@@ -23,6 +23,13 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
 /**
+ * The window of a database, where a call is in flight until it is applied. An urgent call waits for all entries that
+ * precede it in the log, so a flood of writes must wait outside. `callBytes` stands for the work of applying a call.
+ */
+const DATABASE_WINDOW = { bytes: 2 * 1024 * 1024, callBytes: 512 }
+/** The time that a database may take for its window, in multiples of `forwardTimeout`. An earlier retry would add to a flood. */
+const WINDOW_TIMEOUTS = 3
+/**
  * How far a call's command number may be ahead of the low-water mark before the mark is recomputed.
  *
  * Each call carries a low-water mark: a command number below which all of this member's calls have finished. Calls that
@@ -63,8 +70,10 @@ export class PendingProposals {
   readonly #levels: CallLevels
   readonly #aborts: AbortTracker<AnyCall>
   #isFlushDue = false
-  /** Bytes of the calls that have been proposed but not yet appended by the leader. */
+  /** Bytes of the calls in flight. */
   #inFlightBytes = 0
+  /** A database's calls whose callers have given up. They stay in flight, since their entries are still on their way. */
+  readonly #abandoned = new Map<number, AnyCall>()
   #session: ClientSession
   #sessionCount = 0
   #next = 1
@@ -76,13 +85,21 @@ export class PendingProposals {
    * again.
    */
   #mustRetry = false
+  /** Whether a retry has found a database's window full, so that the next proposal must have {@link Proposal.again}. */
+  #owesAgain = false
+  /** The calls of `MergingStateMachine.isUrgent`. They have their own session, window and limit, and get every event from here. */
+  #urgent: PendingProposals | undefined
+  readonly #isUrgent: boolean
+  readonly #isDatabase: boolean
 
-  constructor(context: DriverContext) {
+  constructor(context: DriverContext, isUrgent: boolean = false) {
+    this.#isUrgent = isUrgent
+    this.#isDatabase = context.env.host.isDatabase
     this.#context = context
     this.#clock = context.env.clock
     this.#levels = new CallLevels(context, this.#sealer)
     this.#aborts = new AbortTracker(this.#clock, (call, reason) => {
-      if (!this.#levels.parked.delete(call)) this.#forget(call.data.number)
+      if (!this.#levels.parked.delete(call)) this.#abandon(call)
       this.#reject(call, reason)
     })
     this.#session = new ClientSession(this.#newSessionName())
@@ -93,7 +110,7 @@ export class PendingProposals {
   }
 
   get size(): number {
-    return this.#calls.size
+    return this.#calls.size + (this.#urgent?.size ?? 0)
   }
 
   /** Number of calls that wait for an older member to leave. `size` does not count them. */
@@ -113,6 +130,11 @@ export class PendingProposals {
     { timeout, signal }: CallLimits,
     site?: CallSite,
   ): Promise<Result> {
+    if (!this.#isUrgent && this.#context.env.host.isUrgent(commands[0])) {
+      this.#urgent ??= new PendingProposals(this.#context, true)
+      this.#urgent.#hasLeader = this.#hasLeader
+      return this.#urgent.call(method, commands, payloads, { timeout, signal }, site)
+    }
     const call = new PendingCall(method, commands, this.#clock.monotonic() + timeout, signal, site)
     const refusal = this.#refusal(signal, commands)
     if (refusal !== undefined) {
@@ -133,7 +155,10 @@ export class PendingProposals {
   }
 
   #add(call: AnyCall): void {
-    if (this.#calls.size === 0) this.#context.wake()
+    if (this.#calls.size === 0) {
+      this.#context.wake()
+      this.#releaseOverdue()
+    }
     this.#calls.set(call.data.number, call)
     // If there is no leader or a retry is due, the call is sent later, together with all other waiting calls.
     if (this.#hasLeader && !this.#mustRetry) this.#enqueue(call)
@@ -190,7 +215,9 @@ export class PendingProposals {
 
   /** Called when the leader changes or is lost. The next leader receives all pending calls again, in order. */
   leaderChanged(hasLeader: boolean): void {
+    this.#urgent?.leaderChanged(hasLeader)
     this.#hasLeader = hasLeader
+    this.#abandoned.clear()
     this.#mustRetry = false
     for (const call of this.#calls.values()) call.accepted = false
     this.#requeue()
@@ -204,11 +231,11 @@ export class PendingProposals {
   accepted(number: number, index: Index): void {
     const call = this.#calls.get(number)
     if (call === undefined) return
-    this.#arrived(call)
+    if (!this.#isDatabase) this.#arrived(call)
     call.accepted = true
     call.triedAt ??= this.#clock.monotonic()
     if (call.method.kind === 'feed') {
-      this.#calls.delete(number)
+      this.#forget(number)
       this.#resolve(call, { index, replies: [] })
     }
     // Propose the next waiting calls now. But if a task that will propose them is already scheduled (`#isFlushDue`),
@@ -222,14 +249,16 @@ export class PendingProposals {
 
   /**
    * Records that a proposal may have been lost. The next tick resends, in order, all calls that the leader has not
-   * appended yet.
+   * appended yet. `id` is that of a refused proposal.
    */
-  markRetry(): void {
+  markRetry(id: number = 0): void {
+    if (id === 0) this.#urgent?.markRetry()
     this.#mustRetry = true
   }
 
   /** Called when the level may have risen. Proposes the calls that have waited for it. */
   upgraded(): void {
+    this.#urgent?.upgraded()
     for (const [call, level] of this.#levels.parked) {
       if (level > this.#context.gate.level) continue
       this.#levels.parked.delete(call)
@@ -273,11 +302,13 @@ export class PendingProposals {
   }
 
   opened(session: string): void {
+    this.#urgent?.opened(session)
     if (session === this.#session.name) this.#session.opened()
   }
 
   /** See `ApplyListener.restored`. */
   restored(evictedUpTo: Index): void {
+    this.#urgent?.restored(evictedUpTo)
     this.#session.skipped(evictedUpTo)
   }
 
@@ -285,18 +316,21 @@ export class PendingProposals {
    * Resolves or rejects the pending call whose commands have just been applied. Commands of other members are ignored.
    */
   applied(session: string, number: number, outcome: CallOutcome | undefined): void {
+    this.#urgent?.applied(session, number, outcome)
     if (session !== this.#session.name) return
+    if (this.#isDatabase && this.#waiting.length > 0) this.#flushSoon()
     const call = this.#forget(number)
-    if (call === undefined) return
+    if (call === undefined) return this.#release(number)
     if (outcome === undefined) this.#reject(call, unknown('the group no longer remembers its outcome', call))
     else if (outcome.replies.length === 0 && call.method.kind === 'execute') this.#reject(call, appliedElsewhere(call))
     else this.#resolve(call, outcome)
   }
 
-  /** Returns the proposal that expires this member's session when it leaves, or undefined if no session is open. */
-  closingProposal(): Proposal | undefined {
+  /** Returns the proposals that expire this member's open sessions when it leaves. */
+  closingProposals(): Proposal[] {
     const { isOpen, name } = this.#session
-    return isOpen ? { id: 0, data: { kind: 'session-expire', session: name } } : undefined
+    const urgent = this.#urgent?.closingProposals() ?? []
+    return isOpen ? [...urgent, { id: 0, data: { kind: 'session-expire', session: name } }] : urgent
   }
 
   /**
@@ -304,23 +338,27 @@ export class PendingProposals {
    * sent fail, since their outcome can no longer be determined.
    */
   expired(session: string): void {
+    this.#urgent?.expired(session)
     if (session !== this.#session.name) return
     for (const call of this.#beginSession()) this.#reject(call, unknown("this member's client session has expired", call))
   }
 
   /** Fails the calls whose deadline has passed, and retries the proposals that have timed out. */
   tick(): void {
+    this.#urgent?.tick()
     if (this.parked > 0) this.#tickParked()
-    if (this.size === 0 && !this.#mustRetry) return
+    if (this.#calls.size === 0 && !this.#mustRetry) return
     const now = this.#clock.monotonic()
+    const patience = this.#patience
+    this.#releaseOverdue()
     const again: AnyCall[] = []
     for (const call of this.#calls.values()) {
       if (now >= call.deadline) {
-        this.#forget(call.data.number)
+        this.#abandon(call)
         this.#reject(call, call.sent ? unknown('its deadline has passed', call) : this.#offline(call))
-      } else if (call.triedAt !== undefined && now - call.triedAt >= this.#context.env.settings.forwardTimeout) again.push(call)
+      } else if (call.triedAt !== undefined && now - call.triedAt >= patience) again.push(call)
     }
-    if (!this.#hasLeader || (this.size > 0 && !this.#isAdmitted())) return
+    if (!this.#hasLeader || (this.#calls.size > 0 && !this.#isAdmitted())) return
     const mustResend = this.#mustRetry
     this.#mustRetry = false
     if (mustResend) this.#requeue()
@@ -330,6 +368,7 @@ export class PendingProposals {
 
   /** Rejects all pending calls with `error`. */
   fail(error: Error): void {
+    this.#urgent?.fail(error)
     for (const call of [...this.#calls.values(), ...this.#levels.parked.keys()]) this.#reject(call, error)
     this.#levels.parked.clear()
     this.#calls.clear()
@@ -343,6 +382,7 @@ export class PendingProposals {
    * keeps its session and number, so the group recognizes that copy.
    */
   supersede(error: Error, left: LeftLineage, keepsStamps = false): void {
+    this.#urgent?.supersede(error, left, keepsStamps)
     for (const call of this.#calls.values()) {
       if (!call.sent) continue
       const isAbsent = call.sentTo === left.id && !left.mayHave(call.data.session, call.data.number)
@@ -365,6 +405,7 @@ export class PendingProposals {
     const calls = this.#calls.values()
     this.#calls.clear()
     this.#session = new ClientSession(this.#newSessionName())
+    this.#abandoned.clear()
     this.#next = 1
     this.#low = 1
     for (const call of calls) {
@@ -386,20 +427,52 @@ export class PendingProposals {
     return call
   }
 
+  #abandon(call: AnyCall): void {
+    const { number } = call.data
+    if (!this.#isDatabase || call.flightBytes === 0) return void this.#forget(number)
+    this.#calls.delete(number)
+    this.#abandoned.set(number, call)
+  }
+
+  #release(number: number): void {
+    this.#inFlightBytes -= this.#abandoned.get(number)?.flightBytes ?? 0
+    this.#abandoned.delete(number)
+  }
+
+  #releaseOverdue(): void {
+    if (this.#abandoned.size === 0) return
+    const limit = this.#clock.monotonic() - this.#patience
+    for (const [number, { triedAt = 0 }] of this.#abandoned) if (triedAt <= limit) this.#release(number)
+  }
+
+  /** Time after which a proposal counts as lost, ms. */
+  get #patience(): number {
+    return this.#context.env.settings.forwardTimeout * (this.#isFlooded ? WINDOW_TIMEOUTS : 1)
+  }
+
+  get #isFlooded(): boolean {
+    return this.#isDatabase && this.#inFlightBytes > DATABASE_WINDOW.bytes / 4
+  }
+
   /** Stops counting a call in `#inFlightBytes`, if it is in flight. */
   #arrived(call: AnyCall): void {
-    if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
+    this.#inFlightBytes -= call.flightBytes
+    call.flightBytes = 0
   }
 
   /**
-   * Queues all calls that the leader has not yet appended, so that they are sent again. Also resets the count of bytes
+   * Queues all calls that the leader has not yet appended, so that they are sent again. Also recounts the bytes
    * in flight.
    */
   #requeue(): void {
-    this.#inFlightBytes = 0
+    this.#inFlightBytes = this.#abandoned.values().reduce((sum, call) => sum + call.flightBytes, 0)
     this.#waiting.clear()
     for (const call of this.#calls.values()) {
-      if (call.accepted) continue
+      if (call.accepted) {
+        this.#inFlightBytes += call.flightBytes
+        continue
+      }
+      call.flightBytes = 0
       call.triedAt = undefined
       this.#waiting.push(call)
     }
@@ -407,6 +480,7 @@ export class PendingProposals {
 
   /** Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. See {@link Proposal.again}. */
   #proposeNext(again = false): void {
+    this.#owesAgain ||= again && this.#isDatabase
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
     // There is usually only one call. The array is created lazily, since `[call]` allocates less than `[]` and `push`.
     let calls: AnyCall[] | undefined
@@ -419,14 +493,19 @@ export class PendingProposals {
         this.#context.gate.request(awaited.cause, awaited.level)
         break
       }
-      if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytesOf(call) > WINDOW_BYTES) break
+      const bytes = call.data.end - call.data.start + (this.#isDatabase ? DATABASE_WINDOW.callBytes : PROPOSAL_BYTES)
+      if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > (this.#isDatabase ? DATABASE_WINDOW.bytes : WINDOW_BYTES)) break
       this.#waiting.shift()
       if (!isDue) continue
-      this.#inFlightBytes += bytesOf(call)
+      this.#inFlightBytes += bytes
+      call.flightBytes += bytes
       if (calls === undefined) calls = [call]
       else calls.push(call)
     }
-    if (calls !== undefined) this.#propose(calls, again)
+    if (calls === undefined) return
+    const isRetry = again || this.#owesAgain
+    this.#owesAgain = false
+    this.#propose(calls, isRetry)
   }
 
   #checkFirst(call: AnyCall): void {
@@ -466,30 +545,30 @@ export class PendingProposals {
       call.sent = true
       return call.data
     })
-    const entries = hasMoved ? batches.map((batch) => withCaller(batch.open())) : gatherRuns(batches)
+    const entries =
+      hasMoved || this.#isUrgent ? batches.map((batch) => (hasMoved ? withCaller(batch.open()) : batch.open())) : gatherRuns(batches)
     const proposals = entries.map((data): Proposal => {
       if (data.kind === 'run') env.metrics.count('raft.calls.gathered', entryCountOf(data))
-      return { id: data.number, data }
+      // The leader's response names only the id, and the ids belong to the ordinary session.
+      return { id: this.#isUrgent ? 0 : data.number, data }
     })
     if (!this.#session.isOpen) proposals.unshift({ id: 0, data: { kind: 'session-open', session: this.#session.name } })
     if (again) proposals[0] = { ...(proposals[0] as Proposal), again: true }
-    if (view.role.value !== 'leader') env.metrics.forwards.begin((proposals.at(-1) as Proposal).id)
+    if (view.role.value !== 'leader' && !this.#isUrgent) env.metrics.forwards.begin((proposals.at(-1) as Proposal).id)
     incarnation?.runner.propose(proposals)
   }
 
   #offline({ commands }: AnyCall): MosaikError {
-    return new MosaikError('ERR_OFFLINE', `the group is unavailable, so nothing was sent: ${this.#context.missing()}`, { commands })
+    const message = this.#isFlooded
+      ? "nothing was sent, since this node's earlier writes to the database are not applied yet; keep fewer in flight, or raise the timeout"
+      : `the group is unavailable, so nothing was sent: ${this.#context.missing()}`
+    return new MosaikError('ERR_OFFLINE', message, { commands })
   }
 }
 
 /** Marks a batch that was sent to another lineage before, so that the group skips it if a merge has resubmitted that copy. */
 function withCaller({ kind, session, number, lowWater, payloads }: CommandsData): CommandsData {
   return { kind, session, number, lowWater, payloads, caller: { session, number, lowWater: 0 } }
-}
-
-/** Returns the approximate size of a call on the wire, in bytes. */
-function bytesOf({ data }: AnyCall): number {
-  return data.end - data.start + PROPOSAL_BYTES
 }
 
 function unknown(why: string, { commands }: AnyCall): MosaikError {

@@ -23,5 +23,5 @@ export function adviceOnOutsiders(env: MemberEnvironment, isExcused: boolean, de
   const misfit = defersToMisfit ? findMisfit(env) : undefined
   if (misfit !== undefined) return `; ${misfit} has it open with other settings: give all nodes the same, or raise its version`
   if (!isExcused || countOutsiders(env) === 0) return ''
-  return '; other replicas do not have it open, or their stores have failed: finish the release, or check their logs'
+  return '; other replicas do not have it open, or their stores have failed: finish the release, or check their logs. The collections of a database need not be open on other replicas'
 }

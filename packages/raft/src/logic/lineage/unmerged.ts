@@ -80,7 +80,7 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 const NAME = /^[0-9a-f]{64}$/
 
 /** Whether a batch has been resubmitted before. Only the session of a {@link BatchName} has 64 hex digits. */
-export function hasMergeName({ session }: BatchName): boolean {
+export function hasMergeName({ session }: Pick<BatchName, 'session'>): boolean {
   return NAME.test(session)
 }
 

@@ -1,10 +1,12 @@
-import { type Change, type Collection, type Collections, createCollections, type Version } from '@mosaik/collections'
+import { type Change, type Collection, type Collections, createCollections, openDatabase, type Version } from '@mosaik/collections'
 import { mapWatch } from '@mosaik/core'
 import { type ApplyContext, createGroups, type LogStore } from '@mosaik/raft'
+import { usesDatabase, usesOrders } from '../../form.ts'
 import { outcomeOfError } from '../../groups/actors/calling.ts'
 import { consensusOf } from '../../groups/world/consensus.ts'
 import { diskLog, followGroup } from '../../groups/world/lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from '../../groups/world/members-sim.ts'
+import { ORDER_RULES, OrderLoad } from '../../orders.ts'
 import type { InvariantSpec } from '../../watched-run.ts'
 import type { SimulatedKind } from '../kinds/kind.ts'
 import { KINDS_BY_NAME } from '../kinds/kinds.ts'
@@ -99,14 +101,28 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   open(collections: Collections): void {
+    this.handle = usesDatabase(this.#sim.plan.seed) ? this.#openInDatabase(collections) : this.#openStandalone(collections)
+    mapWatch(this.group.position, ({ index }) => this.#onPosition(index))
+  }
+
+  #openInDatabase(collections: Collections): Collection<unknown> {
+    const definition = this.kind.define(this.plan, {})
+    const options = { consensus: consensusOf(this.plan), storage: this.store, ...(!this.mayWrite && { preference: 'observer' as const }) }
+    const database = openDatabase(collections, definition.name, options)
+    const { name, mayWrite, proc } = this
+    if (this.plan.index === 0)
+      this.#sim.orders?.join(database, { name, mayWrite, clock: proc.endpoint.clock, isRunning: () => this.isOpen })
+    return this.mayWrite ? database.writer(definition) : database.reader(definition)
+  }
+
+  #openStandalone(collections: Collections): Collection<unknown> {
     const { fetchBatchSize } = this.plan
     const definition = this.kind.define(this.plan, {
       consensus: consensusOf(this.plan),
       ...(fetchBatchSize !== undefined && { sync: { fetchBatchSize } }),
     })
     const options = { storage: this.store }
-    this.handle = this.mayWrite ? collections.writer(definition, options) : collections.reader(definition, options)
-    mapWatch(this.group.position, ({ index }) => this.#onPosition(index))
+    return this.mayWrite ? collections.writer(definition, options) : collections.reader(definition, options)
   }
 
   read(): HandleReading {
@@ -114,7 +130,8 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   calling(): number {
-    if (this.#sim.calling === 0) throw new Error('a collection command was encoded while no write call of the simulation was in progress')
+    if (this.#sim.calling === 0 && this.#sim.orders === undefined)
+      throw new Error('a collection command was encoded while no write call of the simulation was in progress')
     return this.#sim.calling
   }
 
@@ -127,6 +144,7 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext, stamp?: Stamp): void {
+    if (write.id === 0) return // a command of `OrderLoad`
     if (stamp === undefined) this.oracle.refused.add(write.id)
     else this.#sim.stamps.set(write.id, stamp)
     if (context.index > Math.max(this.group.committed.value, this.asked.state?.commit ?? 0)) {
@@ -171,10 +189,14 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly readers: ChangeReader[] = []
   /** Number of `write` and `reset` changes that readers have received. */
   readonly told = { writes: 0, resets: 0 }
+  readonly orders: OrderLoad | undefined
 
   constructor(plan: CollectionsPlan, onLine?: (line: string) => void) {
     super(`collections ${plan.seed}`, plan, onLine)
     this.plan = plan
+    this.orders = usesOrders(plan.seed)
+      ? new OrderLoad(this.draw.under('orders'), 400, (rule, what) => this.fail(rule, ORDER_RULES[rule], what))
+      : undefined
   }
 
   enter(proc: MemberProcess): { close(): Promise<void> } {

@@ -1,7 +1,7 @@
 import { format } from 'node:util'
-import type { OpenOptions } from '@mosaik/collections'
 import type { Logger } from '@mosaik/core'
-import { type Collection, fileLog, type Network, networkOn } from '@mosaik/node'
+import { type Collection, fileLog, networkOn } from '@mosaik/node'
+import { type Opener, openerOf } from '../../form.ts'
 import { CHECK_MS } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
 import { CLOCK_DRIFT, CLOCK_SKEW_MS, LONG_CLOSE_MS } from './plan.ts'
@@ -14,11 +14,11 @@ const PROMPT_CLOSE_MS = 60_000
 
 /** The clients and the oracle of one kind of collection. */
 export interface KindWorkload<Handle extends Collection<unknown> = Collection<unknown>> {
-  open(network: Network, options: OpenOptions): Handle
+  open(open: Opener): Handle
   /** Starts the clients of a new process. */
   start(member: CoordinationMember<Handle>): void
   /** Checks the invariants. It is called every `CHECK_MS` with the running processes. */
-  check(members: readonly CoordinationMember<Handle>[]): void
+  check?(members: readonly CoordinationMember<Handle>[]): void
   /** Whether the collection serves its clients, so that a fault would meet some work. Default: true. */
   isReady?(): boolean
   /** Lets `member` submit work whose handler calls `harm` wherever it runs. Resolves when the handler no longer does. */
@@ -78,13 +78,14 @@ export class CoordinationCluster {
         }))
     const bootstrap = this.members.flatMap((other, i) => (i === place ? [] : other.endpoint.addresses))
     const network = await networkOn(endpoint, { discovery: { bootstrap } })
-    const handle = this.#workload.open(network, {
+    const open = openerOf(network, run.isInDatabase && 'shop', {
       leaseTimeout: plan.leaseMs,
       retention: { entries: plan.logEntries },
       ...(plan.storage === 'disk' && { storage: fileLog('/log', { disk: world.disk(`n${place}`).mount({ clock: endpoint.clock }) }) }),
       ...(plan.quorum !== undefined && { quorum: plan.quorum }),
       ...(place >= plan.voters && { preference: 'observer' as const }),
     })
+    const handle = this.#workload.open(open)
     const member = new CoordinationMember(run, name, network, handle)
     this.members[place] = member
     member.spawn(() => this.#followEvents(member))
@@ -151,7 +152,7 @@ export class CoordinationCluster {
     const led = new Set(leaders.filter((leader) => !leader.hasStoodStill).map(({ lineage }) => lineage))
     if (led.size > 1 && !this.#isForked) run.count('forks')
     this.#isForked = led.size > 1
-    this.#workload.check(running)
+    this.#workload.check?.(running)
   }
 
   /** Describes why the members do not agree yet, if they do not. */

@@ -1,4 +1,5 @@
 import { createDraw } from '../../draw.ts'
+import { usesDatabase } from '../../form.ts'
 import { describePlan } from '../../operations/plan.ts'
 import type { RunOptions, SeedOutcome, WorldName } from '../../outcome.ts'
 import { CoordinationCluster, type KindWorkload } from './cluster.ts'
@@ -22,6 +23,7 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
 ): (seed: string, options?: RunOptions) => Promise<SeedOutcome> {
   return async (seed, options = {}) => {
     const run = new CoordinationRun(kind, createDraw(`${kind.name} ${seed}`), options)
+    run.isInDatabase = kind.name === 'database' || usesDatabase(seed)
     const workload = kind.createWorkload(run)
     const cluster = new CoordinationCluster(run, workload)
     return run.play(kind.name, seed, [describePlan(run.plan)], () => play(run, cluster, workload))

@@ -58,6 +58,7 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   readonly interruptions: Interruptions
   /** Whether the clients still begin new work. */
   isWorking = true
+  isInDatabase = false
   /** The largest error that any wall clock has had, in ms. */
   clockErrorMs = 0
 

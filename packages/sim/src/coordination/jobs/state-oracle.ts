@@ -192,8 +192,8 @@ export class StateOracle {
     const text = (): string => `${id} has been ${state} for ${Math.round(run.now - at)} ms`
     // Two lineages may give one id to different jobs of the schedule, so only the clients' jobs are checked.
     const staysCompleted = adds > 0 && removingAt === Infinity && !interruptions.mayHaveLost(completedAt)
-    // A member that was cut off is online again before it has caught up.
-    if (staysCompleted && completedAt < run.now - interruptions.slackMs && interruptions.isSteadyFor(CATCH_UP_MS))
+    // A member that was cut off is online again before it has caught up, and may have to reconnect and fetch a snapshot.
+    if (staysCompleted && completedAt < run.now - interruptions.slackMs && interruptions.isSteadyFor(2 * CATCH_UP_MS))
       run.violate('completed-once', `${text()}, but was completed`)
     if (state === 'delayed') {
       const ms = attempt === 0 ? Math.max(options.delay, POSTPONE_MS) : backoffOf(retries > 0 ? options.attempts : attempt)

@@ -1,5 +1,5 @@
-import type { OpenOptions } from '@mosaik/collections'
-import { type RunningJob, defineWorkQueue, MosaikError, type Network, type WorkLoop } from '@mosaik/node'
+import { type RunningJob, defineWorkQueue, MosaikError, type WorkLoop } from '@mosaik/node'
+import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import { LONG_CLOSE_MS } from '../harness/plan.ts'
@@ -34,9 +34,9 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     run.log(`capacity: ${this.#capacity}`)
   }
 
-  open(network: Network, options: OpenOptions): ScriptQueue {
+  open(open: Opener): ScriptQueue {
     const settings = { capacity: this.#capacity, attempts: SCHEDULED_ATTEMPTS, backoff: { initial: BACKOFF_MS, factor: 2, jitter: 0 } }
-    return network.collections.writer(defineWorkQueue<JobScript, number>('jobs', {}, settings), options)
+    return open(defineWorkQueue<JobScript, number>('jobs', {}, settings))
   }
 
   start(member: JobsMember): void {

@@ -1,5 +1,5 @@
-import type { OpenOptions } from '@mosaik/collections'
-import { defineLocks, type HeldLock, type LocksWriter, MosaikError, type Network } from '@mosaik/node'
+import { defineLocks, type HeldLock, type LocksWriter, MosaikError } from '@mosaik/node'
+import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationMember } from '../harness/member.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
@@ -18,8 +18,8 @@ class LocksWorkload implements KindWorkload<LocksWriter> {
     this.#oracle = new LockOracle(run)
   }
 
-  open(network: Network, options: OpenOptions): LocksWriter {
-    return network.collections.writer(defineLocks('locks'), options)
+  open(open: Opener): LocksWriter {
+    return open(defineLocks('locks'))
   }
 
   start(member: Member): void {

@@ -1,5 +1,5 @@
-import type { OpenOptions } from '@mosaik/collections'
-import { defineMap, type MapWriter, type Network } from '@mosaik/node'
+import { defineMap, type MapWriter } from '@mosaik/node'
+import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import { CounterFeature } from './counters.ts'
@@ -19,8 +19,8 @@ class MapWorkload implements KindWorkload<MapWriter<string, number>> {
     this.#watches = new MapWatches(run, (step) => this.#features.forEach((feature) => feature.onStep(step)))
   }
 
-  open(network: Network, options: OpenOptions): MapWriter<string, number> {
-    return network.collections.writer(defineMap<string, number>('map'), options)
+  open(open: Opener): MapWriter<string, number> {
+    return open(defineMap<string, number>('map'))
   }
 
   start(member: MapMember): void {

@@ -1,5 +1,5 @@
-import type { OpenOptions } from '@mosaik/collections'
-import { defineTopic, MosaikError, type Network, type TopicWriter } from '@mosaik/node'
+import { defineTopic, MosaikError, type TopicWriter } from '@mosaik/node'
+import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import { HoldingOracle } from '../harness/holdings.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
@@ -24,8 +24,8 @@ class TopicWorkload implements KindWorkload<TopicWriter<number>> {
     run.log(`retention: ${JSON.stringify(this.#retention)}`)
   }
 
-  open(network: Network, options: OpenOptions): TopicWriter<number> {
-    return network.collections.writer(defineTopic<number>('topic', undefined, { retention: this.#retention }), options)
+  open(open: Opener): TopicWriter<number> {
+    return open(defineTopic<number>('topic', undefined, { retention: this.#retention }))
   }
 
   start(member: TopicMember): void {

@@ -1,0 +1,136 @@
+import { type Datum, deriveId, type Endpoint, type Metrics, noMetrics, shortId } from '@mosaik/core'
+import { storeIdOf } from '../definition.ts'
+import { replicaInit } from '../driver/group-replica.ts'
+import { driveQueue } from '../driver/jobs/queue-driver.ts'
+import { undoRevivals } from '../driver/map/revivals.ts'
+import type { MapEntries } from '../machines/map/entries.ts'
+import type { WorkQueueState } from '../machines/jobs/state.ts'
+import type { HandleParts } from '../open-handles.ts'
+import type { CollectionOptions } from '../types/index.ts'
+import type { Slot } from './machine/slots.ts'
+import { type DatabaseReplica, HostedReplica } from './replicas.ts'
+
+/** Number of a database's collections that have series of their own on one node. The database's series count all. */
+const MAX_MEASURED = 100
+const UNMEASURED: Metrics = { ...noMetrics, beforeText: () => () => {} }
+
+export interface Hosted {
+  readonly replica: HostedReplica
+  /** The definition of the first open handle. */
+  parts: HandleParts | undefined
+  handles: number
+}
+
+/** Runs a replica for each collection of a database that has a handle on this node, or a duty for a leader. */
+export class Hosting {
+  readonly #endpoint: Endpoint
+  readonly #database: DatabaseReplica
+  readonly #options: CollectionOptions
+  readonly #hosted = new Map<Slot, Hosted>()
+  /** The hosted slots by identity. The reads of one must fail when another is created. */
+  readonly #namesakes = new Map<string, readonly Slot[]>()
+  readonly #measured = new Set<Slot>()
+  #status: readonly unknown[] = []
+  #hasWarned = false
+
+  constructor(endpoint: Endpoint, database: DatabaseReplica, options: CollectionOptions) {
+    this.#endpoint = endpoint
+    this.#database = database
+    this.#options = options
+    database.state.slots.onAdded = (to) => {
+      if (to.kind === 'map')
+        undoRevivals(database, to.machine.state as MapEntries<unknown, unknown>, (args) =>
+          database.submit({ method: 'transaction', args, to }),
+        )
+    }
+    database.onReplaced(() => (this.#status = []))
+    database.listen(() => this.#wake())
+    database.signal.addEventListener('abort', () => {
+      for (const { replica } of this.#hosted.values()) void replica.close()
+    })
+  }
+
+  of(slot: Slot): Hosted | undefined {
+    return this.#hosted.get(slot)
+  }
+
+  /** Returns the collections that have a handle. */
+  opened(): Slot[] {
+    return [...this.#hosted].flatMap(([slot, { handles }]) => (handles > 0 ? [slot] : []))
+  }
+
+  attach(slot: Slot, parts: HandleParts): Hosted {
+    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts))
+    if (hosted.handles++ > 0) return hosted
+    hosted.parts = parts
+    slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
+    return hosted
+  }
+
+  release(hosted: Hosted): void {
+    hosted.handles--
+    this.#review(hosted.replica.slot)
+  }
+
+  #host(slot: Slot, drive: ((replica: never) => void) | undefined): Hosted {
+    const database = this.#database
+    const options = this.#options
+    const { name, kind, machine } = slot
+    const id = storeIdOf(name, slot.version)
+    const publicName = options.secret === undefined ? name : shortId(deriveId(id, options.secret))
+    const subject = { id, name, publicName, kind, options, machine, metrics: this.#metricsFor(slot) }
+    const replica = new HostedReplica(replicaInit(this.#endpoint, database.membership, subject), database, slot)
+    const hosted: Hosted = { replica, parts: undefined, handles: 0 }
+    this.#hosted.set(slot, hosted)
+    this.#namesakes.set(slot.identity, [...(this.#namesakes.get(slot.identity) ?? []), slot])
+    drive?.(replica as never)
+    replica.wake()
+    return hosted
+  }
+
+  #metricsFor(slot: Slot): Metrics {
+    if (this.#measured.size < MAX_MEASURED) this.#measured.add(slot)
+    else if (!this.#hasWarned) {
+      this.#hasWarned = true
+      this.#database.logger.info(
+        'database %s: only its first %d open collections have metrics of their own',
+        this.#database.publicName,
+        MAX_MEASURED,
+      )
+    }
+    return this.#measured.has(slot) ? this.#endpoint.metrics : UNMEASURED
+  }
+
+  #wake(): void {
+    const { group, isOnline, state } = this.#database
+    const status = [isOnline, group.leader, group.isLeader, group.lineage, group.term]
+    if (status.some((each, i) => each !== this.#status[i])) for (const slot of this.#hosted.keys()) state.touched.add(slot)
+    this.#status = status
+    for (const slot of state.touched) {
+      state.touched.delete(slot)
+      this.#review(slot)?.replica.wake()
+      if (slot.exists) for (const other of this.#namesakes.get(slot.identity) ?? []) if (other !== slot) state.touched.add(other)
+    }
+  }
+
+  /** Starts or ends the replica of a collection without handles. Returns the one that continues. */
+  #review(slot: Slot): Hosted | undefined {
+    const hosted = this.#hosted.get(slot)
+    if ((hosted?.handles ?? 0) > 0) return hosted
+    if (hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue)
+    if (hosted === undefined) return undefined
+    const others = this.#namesakes.get(slot.identity)?.filter((other) => other !== slot) ?? []
+    if (others.length > 0) this.#namesakes.set(slot.identity, others)
+    else this.#namesakes.delete(slot.identity)
+    this.#hosted.delete(slot)
+    this.#measured.delete(slot)
+    void hosted.replica.close()
+    return undefined
+  }
+}
+
+function hasDuties({ kind, machine }: Slot): boolean {
+  if (kind !== 'work-queue') return false
+  const { index, workers } = (machine.state as WorkQueueState<unknown, unknown>).queue
+  return index.schedules.size + index.lost.size + workers.byId.size > 0
+}

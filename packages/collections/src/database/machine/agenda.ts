@@ -1,0 +1,111 @@
+import { numberText } from '../../logic/keys/order.ts'
+import { createKeyTree } from '../../logic/structures/key-tree.ts'
+import { TICK_LIMIT, type Timekeeper, type TimeView } from '../../machines/time/timekeeper.ts'
+import type { Slot } from './slots.ts'
+
+/** Maximum number of collections in which one tick starts timers, and in which it fires them. */
+export const TICK_COLLECTIONS = 256
+
+/** A collection's `Slot.serial`, and the result of its `Timekeeper.seen`. */
+export type Seen = readonly [collection: number, serial: number, end: number]
+
+/** Finds the collections of a database that need a tick, without looking at the others. It is derived from their timers. */
+export class Agenda implements TimeView {
+  readonly #clock: Timekeeper
+  readonly #stale = new Set<Slot>()
+  readonly #listed = new Map<Slot, { readonly order: string; readonly serial: number; readonly waiting: number }>()
+  /** By due time and serial. */
+  readonly #due = createKeyTree<Slot>()
+  /** The collections with timers or ages that no tick has started, by serial, in the order in which they began to wait. */
+  readonly #unstarted = new Map<number, Slot>()
+  #waiting = 0
+  #periods = 0
+
+  constructor(clock: Timekeeper) {
+    this.#clock = clock
+  }
+
+  get now(): number {
+    return this.#clock.now
+  }
+  get tickId(): number {
+    return this.#clock.tickId
+  }
+  get nextDue(): number {
+    return this.first?.machine.time?.nextDue ?? Infinity
+  }
+  /** The collection that is due first. */
+  get first(): Slot | undefined {
+    return this.#current.#due.first()
+  }
+  /** It is above `TICK_LIMIT` whenever one tick cannot start all timers. */
+  get waiting(): number {
+    return this.#current.#unstarted.size > TICK_COLLECTIONS ? TICK_LIMIT + 1 : this.#waiting
+  }
+  get hasUnmarked(): boolean {
+    return this.#current.#unstarted.size > 0
+  }
+  get isTimed(): boolean {
+    return this.#current.#listed.size > 0
+  }
+  get periods(): number {
+    return this.#current.#periods
+  }
+
+  seen(): readonly [readonly Seen[]] {
+    const seen: Seen[] = []
+    let timers = 0
+    for (const [serial, slot] of [...this.#current.#unstarted.entries().take(TICK_COLLECTIONS)]) {
+      const time = slot.machine.time as Timekeeper
+      seen.push([serial, ...time.seen()])
+      // A busy collection always has new timers, and must not keep the others waiting.
+      this.#unstarted.delete(serial)
+      this.#unstarted.set(serial, slot)
+      if ((timers += time.waiting) >= TICK_LIMIT) break
+    }
+    return [seen]
+  }
+
+  unstarted(serial: number): Slot | undefined {
+    return this.#current.#unstarted.get(serial)
+  }
+
+  changed(slot: Slot): void {
+    if (slot.machine.time?.isTimed === true || this.#listed.has(slot)) this.#stale.add(slot)
+  }
+
+  get #current(): this {
+    if (this.#stale.size === 0) return this
+    // After a snapshot, a serial may belong to another slot, so all old entries go first.
+    for (const slot of this.#stale) this.#unlist(slot)
+    for (const slot of this.#stale) this.#list(slot)
+    this.#stale.clear()
+    return this
+  }
+
+  #unlist(slot: Slot): void {
+    const listed = this.#listed.get(slot)
+    if (listed === undefined) return
+    this.#listed.delete(slot)
+    this.#due.delete(listed.order)
+    this.#waiting -= listed.waiting
+    if (listed.serial !== slot.serial || !hasUnstarted(slot)) this.#unstarted.delete(listed.serial)
+  }
+
+  #list(slot: Slot): void {
+    const { serial, machine } = slot
+    const { nextDue, waiting } = machine.time as Timekeeper
+    if (hasUnstarted(slot)) {
+      this.#unstarted.set(serial, slot)
+      this.#periods++
+    } else if (nextDue === Infinity) return
+    const order = numberText(nextDue) + numberText(serial)
+    this.#listed.set(slot, { order, serial, waiting })
+    this.#due.set(order, slot)
+    this.#waiting += waiting
+  }
+}
+
+function hasUnstarted({ machine: { time } }: Slot): boolean {
+  return time !== undefined && (time.waiting > 0 || time.hasUnmarked)
+}

@@ -1,0 +1,170 @@
+import type { Codec, PeerId } from '@mosaik/core'
+import type { Encoded } from '@mosaik/core/internal'
+import { refusalTextOf, unknownFeature } from '../../logic/invalid.ts'
+import { REFUSALS } from '../../logic/refusals.ts'
+import { type Argument, asArray, checkedArgument, countArgument } from '../../logic/values/argument.ts'
+import { codecOfMethods, REFUSED } from '../../machines/command-codec.ts'
+import { gateMethod } from '../../machines/locks.ts'
+import { method, type Method } from '../../machines/method.ts'
+import { leaseArgument, TICK_LIMIT, type Timekeeper } from '../../machines/time/timekeeper.ts'
+import type { CollectionCommand, CollectionReply, PreparedPart, Refusal } from '../../machines/types.ts'
+import { type Seen, TICK_COLLECTIONS } from './agenda.ts'
+import type { Slot, SlotTable } from './slots.ts'
+import type { DatabaseState } from './state.ts'
+
+// The commands of a database. docs/protocol/database.md describes them.
+
+export interface DatabaseCommand extends CollectionCommand {
+  /** The collection that applies the command. Without one, the database does. */
+  readonly to?: Slot | undefined
+}
+
+const LENGTH_BYTES = 2
+
+/** Puts an address, with its length, in front of a command or a record. */
+export function addressed(address: string, bytes: Uint8Array): Uint8Array {
+  const { length } = address
+  const whole = Buffer.allocUnsafe(LENGTH_BYTES + length + bytes.length)
+  whole.writeUInt16BE(length)
+  for (let i = 0; i < length; i++) whole[LENGTH_BYTES + i] = address.charCodeAt(i)
+  whole.set(bytes, LENGTH_BYTES + length)
+  return whole
+}
+
+/** The inverse of `addressed`. */
+export function splitAddressed(bytes: Uint8Array): { readonly address: string; readonly rest: Uint8Array } {
+  const whole = bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const end = LENGTH_BYTES + whole.readUInt16BE()
+  return { address: whole.toString('latin1', LENGTH_BYTES, end), rest: whole.subarray(end) }
+}
+
+export function databaseCodec(slots: SlotTable, methods: ReadonlyMap<string, Method>): Codec<DatabaseCommand> {
+  const own = codecOfMethods(methods)
+  return {
+    encode: (command) => addressed(command.to?.address ?? '', (command.to?.machine.commands ?? own).encode(command)),
+    decode: (bytes) => {
+      const end = LENGTH_BYTES + (((bytes[0] as number) << 8) | (bytes[1] as number))
+      const to = end === LENGTH_BYTES ? undefined : slots.atBytes(bytes, LENGTH_BYTES, end)
+      const { method: name, args, sent } = (to?.machine.commands ?? own).decode(bytes.subarray(end))
+      if (name === REFUSED && (to === undefined || isUnknownForm(String(args[0])))) throw unknownFeature(`a command (${String(args[0])})`)
+      return { method: name, args, sent, to }
+    },
+  }
+}
+
+function isUnknownForm(refusal: string): boolean {
+  return refusal === REFUSALS.method || refusal.replace(/\d+/, '0') === REFUSALS.arguments(0)
+}
+
+/** Returns the commands that the database applies itself. Each returns its reply. */
+export function databaseMethods(state: DatabaseState): Record<string, Method> {
+  const { time, slots } = state
+  const count = countArgument
+  const text = (name: string): Argument<string> => checkedArgument(name, 'text', (data) => typeof data === 'string')
+  const list = <T extends string | Seen>(name: string): Argument<readonly T[]> => checkedArgument(name, 'a list', Array.isArray)
+  return {
+    ...time.methods(() => state.context.term),
+    '~tick': method(
+      [count('term'), count('previous'), count('id'), count('elapsed'), list<Seen>('seen'), count('wall')],
+      (...[term, previous, id, elapsed, seen, wall]) =>
+        term === state.context.term && time.advance(previous, id, elapsed) && passTime(state, seen, wall),
+    ),
+    '~open': method([leaseArgument(), text('peer'), count('timeout'), text('owner')], (id, peer, timeout, owner) => {
+      const isOpened = time.open(id, { peer: peer as PeerId, timeout, renewals: 0, ...(owner !== '' && { owner }) })
+      if (isOpened && owner === '') state.holds++
+      return isOpened
+    }),
+    '~renew': method([list<string>('leases')], (ids) => ids.filter((id) => time.renew(id)).length > 0),
+    '~gate': gateMethod((gate, wall) => {
+      if (gate.term !== state.context.term) return false
+      state.gate = gate
+      state.applyToAll('locks', { method: '~gate', args: [gate.term, gate.lineage, gate.isOpen, wall] })
+      return true
+    }),
+    drop: method([text('identity')], (identity): CollectionReply => {
+      const slot = slots.existing.get(identity)
+      if (slot === undefined) return false
+      const { use } = slot.machine
+      if (use !== undefined)
+        return {
+          code: 'ERR_CONFLICT',
+          refused: `the collection ${slot.name} was not dropped, because ${use}; end that on every node first`,
+        }
+      state.drop(slot)
+      return true
+    }),
+    transaction: method([commandsArgument(slots)], (commands) => transact(state, commands)),
+  }
+}
+
+function passTime(state: DatabaseState, seen: readonly Seen[], wall: number): true {
+  const { agenda } = state
+  let left = TICK_LIMIT
+  const pass = (slot: Slot, serial: number, end: number): void => {
+    const { machine } = slot
+    const items = (): number => machine.size + (machine.time as Timekeeper).timers.size
+    const before = items()
+    state.applyTo(slot, { method: '~pass', args: [serial, end, wall] })
+    left -= Math.max(TICK_LIMIT / TICK_COLLECTIONS, before - items())
+  }
+  for (const [collection, serial, end] of seen) {
+    const slot = agenda.unstarted(collection)
+    if (slot !== undefined) pass(slot, serial, end)
+  }
+  for (left = TICK_LIMIT; left > 0 && agenda.nextDue <= agenda.now;) pass(agenda.first as Slot, 0, 0)
+  return true
+}
+
+function commandsArgument(slots: SlotTable): Argument<readonly DatabaseCommand[]> {
+  const { encode, decode } = databaseCodec(slots, new Map())
+  return {
+    name: 'commands',
+    accept: (commands) => (commands as readonly DatabaseCommand[]).map((command) => encode(command)),
+    receive: (data) => asArray(data, 'commands').map((part) => decode(contentOf(part as unknown as Encoded))),
+    layout: () => 'encoded',
+    inspect: undefined,
+    copy: (commands) => commands,
+  }
+}
+
+/** Returns the content of a CBOR byte string without copying it. */
+function contentOf({ bytes, start, end }: Encoded): Uint8Array {
+  const info = (bytes[start] as number) & 31
+  return bytes.subarray(start + 1 + (info < 24 ? 0 : 1 << (info - 24)), end)
+}
+
+/** Applies all commands or none. The reply is true, false for a conflict, or a refusal. */
+function transact(state: DatabaseState, commands: readonly DatabaseCommand[]): CollectionReply {
+  const bySlot = new Map<Slot, DatabaseCommand[]>()
+  for (const command of commands) if (bySlot.get(command.to as Slot)?.push(command) === undefined) bySlot.set(command.to as Slot, [command])
+  const parts: { readonly slot: Slot; readonly part: PreparedPart }[] = []
+  const refusals: Refusal[] = []
+  for (const [slot, own] of bySlot) {
+    const part = prepare(slot, own, state.context.index)
+    parts.push({ slot, part })
+    if (part.refusal !== undefined) refusals.push(part.refusal)
+  }
+  const isCreating = parts.some(({ slot }) => !slot.exists)
+  const final = (isCreating ? state.refusalOf([...bySlot.keys()]) : undefined) ?? refusals.find(({ code }) => code === 'ERR_LEASE_LOST')
+  // After a conflict the body runs again, and may no longer write what was refused.
+  const reply = final ?? (parts.some(({ part }) => part.isConflict) ? false : (refusals[0] ?? true))
+  for (const { slot, part } of parts) {
+    if (reply === true && part.writes !== undefined)
+      part.writes.forEach(({ method: name, args }, ordinal) => state.applyTo(slot, { method: name, args, ordinal }))
+    else {
+      part.skipped?.(reply !== false)
+      state.touched.add(slot)
+    }
+  }
+  return reply
+}
+
+function prepare({ machine }: Slot, commands: readonly CollectionCommand[], index: number): PreparedPart {
+  const malformed = commands.find((command) => command.method === REFUSED)
+  if (malformed !== undefined) return { refusal: { refused: String(malformed.args[0]) } }
+  try {
+    return machine.prepare(commands, index)
+  } catch (cause) {
+    return { refusal: { refused: refusalTextOf(cause) } }
+  }
+}

@@ -1,0 +1,85 @@
+import { canonical, decodeCanonical } from '@mosaik/core'
+import type { MergeCoverages, PreparedMerge, Steps } from '@mosaik/raft'
+import type { Displaced } from '../../types/collection.ts'
+import { addressed, splitAddressed } from './commands.ts'
+import type { Slot } from './slots.ts'
+import type { DatabaseState } from './state.ts'
+
+/** Number of records and collections that a merge passes before it yields. */
+const STEP = 32
+
+/** Returns the merge records of all collections, each behind its address. The last fencing token outlasts its collection. */
+export function databaseRecords({ slots, token }: DatabaseState): Iterable<Uint8Array> {
+  const all = Array.from(slots.existing.values(), ({ address, machine }) => ({ address, records: machine.merging.records() }))
+  return {
+    *[Symbol.iterator]() {
+      if (token > 0) yield addressed('', canonical(token))
+      for (const { address, records } of all) for (const record of records) yield addressed(address, record)
+    },
+  }
+}
+
+export function abridgeRecord({ slots }: DatabaseState, record: Uint8Array): Uint8Array {
+  const { address, rest } = splitAddressed(record)
+  const slot = address === '' ? undefined : slots.at(address)
+  return slot?.exists === true ? addressed(address, slot.machine.merging.abridge(rest)) : record
+}
+
+/**
+ * Merges collection by collection. A collection that a side lacks counts as empty there. `committed` gets the incoming
+ * collections that are lost, because this side has another kind under their name, and the displaced values that no replica reports.
+ */
+export function* mergeDatabase(
+  state: DatabaseState,
+  records: Iterable<Uint8Array>,
+  coverages: MergeCoverages,
+  committed: (displaced: readonly (() => Displaced)[]) => void,
+): Steps<PreparedMerge> {
+  const { slots } = state
+  const incoming = new Map(Array.from(slots.existing.values(), (slot): [Slot, Uint8Array[]] => [slot, []]))
+  let [steps, token] = [0, state.token]
+  for (const record of records) {
+    const { address, rest } = splitAddressed(record)
+    if (address === '') token = Math.max(token, decodeCanonical(rest) as number)
+    else if (incoming.get(slots.at(address))?.push(rest) === undefined) incoming.set(slots.at(address), [rest])
+    if (++steps % STEP === 0) yield
+  }
+  const merges = new Map<Slot, PreparedMerge>()
+  for (const [slot, own] of incoming) {
+    const prepared = yield* slot.machine.merging.merge(own, coverages)
+    if (slot.exists || prepared.isChanged) merges.set(slot, prepared)
+    if (++steps % STEP === 0 || slot.machine.size > STEP || own.length > 0) yield
+  }
+  const commit = (): void => {
+    const displaced: (() => Displaced)[] = []
+    state.token = token
+    for (const [slot, prepared] of merges) {
+      const ours = slots.existing.get(slot.identity) ?? slot
+      if (ours !== slot) {
+        // Ours has been merged already. If nothing is left of it, as after a drop on the other side, it gives way.
+        if (!isEmpty(ours)) {
+          displaced.push(() => ({ key: ours.name, kept: ours.shape, value: slot.shape }))
+          continue
+        }
+        state.empty(ours, Infinity)
+      }
+      const { machine, name } = slot
+      const { isObserved } = machine
+      if (!isObserved)
+        machine.observe({
+          replaced: (_, copies) => copies?.forEach((copy) => displaced.push(() => ({ ...copy(), key: [name, copy().key] }))),
+        })
+      prepared.commit()
+      if (!isObserved) machine.observe(undefined)
+      if (slot.exists) state.date(slot, Infinity)
+      else state.create(slot, Infinity)
+    }
+    committed(displaced)
+  }
+  return { isChanged: token > state.token || merges.values().some(({ isChanged }) => isChanged), commit }
+}
+
+/** The records also show what is not an entry, such as a schedule or a consumer's position. */
+function isEmpty({ machine }: Slot): boolean {
+  return machine.size === 0 && machine.use === undefined && Iterator.from(machine.merging.records()).next().done === true
+}

@@ -1,0 +1,151 @@
+import { canonical, decodeCanonical, type StoreId } from '@mosaik/core'
+import { unknownFeature } from '../../logic/invalid.ts'
+import { bytesOfLatin1, latin1 } from '../../logic/keys/latin1.ts'
+import { LateType } from '../../logic/values/element.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../machines/index.ts'
+import { workQueueMachine } from '../../machines/jobs/machine.ts'
+import { locksMachine } from '../../machines/locks.ts'
+import { topicMachine } from '../../machines/topic/machine.ts'
+import type { CollectionKind, KindMachine, MachineOptions, Refusal, SharedState } from '../../machines/types.ts'
+
+export const MAX_COLLECTIONS = 100_000
+const RECENT = 1_024
+
+/** What every command says about its collection. The name and the version identify the collection. */
+export interface CollectionAddress {
+  readonly name: string
+  readonly version: number | undefined
+  readonly kind: CollectionKind
+  /** The capacity of a priority queue. */
+  readonly capacity: number | undefined
+}
+
+type Factory = (options: MachineOptions & Pick<CollectionAddress, 'capacity'>, type: () => LateType) => KindMachine<unknown>
+
+/** Each factory takes its types in the order of `KindFactory.types`. */
+const FACTORIES: Readonly<Record<CollectionKind, Factory>> = {
+  map: (options, type) => mapMachine(options, { key: type(), value: type() }),
+  vec: (options, type) => vecMachine(options, type()),
+  set: (options, type) => setMachine(options, type()),
+  cell: (options, type) => cellMachine(options, type()),
+  once: (options, type) => onceMachine(options, type()),
+  'priority-queue': (options, type) => priorityQueueMachine(options, { priority: type(), key: type(), value: type() }),
+  locks: locksMachine,
+  'work-queue': (options, type) => workQueueMachine(options, { data: type(), result: type() }),
+  topic: (options, type) => topicMachine(options, type()),
+}
+
+/** Returns the encoding of an address, with one character for each byte. */
+export function addressText({ name, version, kind, capacity }: CollectionAddress): string {
+  return latin1(canonical([name, kind, version ?? null, capacity ?? null]))
+}
+
+export function addressOfText(address: string): CollectionAddress {
+  const [name, kind, version, capacity] = decodeCanonical(bytesOfLatin1(address)) as [string, CollectionKind, number | null, number | null]
+  if (!Object.hasOwn(FACTORIES, kind)) throw unknownFeature(`the kind of collection ${JSON.stringify(kind)}`)
+  return { name, kind, version: version ?? undefined, capacity: capacity ?? undefined }
+}
+
+export function identityOf(name: string, version: number | undefined): string {
+  return `${version ?? ''} ${name}`
+}
+
+/** The machine for one address. It is empty while its collection does not exist, so handles can keep it across a drop. */
+export class Slot implements CollectionAddress {
+  readonly name: string
+  readonly version: number | undefined
+  readonly kind: CollectionKind
+  readonly capacity: number | undefined
+  /** The result of `addressText`. */
+  readonly address: string
+  readonly identity: string
+  readonly types: LateType[] = []
+  /** Private, because commands refer to their slot, and errors that are logged refer to commands. */
+  readonly #machine: KindMachine<unknown>
+  /** Index of the last drop that this member has applied from the log. It is not replicated. */
+  droppedAt = 0
+  /** The collection's number among all that the database has created, from 1. It is 0 while the collection does not exist. */
+  serial = 0
+  /** Log index of the last change that readers see. `Infinity` stands for the database's last entry, directly after a merge. */
+  changedAt = 0
+
+  constructor(address: string, shared: SharedState) {
+    const { name, kind, version, capacity } = addressOfText(address)
+    this.name = name
+    this.kind = kind
+    this.version = version
+    this.capacity = capacity
+    this.address = address
+    this.identity = identityOf(name, this.version)
+    const type = (): LateType => this.types[this.types.push(new LateType()) - 1] as LateType
+    this.#machine = FACTORIES[kind]({ id: '' as StoreId, capacity: this.capacity, shared }, type)
+  }
+
+  get machine(): KindMachine<unknown> {
+    return this.#machine
+  }
+
+  get exists(): boolean {
+    return this.serial > 0
+  }
+
+  /** The kind, for messages. */
+  get shape(): string {
+    return this.capacity === undefined ? this.kind : `${this.kind} of capacity ${this.capacity}`
+  }
+}
+
+export class SlotTable {
+  /** The collections that exist, by identity, in the order of their serials. */
+  readonly existing: Map<string, Slot> = new Map()
+  onAdded: ((slot: Slot) => void) | undefined
+  readonly #shared: SharedState
+  /** Handles, calls, and unfinished snapshots and merges must agree on the slot of an address for as long as any holds it. */
+  readonly #slots = new Map<string, WeakRef<Slot>>()
+  #pruneAt = 0
+  #last: Slot | undefined
+  /** Slots that commands have named, by a hash of their address. */
+  readonly #recent = new Array<Slot | undefined>(RECENT).fill(undefined)
+
+  constructor(shared: SharedState) {
+    this.#shared = shared
+  }
+
+  at(address: string): Slot {
+    if (this.#last?.address === address) return this.#last
+    return (this.#last = this.#slots.get(address)?.deref() ?? this.#add(new Slot(address, this.#shared)))
+  }
+
+  /** Like `at`, for the address in a command. It usually builds no string. */
+  atBytes(bytes: Uint8Array, start: number, end: number): Slot {
+    let hash = 0
+    for (let at = start; at < end; at++) hash = (hash * 31 + (bytes[at] as number)) & (RECENT - 1)
+    const slot = this.#recent[hash]
+    let at = start
+    if (slot?.address.length === end - start) while (at < end && slot.address.charCodeAt(at - start) === bytes[at]) at++
+    return at === end ? (slot as Slot) : (this.#recent[hash] = this.at(latin1(bytes.subarray(start, end))))
+  }
+
+  /** Returns all slots, also those whose collection does not exist. */
+  all(): Slot[] {
+    return [...this.#slots.values()].flatMap((held) => held.deref() ?? [])
+  }
+
+  /** Returns the refusal for a slot whose collection exists with another kind or capacity. */
+  mismatchOf(slot: Slot): Refusal | undefined {
+    const other = slot.exists ? undefined : this.existing.get(slot.identity)
+    if (other === undefined) return undefined
+    const refused = `the collection ${slot.name} has the kind ${other.shape}, but is used as ${slot.shape}; give the definition another name or version, or drop the collection`
+    return { code: 'ERR_MACHINE_MISMATCH', refused }
+  }
+
+  #add(slot: Slot): Slot {
+    if (this.#slots.size >= this.#pruneAt) {
+      for (const [address, held] of this.#slots) if (held.deref() === undefined) this.#slots.delete(address)
+      this.#pruneAt = 2 * this.#slots.size + 64
+    }
+    this.#slots.set(slot.address, new WeakRef(slot))
+    this.onAdded?.(slot)
+    return slot
+  }
+}

@@ -1,0 +1,141 @@
+import { createFifo } from '@mosaik/core'
+import type { ApplyContext, Coverage } from '@mosaik/raft'
+import { HistoryBudget } from '../../logic/map/history.ts'
+import { RemovalLog } from '../../logic/map/renewals.ts'
+import { type GateDecision, NO_GATE } from '../../machines/locks-state.ts'
+import { Timekeeper } from '../../machines/time/timekeeper.ts'
+import type { CollectionCommand, CollectionKind, CollectionReply, Refusal, SharedState } from '../../machines/types.ts'
+import { Agenda } from './agenda.ts'
+import { MAX_COLLECTIONS, type Slot, SlotTable } from './slots.ts'
+
+/** The heap that an empty collection takes without a handle, as measured. */
+const SLOT_KIB: Partial<Record<CollectionKind, number>> = { map: 12, 'work-queue': 22 }
+const OTHER_KIB = 6
+
+/** The replicated state of a database: its collections, and what they share. */
+export class DatabaseState implements SharedState {
+  readonly time: Timekeeper = new Timekeeper({ leaseEnded: (id, wall, owner) => this.#onLeaseEnded(id, wall, owner) })
+  gate: GateDecision = NO_GATE
+  token = 0
+  attempt = 0
+  /** The last `Slot.serial`. */
+  serial = 0
+  /** Number of leases without an owner. A restore holds one. */
+  holds = 0
+  readonly history: HistoryBudget = new HistoryBudget()
+  readonly removals: RemovalLog = new RemovalLog()
+  readonly active: SharedState['active'] = createFifo()
+  readonly slots: SlotTable = new SlotTable(this)
+  readonly agenda: Agenda = new Agenda(this.time)
+  /** The slots that may have changed since the driver last emptied this set. */
+  readonly touched: Set<Slot> = new Set()
+  /** The slots whose `changedAt` the next command sets. */
+  readonly undated: Set<Slot> = new Set()
+  // The position and the stamp of the command that is being applied.
+  context!: ApplyContext
+  #session = ''
+  #number = 0
+  #coverage: Coverage | undefined
+  readonly #unmeasured = new Set<Slot>()
+  readonly #measured = new Map<Slot, { bytes: number; heapBytes: number }>()
+  readonly #memory = { bytes: 0, heapBytes: 0 }
+
+  get isHeld(): boolean {
+    return this.holds > 0
+  }
+
+  get memory(): { readonly bytes: number; readonly heapBytes: number } {
+    for (const slot of this.#unmeasured) {
+      const { machine, exists } = slot
+      const before = this.#measured.get(slot)
+      const own = 1_024 * (SLOT_KIB[slot.kind] ?? OTHER_KIB)
+      const now = exists ? { bytes: own + machine.bytes, heapBytes: own + machine.heapBytes } : undefined
+      this.#memory.bytes += (now?.bytes ?? 0) - (before?.bytes ?? 0)
+      this.#memory.heapBytes += (now?.heapBytes ?? 0) - (before?.heapBytes ?? 0)
+      if (now === undefined) this.#measured.delete(slot)
+      else this.#measured.set(slot, now)
+      this.#unmeasured.delete(slot)
+    }
+    return this.#memory
+  }
+
+  /** Must be called before each command. `coverage` is undefined while the state has no stamps. */
+  begin(context: ApplyContext, session: string, number: number, coverage: Coverage | undefined): void {
+    this.context = context
+    this.#session = session
+    this.#number = number
+    this.#coverage = coverage
+    if (this.undated.size === 0) return
+    for (const slot of this.undated) slot.changedAt = context.index - 1
+    this.undated.clear()
+  }
+
+  /** Returns why a command cannot create those of `slots` that are missing, if it cannot. */
+  refusalOf(slots: readonly Slot[]): Refusal | undefined {
+    const missing = slots.filter(({ exists }) => !exists)
+    if (missing.length > 1 && new Set(missing.map(({ identity }) => identity)).size < missing.length)
+      return { code: 'ERR_MACHINE_MISMATCH', refused: 'the transaction uses one name for two kinds of collection; rename one' }
+    const mismatch = missing.map((slot) => this.slots.mismatchOf(slot)).find(Boolean)
+    if (mismatch !== undefined || missing.length === 0 || this.slots.existing.size + missing.length <= MAX_COLLECTIONS) return mismatch
+    return { code: 'ERR_FULL', refused: `the database already has ${MAX_COLLECTIONS} collections; drop some, or use another database` }
+  }
+
+  /** Applies a command to a collection, which exists from then on. */
+  applyTo(slot: Slot, command: CollectionCommand): CollectionReply {
+    const { machine } = slot
+    const { context } = this
+    if (!slot.exists) this.create(slot, context.index)
+    const reply =
+      this.#coverage === undefined
+        ? machine.apply(command, context)
+        : machine.applyStamped(command, context, this.#session, this.#number, this.#coverage)
+    if (machine.isTouched) slot.changedAt = context.index
+    this.changed(slot)
+    return reply
+  }
+
+  applyToAll(kind: CollectionKind, command: CollectionCommand): void {
+    for (const slot of this.slots.existing.values()) if (slot.kind === kind) this.applyTo(slot, command)
+  }
+
+  create(slot: Slot, changedAt: number, serial: number = ++this.serial): void {
+    slot.serial = serial
+    this.slots.existing.set(slot.identity, slot)
+    this.date(slot, changedAt)
+  }
+
+  drop(slot: Slot): void {
+    if (this.#coverage !== undefined) slot.machine.coverAll(this.#session, this.#number, this.#coverage)
+    slot.droppedAt = this.context.index
+    this.empty(slot, this.context.index)
+  }
+
+  empty(slot: Slot, changedAt: number): void {
+    this.slots.existing.delete(slot.identity)
+    slot.serial = 0
+    this.history.hasGaps = true
+    slot.machine.receiver().commit()
+    this.date(slot, changedAt)
+  }
+
+  date(slot: Slot, changedAt: number): void {
+    slot.changedAt = changedAt
+    if (changedAt === Infinity) this.undated.add(slot)
+    else this.undated.delete(slot)
+    this.changed(slot)
+  }
+
+  changed(slot: Slot): void {
+    this.touched.add(slot)
+    this.#unmeasured.add(slot)
+    this.agenda.changed(slot)
+  }
+
+  #onLeaseEnded(id: string, wall: number, owner: string | undefined): void {
+    const command = { method: '~ended', args: [id, wall] }
+    const slot = owner === undefined ? undefined : this.slots.at(owner)
+    if (slot?.exists === true) this.applyTo(slot, command)
+    else if (slot !== undefined) this.touched.add(slot)
+    else if (--this.holds === 0) for (const kind of ['work-queue', 'topic'] as const) this.applyToAll(kind, command)
+  }
+}

@@ -1,0 +1,84 @@
+import { isDeepStrictEqual } from 'node:util'
+import { check, deriveId, MosaikError, optionNames, type OptionNames, type StoreId, uniqueId } from '@mosaik/core'
+import type { GroupKey, JoinOptions } from '@mosaik/raft'
+import { groupKeyOf } from '../definition.ts'
+import type { HandleParts } from '../open-handles.ts'
+import type { OpenOptions } from '../types/collections.ts'
+import type { DatabaseOptions } from '../types/database.ts'
+import type { CollectionAddress } from './machine/slots.ts'
+
+export const DATABASE: OptionNames = optionNames<DatabaseOptions>('database', {
+  consensus: true,
+  sync: true,
+  secret: true,
+  requireTicket: true,
+  storage: true,
+  preference: true,
+  retention: true,
+  replicas: true,
+  quorum: true,
+  existing: true,
+})
+
+export function databaseIdOf(name: string): StoreId {
+  return deriveId(uniqueId(name), 'database')
+}
+
+export function databaseKeyOf(name: string, secret: string | undefined): GroupKey {
+  return groupKeyOf(databaseIdOf(name), secret)
+}
+
+export function joinOptionsOf(name: string, options: DatabaseOptions): JoinOptions {
+  check.guard(options, 'secret')
+  check.guard(options, 'requireTicket')
+  const { secret, ...others } = options
+  if ((options.sync as JoinOptions['sync'])?.fetchBatchSize !== undefined)
+    throw invalid('a database has no sync.fetchBatchSize, because all its members must divide snapshots alike; remove the option')
+  if (options.consensus !== 'fast') check.oneOf('consensus.preset', options.consensus?.preset, ['fast'], { default: undefined })
+  // A database with a secret does not publish its name.
+  const own = { key: databaseKeyOf(name, secret), name: secret === undefined && name, kind: 'database', resubmit: true }
+  return { ...Object.fromEntries(groupOptionsIn(others)), ...own }
+}
+
+export function assertSameOptions(name: string, first: DatabaseOptions, given: DatabaseOptions | undefined): void {
+  const comparable = (options: DatabaseOptions, option: string): unknown =>
+    option === 'requireTicket'
+      ? [options.requireTicket ?? []].flat().map(({ signature }) => signature)
+      : options[option as keyof DatabaseOptions]
+  const options = check.options('options', given)
+  for (const [option, value] of groupOptionsIn(options)) {
+    if (option === 'storage' ? value !== first.storage : !isDeepStrictEqual(comparable(first, option), comparable(options, option)))
+      throw invalid(
+        `${option} differs from the value with which this node has opened the database ${name}; omit it, or give the same value`,
+      )
+  }
+}
+
+/** Returns the address of a definition's collection. Throws if the definition or the handle's options do not fit a database. */
+export function addressOfDefinition(
+  name: string,
+  { kind, options, types }: HandleParts,
+  open: OpenOptions,
+  database: string,
+): CollectionAddress {
+  // The `retention` of a definition concerns entries, and not the log.
+  const [option] = [...groupOptionsIn({ ...options, retention: undefined }), ...groupOptionsIn(open)][0] ?? []
+  if (option !== undefined)
+    throw invalid(
+      `the collection ${name} sets ${option}, which applies to a whole database; move it to network.database(${JSON.stringify(database)}, { ${option}: … })`,
+    )
+  const isOrdered = kind === 'priority-queue'
+  if (isOrdered && types[0] !== undefined && !('~standard' in (types[0] as object)))
+    throw invalid(
+      `the priorities of ${name} have a codec, but the members of a database order them without it; use numbers, bigints or text`,
+    )
+  return { name, version: options.version, kind, capacity: isOrdered ? (options as { capacity?: number }).capacity : undefined }
+}
+
+function groupOptionsIn(options: object): [string, unknown][] {
+  return Object.entries(options).filter(([option, value]) => value !== undefined && DATABASE.names.has(option))
+}
+
+function invalid(message: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', message)
+}

@@ -1,0 +1,73 @@
+import { canonical, type CanonicalValue, decodeCanonical, MosaikError } from '@mosaik/core'
+import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
+import { failureMessage } from '../logic/invalid.ts'
+import { bytesOfKeyText, tryKeyText } from '../logic/keys/key-text.ts'
+import { latin1 } from '../logic/keys/latin1.ts'
+import { NO_BYTES } from '../logic/structures/key-tree.ts'
+import { FIRST_SECTION } from '../machines/sections.ts'
+import { splitAddressed } from './machine/commands.ts'
+import type { DatabaseMachine } from './machine/machine.ts'
+import { databaseSource } from './machine/snapshot.ts'
+import type { DatabaseReplica } from './replicas.ts'
+
+/** The first entries come with those of `keys`, so that the command line can guess types and suggest keys. */
+const SAMPLE = { entries: 100, bytes: 256 * 1024 }
+
+/** Selects a part of a database. docs/protocol/database.md describes the response. */
+export interface Selection {
+  /** Only the collections with this name. */
+  readonly name?: string
+  /** Only these keys of a Map or Set, or no entries at all. */
+  readonly keys?: readonly unknown[] | 'none'
+}
+
+export type Question = Selection | { readonly command: Uint8Array }
+export type CommandResponse =
+  | { readonly index: number; readonly reply: Uint8Array }
+  | { readonly code: `ERR_${string}`; readonly message: string }
+
+/** Responds to a node that is no member. */
+export async function answerQuestion(database: DatabaseReplica, bytes: Uint8Array): Promise<SnapshotSource> {
+  const question = decodeCanonical(bytes) as Question
+  if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(database, question.command))]])
+  const { name, keys } = question
+  const { state } = database
+  const slots = state.slots.existing.values().filter((slot) => name === undefined || slot.name === name)
+  return databaseSource(state, slots, ({ machine, kind }) => {
+    if (keys === 'none') return sourceOf([])
+    return keys !== undefined && (kind === 'map' || kind === 'set') ? withKeys(machine.source(), keys) : machine.source()
+  })
+}
+
+async function execute(database: DatabaseReplica, bytes: Uint8Array): Promise<CommandResponse> {
+  const { codecs } = database.machine as DatabaseMachine
+  try {
+    // Decoding throws for a command of a later release, which would stop every member.
+    const command = { ...codecs.command.decode(bytes), encoded: splitAddressed(bytes).rest }
+    database.assertRoom(command)
+    const { index, reply } = await database.group.execute(command)
+    return { index, reply: codecs.reply.encode(reply) }
+  } catch (error) {
+    return { code: MosaikError.is(error) ? (error.code as `ERR_${string}`) : 'ERR_PROTOCOL', message: failureMessage(error) }
+  }
+}
+
+function withKeys(source: SnapshotSource, keys: readonly unknown[]): SnapshotSource {
+  const found = new Map<string, SnapshotItem>()
+  let bytes = 0
+  for (const item of source.items()) {
+    if ((item[0][0] as number) >= FIRST_SECTION || found.size === SAMPLE.entries || bytes > SAMPLE.bytes) break
+    found.set(latin1(item[0]), item)
+    bytes += item[1].length
+  }
+  for (const key of keys.flatMap((each) => tryKeyText(each as CanonicalValue) ?? []).map(bytesOfKeyText)) {
+    const [item] = source.items(key)
+    if (item !== undefined && Buffer.compare(item[0], key) === 0) found.set(latin1(key), item)
+  }
+  return sourceOf([...found.values()].sort(([a], [b]) => Buffer.compare(a, b)))
+}
+
+/** A response is always read from its start. */
+function sourceOf(items: readonly SnapshotItem[]): SnapshotSource {
+  return { count: items.length, items: () => items }
+}

@@ -1,0 +1,93 @@
+import { closedError, createWatch, MosaikError, type WatchSource } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import { GroupReplica } from '../driver/group-replica.ts'
+import { type Cohort, CollectionReplica, endsLeases, type Execution, type ReplicaInit } from '../driver/replica.ts'
+import type { CollectionCommand } from '../machines/types.ts'
+import type { DatabaseCommand } from './machine/commands.ts'
+import type { Slot } from './machine/slots.ts'
+import type { DatabaseState } from './machine/state.ts'
+
+/** This node's replica of a whole database. */
+export class DatabaseReplica extends GroupReplica<DatabaseState> {
+  readonly #cohorts = new Map<number, Cohort>()
+
+  override cohortOf(timeout: number): Cohort {
+    if (!this.#cohorts.has(timeout)) this.#cohorts.set(timeout, new Set())
+    return this.#cohorts.get(timeout) as Cohort
+  }
+
+  /** The database keeps the leases of all its collections, so their commands go to it. */
+  override submit(command: DatabaseCommand, options?: CallOptions): Execution {
+    const { method, args, to } = command
+    if (method === '~open') return super.submit({ method, args: [...args, to?.address ?? ''] }, options)
+    if (method === '~renew') return super.submit({ method, args: [args] }, options)
+    return super.submit(method === '~revoke' ? { method, args } : command, options)
+  }
+}
+
+/** The replica of one collection in a database. It wakes only when that collection or the membership changes. */
+export class HostedReplica extends CollectionReplica<unknown> {
+  readonly database: DatabaseReplica
+  readonly slot: Slot
+  readonly #wakeups: WatchSource<number>
+  #serial: number
+  #drops = 0
+  #droppedAt = 0
+
+  constructor(init: ReplicaInit<unknown>, database: DatabaseReplica, slot: Slot) {
+    const wakeups = createWatch(0)
+    super({ ...init, wakeups })
+    this.database = database
+    this.slot = slot
+    this.#wakeups = wakeups
+    this.#serial = slot.serial
+    slot.droppedAt = 0
+    this.onReplaced((cause) => {
+      // The serial shows a drop within a snapshot, and the index one that came in the same batch as the creation.
+      const isDropped = (this.#serial !== 0 && this.#serial !== slot.serial) || slot.droppedAt > this.#droppedAt
+      if (isDropped && !endsLeases(cause)) this.#drops++
+      if (cause === 'superseded') this.#droppedAt = slot.droppedAt = 0
+      else this.#droppedAt = Math.max(this.#droppedAt, slot.droppedAt)
+    })
+  }
+
+  override get mismatch(): Error | undefined {
+    const mismatch = this.database.state.slots.mismatchOf(this.slot)
+    return mismatch && new MosaikError('ERR_MACHINE_MISMATCH', mismatch.refused)
+  }
+  override get drops(): number {
+    return this.#drops
+  }
+  override get isHeld(): boolean {
+    return this.database.state.isHeld
+  }
+  protected override get changedAt(): number {
+    return this.slot.changedAt
+  }
+
+  override cohortOf(timeout: number): Cohort {
+    return this.database.cohortOf(timeout)
+  }
+
+  addressed({ method, args, sent, encoded }: CollectionCommand): DatabaseCommand {
+    return { method, args, sent, encoded, to: this.slot }
+  }
+
+  assertRoom(command: CollectionCommand): void {
+    this.database.assertRoom(this.addressed(command))
+  }
+
+  submit(command: CollectionCommand, options?: CallOptions): Execution {
+    return this.database.submit(this.addressed(command), options)
+  }
+
+  wake(): void {
+    this.#wakeups.set(this.#wakeups.value + 1)
+    this.#serial = this.slot.serial
+  }
+
+  close(): Promise<void> {
+    this.end(this.database.ended ?? closedError(`the collection ${this.name}`))
+    return Promise.resolve()
+  }
+}

@@ -1,0 +1,144 @@
+import { callSite, check, MosaikError, warnUnknownOptions } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { Housekeeper } from '../driver/housekeeper.ts'
+import { HandlerJob, type JobAttempt, reportedResult } from '../driver/jobs/attempt.ts'
+import { GrantedLock } from '../driver/lock-requests.ts'
+import type { CollectionReplica } from '../driver/replica.ts'
+import { Attempt, type Drafts, type TransactionPart } from '../driver/transaction-attempt.ts'
+import { Transactions } from '../driver/transactions.ts'
+import { attachInput, CollectionHandle } from '../handles/collection.ts'
+import { TRANSACTION } from '../handles/map-options.ts'
+import type { Transaction } from '../types/database.ts'
+import type { Write } from '../types/index.ts'
+import { type DatabaseReplica, HostedReplica } from './replicas.ts'
+
+const TIMEOUT = { default: '15s' } as const
+
+/** Runs the transactions of one database on this node. */
+export class DatabaseTransactions {
+  readonly #database: DatabaseReplica
+  readonly #housekeeper: Housekeeper
+  readonly #runner: Transactions
+
+  constructor(database: DatabaseReplica, housekeeper: Housekeeper) {
+    this.#database = database
+    this.#housekeeper = housekeeper
+    this.#runner = new Transactions(database, 'database')
+  }
+
+  async run<R>(body: (tx: Transaction) => R, options: CallOptions | undefined): Write<R> {
+    const database = this.#database
+    const { signal, timeout } = check.options('options', options)
+    check.callback('body', body ?? null)
+    warnUnknownOptions(database.logger, TRANSACTION, options)
+    const completions = new Completions()
+    let attempt: Attempt<R>
+    try {
+      const committed = await this.#runner.run({
+        timeout: check.duration('timeout', timeout, TIMEOUT),
+        signal,
+        site: callSite(this.run),
+        attempt: () => {
+          database.signal.throwIfAborted()
+          signal?.throwIfAborted()
+          completions.beginRun()
+          return (attempt = new Attempt((drafts) => body(this.#view(drafts, completions))))
+        },
+        commit: (parts, limits, isRetry) => {
+          // A transaction does not overtake the writes that were called before it.
+          if (!isRetry) for (const { contention } of attempt.maps) contention.rightOfWay.release()
+          return this.#commit(parts, limits)
+        },
+      })
+      completions.committed()
+      return committed
+    } finally {
+      completions.end()
+    }
+  }
+
+  async #commit(parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
+    const database = this.#database
+    const command = { method: 'transaction', args: [parts.map((part) => (part.replica as HostedReplica).addressed(part.command))] }
+    database.assertRoom(command)
+    const { index, reply } = await database.submit(command, limits).catch((error: unknown) => {
+      // The error's `commands` are in an internal form.
+      throw error === limits.signal?.reason ? error : attachInput(error, undefined)
+    })
+    const committed = database.committed<boolean>(command.method, index, reply)
+    const dated = this.#housekeeper.dated()
+    if (dated !== undefined) await dated
+    return committed
+  }
+
+  #view(drafts: Drafts, completions: Completions): Transaction {
+    return {
+      in: (handle: unknown): never => {
+        const { slot } = this.#own(CollectionHandle.replicaOf(handle), 'tx.in needs a handle')
+        const view = CollectionHandle.viewOf(handle as never, drafts)
+        if (view !== undefined) return view as never
+        const what = slot.kind === 'topic' || slot.kind === 'work-queue' ? 'a reader' : `of the kind ${slot.kind}`
+        throw invalid(`the handle of ${slot.name} is ${what}; tx.in takes a Map, or the writer of a WorkQueue or Topic`)
+      },
+      holds: (lock) => {
+        const source = GrantedLock.sourceOf(lock)
+        drafts.add(this.#own(source?.replica, 'tx.holds needs an acquired lock'), {
+          method: 'holds',
+          args: [source?.lease.id, source?.number],
+        })
+      },
+      complete: (given, result) => {
+        const attempt = HandlerJob.attemptOf(given) as JobAttempt
+        const replica = this.#own(attempt?.registration.replica, "tx.complete needs the argument of a queue's handler")
+        const { job, registration } = attempt
+        const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
+        if (completions.has(attempt))
+          throw invalid(`the transaction completes the job ${JSON.stringify(job.id)} twice; call tx.complete once`)
+        drafts.add(replica, { method: 'report', args: registration.reportArguments([[job.id, job.serial, 'complete', results]], []) }, true)
+        completions.add(attempt)
+      },
+    }
+  }
+
+  #own(replica: CollectionReplica<unknown> | undefined, need: string): HostedReplica {
+    if (replica instanceof HostedReplica && replica.database === this.#database) return replica
+    const place = replica instanceof HostedReplica ? `is in another database (${replica.database.name})` : 'is a standalone collection'
+    throw invalid(
+      `${need} of the database ${this.#database.name}${replica === undefined ? '' : `, but ${replica.name} ${place}; open it in this database`}`,
+    )
+  }
+}
+
+/** Makes the attempts that a transaction completes wait for its outcome. */
+class Completions {
+  /** The attempts of all runs of the body, and whether the latest run completes each. */
+  #attempts: Map<JobAttempt, boolean> | undefined
+  #ended: PromiseWithResolvers<void> | undefined
+
+  beginRun(): void {
+    this.#attempts?.forEach((_, attempt, all) => all.set(attempt, false))
+  }
+
+  has(attempt: JobAttempt): boolean {
+    return this.#attempts?.get(attempt) === true
+  }
+
+  add(attempt: JobAttempt): void {
+    ;(this.#attempts ??= new Map()).set(attempt, true)
+    ;(attempt.transactions ??= new Set()).add((this.#ended ??= Promise.withResolvers()).promise)
+  }
+
+  committed(): void {
+    this.#attempts?.forEach((isCompleted, attempt) => (attempt.hasCommitted ||= isCompleted))
+  }
+
+  end(): void {
+    if (this.#ended === undefined) return
+    for (const attempt of this.#attempts?.keys() ?? []) attempt.transactions?.delete(this.#ended.promise)
+    this.#ended.resolve()
+  }
+}
+
+function invalid(message: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', message)
+}

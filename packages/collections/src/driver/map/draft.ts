@@ -1,0 +1,119 @@
+import type { CallOptions } from '@mosaik/raft'
+import { invalidDatum } from '../../logic/invalid.ts'
+import { findKeyText, keyOfText, keyText } from '../../logic/keys/key-text.ts'
+import { isSameStored, type Stored, storedOf } from '../../logic/values/stored.ts'
+import { addendArgument, valueDigestOf } from '../../machines/map/arguments.ts'
+import { type EntryEnding, type MapEntries, incremented } from '../../machines/map/entries.ts'
+import type { CollectionCommand } from '../../machines/types.ts'
+import type { Write } from '../../types/index.ts'
+import type { CollectionReplica } from '../replica.ts'
+import type { Contention } from './contention.ts'
+
+/** The value is nested three levels deep in its command, which may have 31. */
+const LIMITS = { depth: 28 }
+
+export interface CheckedLifetime {
+  /** In ms, or 0 for none. */
+  readonly ttl: number
+  readonly lease: boolean
+}
+
+export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: string | null): EntryEnding {
+  return [ttl, isLeased ? lease : null]
+}
+
+/** The handle through which a transaction writes. Its lease holds the leased entries. */
+export interface DraftWriter {
+  withLease(isNeeded: boolean, options: CallOptions, send: (lease: string | null) => Write<boolean>): Write<boolean>
+  removing(commit: Write<boolean>, isRemoved: (text: string) => boolean): void
+}
+
+/** See `Contender`. */
+export type Turn = readonly [node: string, patience: number]
+
+/** What one run of a transaction's body has read from a Map's replica, and wants to write. Keys are results of `keyText`. */
+export class MapDraft<K, V> {
+  readonly replica: CollectionReplica<MapEntries<K, V>>
+  readonly contention: Contention<K, V>
+  readonly reads: Map<string, Stored<V> | undefined> = new Map()
+  /** The `lifetime` is null if the entry keeps the one that it has. */
+  readonly writes: Map<string, { readonly value: Stored<V> | undefined; readonly lifetime: CheckedLifetime | null }> = new Map()
+  /** The increments of keys that are not in `writes`. */
+  readonly increments: Map<string, { readonly by: number; readonly lifetime: CheckedLifetime }> = new Map()
+  writer: DraftWriter | undefined
+  readonly #entries: MapEntries<K, V>
+  readonly #keys = { has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#entries.tree.has(text) }
+
+  constructor(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>) {
+    this.replica = replica
+    this.contention = contention
+    this.#entries = replica.state
+  }
+
+  /** Whether the replica still has the values that the body has read. */
+  get isValid(): boolean {
+    return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
+  }
+
+  get(key: K): V | undefined {
+    const { key: element, value, tree } = this.#entries
+    const text = findKeyText(element, key, this.#keys)
+    if (text === undefined) return undefined
+    const own = this.writes.get(text)
+    const stored = own === undefined ? tree.get(text) : own.value
+    if (own === undefined) this.reads.set(text, stored)
+    const added = this.increments.get(text)
+    if (added !== undefined) return value.copy(incremented(stored, added.by) as V)
+    return stored === undefined ? undefined : value.copy(stored)
+  }
+
+  insert(key: K, given: V, lifetime: CheckedLifetime | null): void {
+    const { keyToPut, value: element } = this.#entries
+    if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; use remove() to delete an entry', given)
+    const text = keyText(keyToPut.accept(key))
+    // Encoding refuses what cannot be stored, and detaches the value from an object that the body may still modify.
+    this.writes.set(text, { value: storedOf(element, given, LIMITS), lifetime })
+    this.increments.delete(text)
+  }
+
+  remove(key: K): void {
+    const text = keyText(this.#entries.keyToFind.accept(key))
+    this.increments.delete(text)
+    if (this.reads.has(text) && this.reads.get(text) === undefined) this.writes.delete(text)
+    else this.writes.set(text, { value: undefined, lifetime: null })
+  }
+
+  /** Only a new entry gets the `lifetime`. */
+  increment(key: K, by: number, lifetime: CheckedLifetime): void {
+    const text = keyText(this.#entries.keyToPut.accept(key))
+    addendArgument(this.#entries.value.typing).accept(by)
+    const [own, added] = [this.writes.get(text), this.increments.get(text)]
+    if (own === undefined) this.increments.set(text, { by: incremented(added?.by, by), lifetime: added?.lifetime ?? lifetime })
+    else this.writes.set(text, { value: incremented(own.value, by) as V, lifetime: own.value === undefined ? lifetime : own.lifetime })
+  }
+
+  /** Passes the draft's commands to `commit`, under the writer's lease if they need one. */
+  send(turn: Turn, options: CallOptions, commit: (commands: CollectionCommand[]) => Write<boolean>): Write<boolean> {
+    const { writer, writes, increments } = this
+    if (writer === undefined) return commit(this.#commands(turn, null))
+    const isLeased = [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
+    return writer.withLease(isLeased, options, (lease) => {
+      const committed = commit(this.#commands(turn, lease))
+      writer.removing(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
+      return committed
+    })
+  }
+
+  #commands(turn: Turn, lease: string | null): CollectionCommand[] {
+    const reads = [...this.reads].map(([text, value]) => ({
+      text,
+      digest: valueDigestOf(this.#entries.value, value),
+      isWanted: this.contention.queues.isWanted(text),
+    }))
+    const writes = [...this.writes].map(([text, { value, lifetime }]) => ({ text, value, ending: lifetime && endingOf(lifetime, lease) }))
+    const commands: CollectionCommand[] = [{ method: 'transaction', args: [reads, writes, ...turn] }]
+    for (const [text, { by, lifetime }] of this.increments)
+      commands.push({ method: 'increment', args: [], sent: ['increment', keyOfText(text), by, endingOf(lifetime, lease)] })
+    return commands
+  }
+}

@@ -1,0 +1,93 @@
+import type { WaitOptions } from '@mosaik/core'
+import type { CallOptions, SyncOptions } from '@mosaik/raft'
+import type { CollectionGroup, CollectionOptions, Version, Write } from './collection.ts'
+import type { CollectionDescription, Collections, OpenOptions } from './collections.ts'
+import type { Definition } from './definition.ts'
+import type { HeldLock } from './locks.ts'
+import type { Lifetime, MapReader, MapTransaction, MapWriter } from './map.ts'
+import type { TopicWriter } from './topic.ts'
+import type { AddOptions, RunningJob, WorkQueueWriter } from './work-queue.ts'
+
+/**
+ * The options of a database. Only its name, `secret` and `requireTicket` are part of its id, so a rolling release may
+ * change all others. The default `preference` is `normal`.
+ */
+export interface DatabaseOptions
+  extends Omit<CollectionOptions, 'version' | 'sync' | 'consensus'>, Pick<OpenOptions, 'preference' | 'retention'> {
+  /** Consensus settings, as in `groups.join`. */
+  consensus?: NonNullable<CollectionOptions['consensus']>
+  /** Settings for how a member that has fallen behind catches up. */
+  sync?: Omit<SyncOptions, 'fetchBatchSize'>
+}
+
+/** One collection of a database. */
+export interface CollectionInfo {
+  readonly name: string
+  /** The `version` of its definition. */
+  readonly version: number | undefined
+  readonly kind: CollectionDescription['kind']
+  readonly entries: number
+  /** The memory that the entries take. */
+  readonly bytes: number
+}
+
+/**
+ * Any number of collections on one log. Every member holds all of them, so opening a handle is local, and `reader` only
+ * makes it read-only. A node that sees a write sees every earlier write to any collection.
+ */
+export interface Database extends Collections {
+  readonly name: string
+  /** The version of the state that reads on this node currently return. */
+  readonly version: Version
+  /** True if writes can reach a leader, and this replica has caught up. */
+  readonly isOnline: boolean
+  readonly group: CollectionGroup
+  /** Resolves when `isOnline` is true. Rejects with `ERR_CLOSED`, or with the error that has ended the group. */
+  ready(options?: WaitOptions): Promise<void>
+  /** Returns the collections of this node's replica, by name. A collection exists from its first write, worker or consumer. */
+  list(): readonly CollectionInfo[]
+  /**
+   * Removes a collection, and returns whether it existed. A name stands for the collection without a `version`. Open handles
+   * see it become empty. Rejects with `ERR_CONFLICT` while a lock is held, or a worker or consumer is registered.
+   */
+  drop(collection: Definition<unknown, unknown> | CollectionInfo | string, options?: CallOptions): Write<boolean>
+  /**
+   * Applies all writes of `body` or none, and returns its result. The body must be synchronous, and runs again if a value that
+   * it has read has changed. A transaction without writes is a strong read. Rejects like the `transaction` of a Map, and
+   * with `ERR_FULL` if a queue is at its capacity.
+   */
+  transaction<R>(body: (tx: Transaction) => R & (R extends PromiseLike<unknown> ? never : unknown), options?: CallOptions): Write<R>
+  /** Closes every handle, as `Collections.close` does, and leaves the group. Idempotent. */
+  close(): Promise<void>
+}
+
+/** What the body of a database's transaction works on. The methods throw `ERR_INVALID_OPTION` for anything of another database. */
+export interface Transaction {
+  in<K, V, KeyInput, ValueInput>(map: MapWriter<K, V, KeyInput, ValueInput>): TransactionMap<K, V, KeyInput, ValueInput>
+  in<K, V>(map: MapReader<K, V>): Pick<TransactionMap<K, V>, 'get'>
+  in<T, R, Input>(queue: WorkQueueWriter<T, R, Input>): TransactionQueue<T | Input>
+  in<T, Input>(topic: TopicWriter<T, Input>): TransactionTopic<T | Input>
+  /** Makes the transaction reject with `ERR_LEASE_LOST` unless the lock is still held when it commits. */
+  holds(lock: HeldLock): void
+  /**
+   * Completes the job in the same log entry, so the transaction's writes happen exactly once unless the database forks. If
+   * this attempt is no longer the active one, the transaction rejects with `ERR_LEASE_LOST`. After the commit, what the
+   * handler returns or throws is ignored.
+   */
+  complete<R>(job: RunningJob<unknown, R>, result?: NoInfer<R>): void
+}
+
+export interface TransactionMap<K, V, KeyInput = never, ValueInput = never> extends MapTransaction<K, V, KeyInput, ValueInput> {
+  /** Adds `by`, default 1, without reading the key, so it never conflicts. Only a new entry gets the `lifetime`. */
+  increment(key: number extends V ? K | KeyInput : never, by?: number, lifetime?: Lifetime): void
+}
+
+export interface TransactionQueue<T> {
+  /** Returns the job's id. If a job with that `id` exists, nothing is added, and the transaction still commits. */
+  add(data: T, options?: Omit<AddOptions, keyof CallOptions>): string
+}
+
+export interface TransactionTopic<T> {
+  /** The appends of one transaction get consecutive positions. */
+  append(value: T, options?: { id?: string }): void
+}

@@ -1,0 +1,51 @@
+import { canonical } from '@mosaik/core'
+import { expect, it } from 'vitest'
+import { addressed } from '../../src/database/machine/commands.ts'
+import { DatabaseMachine } from '../../src/database/machine/machine.ts'
+import { addressText } from '../../src/database/machine/slots.ts'
+import { packInto } from '../../src/machines/sections.ts'
+
+const commandTo = (name, kind, ...command) => addressed(addressText({ name, kind }), canonical(command))
+
+function filled() {
+  const machine = new DatabaseMachine()
+  for (let index = 1; index < 90; index++) {
+    const value = 'x'.repeat(index % 50)
+    const [kind, ...command] = [
+      ['map', 'insertWith', index, value, [9, null]],
+      ['vec', 'pushBack', value],
+      ['cell', 'write', value],
+    ][index % 3]
+    machine.apply(machine.codecs.command.decode(commandTo(`${kind} ${index % 4}`, kind, ...command)), { index, term: 1 })
+  }
+  return machine
+}
+
+it.each([
+  ['kind', commandTo('m', 'graph', 'insert', 1, 1)],
+  ['method', commandTo('m', 'map', 'rotate')],
+  ['argument', commandTo('m', 'map', 'insert', 1, 1, 1)],
+  ['command of the database', addressed('', canonical(['rename']))],
+  ['part of a transaction', addressed('', canonical(['transaction', [commandTo('m', 'map', 'rotate')]]))],
+])('an unknown %s stops the member', (_, bytes) => {
+  expect(() => new DatabaseMachine().codecs.command.decode(bytes)).toThrow('upgrade this node')
+})
+
+it.each([0, 2])('an unknown section in part %d of a snapshot stops the member', (part) => {
+  const items = [...filled().source().items()].filter(([key]) => key[3] <= part)
+  expect(() => new DatabaseMachine().receiver().add([...items, [Buffer.of(0, 0, 0, part, 0x9f), canonical(1)]])).toThrow(
+    'upgrade this node',
+  )
+})
+
+it('a snapshot packs the items that it lists, from any key and into any room', () => {
+  const source = filled().source()
+  const items = [...source.items()]
+  expect(items).toHaveLength(source.count)
+  items.forEach(([from], i) => {
+    const [actual, expected, max] = [Buffer.alloc(100 + 7 * i), Buffer.alloc(100 + 7 * i), i % 2 ? 5 : 1_000]
+    const packed = packInto(items.slice(i), expected, 0, max)
+    expect(source.packItems(from, actual, max)).toEqual(packed)
+    expect(actual.subarray(0, packed.length).equals(expected.subarray(0, packed.length))).toBe(true)
+  })
+})

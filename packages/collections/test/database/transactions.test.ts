@@ -1,0 +1,190 @@
+import { expect, it } from 'vitest'
+import { defineLocks, defineMap, defineTopic, defineVec, defineWorkQueue, openDatabase } from '../../src/index.ts'
+import { current, failure, inWorld, names } from './kit.ts'
+
+const open = (db) => ({
+  db,
+  stock: db.writer(defineMap('stock')),
+  orders: db.writer(defineMap('orders')),
+  mails: db.writer(defineWorkQueue('mails', {}, { capacity: 2, attempts: 3 })),
+  events: db.writer(defineTopic('events')),
+  locks: db.writer(defineLocks('locks')),
+})
+
+it(
+  'writes to all its collections in one entry, or to none',
+  inWorld(async (world) => {
+    const { db, stock, orders, mails, events } = open(await world.database())
+    const order = (ids, last = () => {}) =>
+      db.transaction((tx) => {
+        const mail = { left: tx.in(stock).get('tea') ?? 0 }
+        tx.in(orders).increment('count')
+        for (const id of ids) tx.in(events).append(tx.in(mails).add(mail, { id }))
+        mail.left = 'changed later'
+        last(tx)
+      })
+    await expect(order(['a', 'b', 'c'])).rejects.toMatchObject(failure('ERR_FULL', 'capacity of 2'))
+    await expect(order(['a'], () => JSON.parse(''))).rejects.toThrow(SyntaxError)
+    expect(db.list()).toEqual([])
+    const { version } = await order(['a', 'b', 'a'])
+    expect([names(db), orders.version, mails.version, [...events.snapshot()], mails.get('a').data]).toEqual([
+      ['events', 'mails', 'orders'],
+      version,
+      version,
+      ['a', 'b', 'a'],
+      { left: 0 },
+    ])
+    await stock.insert('text', 'many')
+    await expect(order(['b'], (tx) => tx.in(stock).increment('text'))).rejects.toMatchObject(
+      failure('ERR_INVALID_DATUM', 'not a finite number'),
+    )
+    await order(['b'])
+    expect([orders.get('count'), events.end]).toEqual([2, 4])
+  }),
+)
+
+it(
+  'reads its own increments and writes, with their lifetimes',
+  inWorld(async (world) => {
+    const { db, stock } = open(await world.database())
+    await stock.extend([
+      ['a', 10],
+      ['b', 10],
+      ['c', 10],
+    ])
+    const { result } = await db.transaction((tx) => {
+      const own = tx.in(stock)
+      own.remove('b')
+      for (const key of ['a', 'a', 'b', 'c', 'd']) own.increment(key, 2, { ttl: '1s' })
+      own.insert('c', 1, { lease: true })
+      return ['a', 'b', 'c', 'd'].map(own.get)
+    })
+    expect([result, [...stock.values()]]).toEqual([
+      [14, 2, 1, 2],
+      [14, 2, 1, 2],
+    ])
+    await stock.close()
+    await world.sleep(2_000)
+    expect([...open(db).stock]).toEqual([['a', 14]])
+  }),
+)
+
+it(
+  'competing transfers lose nothing, and increments never run twice',
+  inWorld(async (world) => {
+    const all = (await world.three()).map(open)
+    const each = (body) =>
+      Promise.all(
+        all.flatMap((node) => Array.from({ length: 30 }, () => node.db.transaction((tx) => body(tx.in(node.stock), tx.in(node.orders))))),
+      )
+    await each((from, to) => {
+      from.insert('k', (from.get('k') ?? 0) - 1)
+      to.insert('k', (to.get('k') ?? 0) + 1)
+    })
+    let runs = 0
+    await each((_, to) => to.increment('k', Math.sign(++runs)))
+    await current(all[0].db)
+    expect([all[0].stock.get('k'), all[0].orders.get('k'), runs]).toEqual([-90, 180, 90])
+  }),
+)
+
+it(
+  'refuses what cannot take part',
+  inWorld(async (world) => {
+    const { db, stock } = open(await world.database())
+    const { collections } = world.nodeOf(db)
+    const bodies = {
+      'is a standalone collection': (tx) => tx.in(collections.writer(defineMap('other'))),
+      'another database (other)': (tx) => tx.in(openDatabase(collections, 'other').writer(defineMap('stock'))),
+      'through a reader': (tx) => tx.in(db.reader(defineMap('stock'))).insert(1, 1),
+      'is a reader': (tx) => tx.in(db.reader(defineTopic('events'))),
+      'kind vec': (tx) => tx.in(db.writer(defineVec('vec'))),
+      'needs a handle': (tx) => tx.in(defineMap('stock')),
+      'an acquired lock': (tx) => tx.holds(undefined),
+      "a queue's handler": (tx) => tx.complete({ id: 'a' }),
+      synchronous: async (tx) => tx.in(stock).insert(1, 1),
+      'two kinds': (tx) => [tx.in(stock).insert(1, 1), tx.in(db.writer(defineTopic('stock'))).append(1)],
+    }
+    for (const [text, body] of Object.entries(bodies)) await expect(db.transaction(body)).rejects.toThrow(text)
+    expect(db.list()).toEqual([])
+  }),
+)
+
+it(
+  'holds refuses the write of a former holder',
+  inWorld(async (world) => {
+    const [a, b] = (await world.three({ consensus: {} })).map(open)
+    const write = ({ db, stock }, lock, value) =>
+      db.transaction((tx) => (tx.holds(lock), tx.in(stock).insert('k', value)), { timeout: '1m' })
+    const lock = await b.locks.acquire('x')
+    const heal = world.partition(world.nodeOf(b.db))
+    const late = write(b, lock, 'former').catch((error) => error)
+    await write(a, await a.locks.acquire('x'), 'current')
+    heal()
+    expect([await late, a.stock.get('k')]).toMatchObject([failure('ERR_LEASE_LOST'), 'current'])
+  }),
+)
+
+it(
+  'a completion outlasts what its handler does afterwards, awaited or not',
+  inWorld(async (world) => {
+    const { db, stock, mails } = open((await world.three())[1])
+    const [failures, signals] = [[], []]
+    const worker = mails.work(
+      async (job) => {
+        signals.push(job.signal)
+        void stock.update('n', (n = 0) => n + 100) // the completion has to wait for its turn
+        const committed = db.transaction((tx) => (tx.in(stock).insert('n', (tx.in(stock).get('n') ?? 0) + 1), tx.complete(job, 'done')))
+        if (job.data.awaits) await Promise.all([committed, world.sleep(100)])
+        if (job.data.throws) throw new Error('ignored')
+        return 'ignored'
+      },
+      { onFailure: (_, error) => void failures.push(error) },
+    )
+    for (const awaits of [false, true])
+      for (const throws of [false, true]) expect(await mails.result((await mails.add({ awaits, throws })).id)).toBe('done')
+    await worker.close()
+    expect([stock.get('n'), failures, signals.map(({ aborted }) => aborted), world.warnings]).toEqual([
+      404,
+      [],
+      [false, false, false, false],
+      [],
+    ])
+  }),
+)
+
+it(
+  'a stale attempt writes nothing',
+  inWorld(async (world) => {
+    const { db, stock, mails } = open(await world.database())
+    const outcomes = []
+    mails.work(
+      async (job) => {
+        if (job.attempt === 1) await world.wait(() => mails.get(job.id).attempt === 2)
+        else await world.wait(() => outcomes.length === 1)
+        outcomes.push(
+          await db
+            .transaction((tx) => (tx.in(stock).increment('n'), tx.complete(job)))
+            .then(
+              () => 'done',
+              ({ code }) => code,
+            ),
+        )
+      },
+      { timeout: '1s' },
+    )
+    await mails.add(null)
+    await world.wait(() => outcomes.length === 2)
+    expect([outcomes, stock.get('n')]).toEqual([['ERR_LEASE_LOST', 'done'], 1])
+  }),
+)
+
+it(
+  'an increment does not overtake earlier transactions of its node',
+  inWorld(async (world) => {
+    const { db, stock } = open(await world.database())
+    const run = (method, n) => db.transaction((tx) => tx.in(stock)[method]('tea', n))
+    await Promise.all([run('insert', 5), run('insert', 0), run('increment', 1)])
+    expect(stock.get('tea')).toBe(1)
+  }),
+)

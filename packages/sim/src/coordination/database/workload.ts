@@ -1,0 +1,213 @@
+import { mapWatch } from '@mosaik/core'
+import {
+  type Database,
+  defineLocks,
+  defineMap,
+  defineTopic,
+  defineWorkQueue,
+  type MapWriter,
+  MosaikError,
+  type Transaction,
+  type WriterOf,
+} from '@mosaik/node'
+import type { Opener } from '../../form.ts'
+import type { KindWorkload } from '../harness/cluster.ts'
+import type { CoordinationMember } from '../harness/member.ts'
+import type { CoordinationWorld } from '../harness/run-seed.ts'
+import type { CoordinationRun } from '../harness/run.ts'
+
+const RULES = {
+  'all-or-nothing': 'every state has all writes of a transaction or none, until a merge (Database.transaction)',
+  'exactly-once': 'the writes of a transaction that completes a job happen once, until a merge (Transaction.complete)',
+  'holders-are-current': 'a holder reads what earlier holders wrote, and a former holder writes nothing (Transaction.holds)',
+  'nothing-lost': 'on disks, every acknowledged transaction outlasts faults and merges (docs/consistency.md)',
+  'drops-last': 'on disks, an entry that a drop has removed never comes back (Database.drop)',
+} as const
+const COUNTS = ['transfers', 'full queues', 'completions', 'writes under a lock', 'stale attempts and holders', 'drops'] as const
+
+type Run = CoordinationRun<keyof typeof RULES, (typeof COUNTS)[number]>
+type Numbers = MapWriter<string, number>
+type Member = CoordinationMember<Numbers>
+
+const numbers = (name: string) => defineMap<string, number>(name)
+const Mails = defineWorkQueue<number>('mails', {}, { capacity: 4, attempts: 1_000, backoff: { initial: 100, max: 100 } })
+const Ledger = defineTopic<string>('ledger')
+const Locks = defineLocks('locks')
+const TENANTS = ['tenant a', 'tenant b'].map(numbers)
+
+interface Shop {
+  readonly open: Opener
+  readonly checking: Numbers
+  readonly savings: Numbers
+  readonly mails: WriterOf<typeof Mails>
+  readonly ledger: WriterOf<typeof Ledger>
+}
+
+/**
+ * Runs transactions over several collections of one database. A merge may tear them, so each merge begins an *epoch* with
+ * keys of its own, and the invariants across collections concern the current one.
+ */
+class DatabaseWorkload implements KindWorkload<Numbers> {
+  readonly #run: Run
+  readonly #shops = new WeakMap<Numbers, Shop>()
+  readonly #databases = new WeakMap<Numbers, Database>()
+  readonly #acknowledged: string[] = []
+  readonly #dropped = new Set<string>()
+  #ids = 0
+
+  constructor(run: Run) {
+    this.#run = run
+  }
+
+  get #epoch(): number {
+    return this.#run.counts['merges'] as number
+  }
+
+  open(open: Opener): Numbers {
+    const shop = { open, checking: open(numbers('checking')), savings: open(numbers('savings')), mails: open(Mails), ledger: open(Ledger) }
+    this.#shops.set(shop.checking, shop)
+    return shop.checking
+  }
+
+  start(member: Member): void {
+    const shop = this.#shops.get(member.handle) as Shop
+    const db = member.network.database('shop')
+    const locks = shop.open(Locks)
+    this.#databases.set(member.handle, db)
+    for (const tenant of TENANTS) shop.open(tenant) // an open handle keeps its machine across a drop
+    mapWatch(db.group.position, () => member.isRunning && this.#checkState(member, shop))
+    member.repeat(1_500, () => this.#transfer(member, db, shop))
+    member.repeat(3_000, () => this.#useTenant(member, db, shop))
+    member.repeat(3_000, async () => {
+      const lock = await member.call('tryAcquire', () => locks.tryAcquire('x').catch(ignore('ERR_TIMEOUT')))
+      if (lock.type !== 'returned' || lock.value === undefined) return
+      await using held = lock.value
+      const epoch = this.#epoch
+      const turns = shop.checking.get(`turns ${epoch}`) ?? 0
+      await member.sleep(member.draw.pick([0, 50, 3_000]))
+      await this.#guarded(member, db, 'writes under a lock', (tx) => {
+        tx.holds(held)
+        tx.in(shop.checking).insert(`turns ${epoch}`, turns + 1)
+        tx.in(shop.savings).increment(`turns ${epoch}`)
+      })
+    })
+    shop.mails.work(
+      async (job) => {
+        await member.sleep(member.draw.pick([0, 0, 300, 2_500]))
+        const isDone = await this.#guarded(member, db, 'completions', (tx) => {
+          tx.in(shop.savings).increment(`sent ${job.data}`)
+          tx.complete(job)
+        })
+        if (!isDone) throw new Error('the transaction has failed')
+      },
+      { concurrency: 2, timeout: 2_000 },
+    )
+  }
+
+  async #transfer(member: Member, db: Database, { open, checking, savings, mails, ledger }: Shop): Promise<void> {
+    const [epoch, id, amount] = [this.#epoch, `${++this.#ids}`, member.draw.int(1, 9)]
+    await using receipts = open(numbers(`receipts ${member.lineage?.slice(0, 6)}`))
+    const body = (tx: Transaction): void => {
+      tx.in(checking).insert(`sum ${epoch}`, (tx.in(checking).get(`sum ${epoch}`) ?? 0) - amount)
+      tx.in(savings).increment(`sum ${epoch}`, amount)
+      tx.in(savings).increment(`transfers ${epoch}`)
+      tx.in(receipts).insert(id, amount)
+      tx.in(mails).add(epoch)
+      for (const side of ['from', 'to']) tx.in(ledger).append(`${id} ${side}`)
+    }
+    const { type } = await member.call(`transfer ${id}`, () =>
+      db.transaction(body).catch((error: unknown) => {
+        this.#run.count('full queues', Number(MosaikError.is(error, 'ERR_FULL')))
+        throw error
+      }),
+    )
+    if (type !== 'returned') return
+    this.#acknowledged.push(id)
+    this.#run.count('transfers')
+  }
+
+  /** Returns whether a transaction that depends on a lease has committed. */
+  async #guarded(member: Member, db: Database, what: (typeof COUNTS)[number], body: (tx: Transaction) => void): Promise<boolean> {
+    const end = await member.call(what, () => db.transaction(body).catch(ignore('ERR_LEASE_LOST')))
+    if (end.type === 'returned') this.#run.count(end.value === undefined ? 'stale attempts and holders' : what)
+    return end.type === 'returned' && end.value !== undefined
+  }
+
+  async #useTenant(member: Member, db: Database, { open }: Shop): Promise<void> {
+    const isLogin = member.draw.chance(0.3)
+    const definition = isLogin ? numbers('logins') : member.draw.pick(TENANTS)
+    await using map = open(definition)
+    if (isLogin || member.draw.chance(0.6))
+      return void (await member.call('insert', () => map.insert(`${++this.#ids}`, 1, isLogin ? { ttl: 3_000 } : {})))
+    const [keys, { lineage }] = [[...map.keys()], db.version]
+    const end = await member.call('drop', () => db.drop(definition))
+    if (end.type !== 'returned' || end.value.version.lineage !== lineage) return
+    for (const key of keys) this.#dropped.add(key)
+    this.#run.count('drops')
+  }
+
+  #checkState({ name, handle }: Member, { checking, savings, mails }: Shop): void {
+    const epoch = this.#epoch
+    const of = (map: Numbers, key: string): number => map.get(`${key} ${epoch}`) ?? 0
+    const jobs = [...mails.jobs()].filter(({ data }) => data === epoch)
+    const agree = (rule: keyof typeof RULES, what: string, a: number, b: number): void => {
+      if (a !== b) this.#run.violate(rule, `${what} on ${name} at index ${handle.group.position.value.index} are ${a} and ${b}`)
+    }
+    agree('all-or-nothing', 'the two sums', -of(checking, 'sum'), of(savings, 'sum'))
+    agree('all-or-nothing', 'the transfers and their jobs', of(savings, 'transfers'), jobs.length)
+    agree(
+      'exactly-once',
+      'the effects and the completed jobs',
+      of(savings, 'sent'),
+      jobs.filter(({ state }) => state === 'completed').length,
+    )
+    agree('holders-are-current', 'the count under the lock and its writes', of(checking, 'turns'), of(savings, 'turns'))
+  }
+
+  unfinished({ handle }: Member): string | undefined {
+    const { completed: _, ...open } = (this.#shops.get(handle) as Shop).mails.counts
+    if (Object.values(open).some(Boolean)) return `jobs are left: ${JSON.stringify(open)}`
+    const left = this.#databases
+      .get(handle)
+      ?.list()
+      .find(({ name, entries }) => (name === 'logins' || name === 'locks') && entries > 0)
+    return left && `${left.name} still has ${left.entries} entries`
+  }
+
+  stateOf(handle: Numbers): unknown {
+    const { open, savings } = this.#shops.get(handle) as Shop
+    const sizes = this.#databases
+      .get(handle)
+      ?.list()
+      .map(({ name, entries }) => [name, entries])
+    return [sizes, [...handle], [...savings], TENANTS.map((tenant) => [...open(tenant)])]
+  }
+
+  conclude({ handle, network }: Member): void {
+    if (this.#run.plan.storage !== 'disk') return
+    const { open, ledger } = this.#shops.get(handle) as Shop
+    const keysIn = (prefix: string): string[] =>
+      network
+        .database('shop')
+        .list()
+        .flatMap(({ name }) => (name.startsWith(prefix) ? [...open(numbers(name)).keys()] : []))
+    const kept = new Set([...keysIn('receipts'), ...ledger.snapshot()])
+    const lost = this.#acknowledged.flatMap((id) => [id, `${id} from`, `${id} to`]).filter((each) => !kept.has(each))
+    if (lost.length > 0) this.#run.violate('nothing-lost', `the receipts and the ledger lack ${lost.join(', ')}`)
+    const back = keysIn('tenant').filter((key) => this.#dropped.has(key))
+    if (back.length > 0) this.#run.violate('drops-last', `the entries ${back.join(', ')} are back`)
+  }
+}
+
+function ignore(code: `ERR_${string}`): (error: unknown) => undefined {
+  return (error) => {
+    if (!MosaikError.is(error, code)) throw error
+  }
+}
+
+export const DATABASE_WORLD: CoordinationWorld<keyof typeof RULES, (typeof COUNTS)[number]> = {
+  name: 'database',
+  rules: RULES,
+  counts: COUNTS,
+  createWorkload: (run) => new DatabaseWorkload(run),
+}

@@ -1,0 +1,23 @@
+import type { Definition, OpenOptions } from '@mosaik/collections'
+import type { Network } from '@mosaik/node'
+
+/** Whether a seed keeps its collections in a database. The lowest seeds never do, since tests and mutations have recorded them. */
+export function usesDatabase(seed: string): boolean {
+  return Number(seed) > 1_000 && Number(seed) % 2 === 1
+}
+
+/** Whether a seed's first database also takes `OrderLoad`. The others may fall idle. */
+export function usesOrders(seed: string): boolean {
+  return usesDatabase(seed) && Number(seed) % 4 === 3
+}
+
+/** Opens a collection for writing. */
+export type Opener = <W>(definition: Definition<unknown, W>) => W
+
+/** Returns the opener of standalone collections, or of those in the database `database`. */
+export function openerOf(network: Network, database: string | false, options: OpenOptions): Opener {
+  if (database === false) return (definition) => network.collections.writer(definition, options)
+  const { leaseTimeout, ...ofGroup } = options
+  const home = network.database(database, ofGroup)
+  return (definition) => home.writer(definition, leaseTimeout === undefined ? {} : { leaseTimeout })
+}
