@@ -150,6 +150,13 @@ export class Cluster implements AsyncDisposable {
     return new Promise((resolve) => running.pending.set(id, resolve))
   }
 
+  /** Lets a member run a task of `accounts.ts`, outside the history. */
+  async ask(member: number, key: 'sum' | 'import'): Promise<number> {
+    const outcome = await this.call(member, { subject: 'accounts', key, kind: 'weak-read', expected: 0, value: 0 })
+    if (outcome !== undefined && 'result' in outcome) return outcome.result
+    throw new Error(`the ${key} has failed: ${outcome?.error}`)
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.hosts.map((member) => this.kill(member)))
     await this.#lab[Symbol.asyncDispose]()

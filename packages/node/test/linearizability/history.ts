@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Prng } from '@mosaik/core'
 import type { Cluster } from './cluster.ts'
-import { SUBJECTS } from './messages.ts'
+import { JOBS, SUBJECTS } from './messages.ts'
 import type { Request, Subject } from './messages.ts'
 
 /** Keys of each subject. Few enough for calls to collide, and enough to spread the open calls, each of which doubles the checker's search. */
@@ -42,11 +42,11 @@ export class History {
     this.#prng = prng
     for (const member of cluster.hosts) {
       for (const subject of SUBJECTS) this.#clients.push(this.#write(member, subject), this.#read(member, subject, 'weak-read'))
-      this.#clients.push(this.#read(member, 'registers', 'read'))
+      this.#clients.push(this.#read(member, 'registers', 'read'), this.#read(member, 'accounts', 'read'))
     }
   }
 
-  /** Resolves when every member has acknowledged a new write to both subjects. Rejects if one does not in time. */
+  /** Resolves when every member has acknowledged a new write to all subjects. Rejects if one does not in time. */
   async resumed(signal: AbortSignal): Promise<void> {
     const [since, from] = [now(), this.calls.length]
     const waiting = new Set(this.#cluster.members.flatMap((member) => SUBJECTS.map((subject) => `${subject} on member ${member}`)))
@@ -59,9 +59,11 @@ export class History {
     }
   }
 
-  /** Removes every key, which reveals its last value. */
+  /** Removes every key, which reveals its last value. Rejects if the jobs have a wrong sum. */
   async drain(): Promise<void> {
     const member = this.#cluster.members[0] as number
+    const sum = await this.#cluster.ask(member, 'sum')
+    if (sum !== JOBS) throw new Error(`${JOBS} jobs have added ${sum}`)
     for (const subject of SUBJECTS) {
       for (let i = 0; i < KEYS; i++) await this.#call(member, { subject, key: `${subject}/${i}`, kind: 'swap', expected: 0, value: 0 })
     }

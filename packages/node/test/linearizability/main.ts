@@ -13,6 +13,7 @@ import { labMissing } from '../../../libp2p/test/nat/lab.ts'
 import { Cluster } from './cluster.ts'
 import { History } from './history.ts'
 import type { Call } from './history.ts'
+import { SUBJECTS } from './messages.ts'
 import { buildChecker, goMissing } from './porcupine.ts'
 import type { Checker } from './porcupine.ts'
 import { SCENARIOS } from './scenarios.ts'
@@ -57,7 +58,7 @@ async function causeFaults({ name, fault }: Scenario, cluster: Cluster, history:
     console.log(`${name}: all members write after ${(elapsed() - undoneAt).toFixed(1)} s`)
     await sleep(CALM_MS, undefined, { signal })
     if (number >= MIN_FAULTS && elapsed() >= run.seconds) return
-    const leader = cluster.leaderOf(prng.float() < 0.5 ? 'map' : 'registers')
+    const leader = cluster.leaderOf(SUBJECTS[Math.floor(prng.float() * SUBJECTS.length)] ?? 'map')
     const ranks = cluster.members.map((member) => ({ member, rank: prng.float() - Number(member === leader) }))
     await fault({ cluster, number, hold, ready, order: ranks.sort((a, b) => a.rank - b.rank).map(({ member }) => member) })
   }
@@ -125,7 +126,8 @@ async function main({ scenarios, ...options }: ReturnType<typeof readArguments>)
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interruption.abort(`interrupted by ${name}`))
   const directory = await mkdtemp(join(tmpdir(), 'mosaik-linearizability-'))
   const run: Run = { ...options, directory, check: await buildChecker(directory), interruption: interruption.signal }
-  const results = await Promise.all(scenarios.map((scenario) => play(scenario, run)))
+  const results = await Promise.all(scenarios.filter(({ isAlone }) => !isAlone).map((scenario) => play(scenario, run)))
+  for (const scenario of scenarios) if (scenario.isAlone) results.push(await play(scenario, { ...run, seconds: 0 }))
   const operations = results.reduce((sum, result) => sum + result.operations, 0)
   const passed = results.filter(({ isPassed }) => isPassed).length
   console.log(`checked ${operations} operations with Porcupine; ${passed} of ${results.length} scenarios passed`)

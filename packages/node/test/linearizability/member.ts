@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { createNetwork, defineMap, fileLog, groupKey, MosaikError, secretKey } from '../../src/index.ts'
 import type { GroupEvent, StateMachine } from '../../src/index.ts'
+import { serveAccounts } from './accounts.ts'
 import type { MemberMessage, MemberOptions, Request, Subject } from './messages.ts'
 
 class Registers implements StateMachine<Request, string, number, number, [string, number][]> {
@@ -46,6 +47,8 @@ const registers = network.groups.join({
   storage: fileLog(join(directory, 'registers')),
   retention,
 })
+const db = network.database('bank', { storage: fileLog(join(directory, 'bank')), retention })
+const SERVERS = { map: callMap, registers: callRegisters, accounts: serveAccounts(db) }
 
 async function callMap({ kind, key, expected, value }: Request): Promise<number> {
   if (kind === 'weak-read') return map.get(key) ?? 0
@@ -70,8 +73,9 @@ async function watch(subject: Subject, events: AsyncIterable<GroupEvent>): Promi
 
 void watch('map', map.group.events())
 void watch('registers', registers.events())
+void watch('accounts', db.group.events())
 process.on('message', ({ id, request }: { id: number; request: Request }) => {
-  void (request.subject === 'map' ? callMap(request) : callRegisters(request)).then(
+  void SERVERS[request.subject](request).then(
     (result) => send({ type: 'reply', id, outcome: { result } }),
     (error: unknown) => send({ type: 'reply', id, outcome: { error: MosaikError.is(error) ? error.code : String(error) } }),
   )
@@ -80,7 +84,7 @@ send({ type: 'started' })
 try {
   await network.ready()
   send({ type: 'ready' })
-  for (const { members } of [map.group, registers]) {
+  for (const { members } of [map.group, registers, db.group]) {
     await members.until((all) => all.filter(({ standing }) => standing === 'voter').length >= size)
   }
   send({ type: 'formed' })

@@ -1,5 +1,6 @@
-/** Each member serves a Map and a group of registers. Only the group has strong reads. */
-export const SUBJECTS = ['map', 'registers'] as const
+/** Each member serves a Map, a group of registers, and accounts in a database. The Map has no strong reads. */
+export const SUBJECTS = ['map', 'registers', 'accounts'] as const
+export const JOBS = 20_000
 export type Subject = (typeof SUBJECTS)[number]
 
 /** A call to one key. The value 0 means that the key is absent. */
@@ -26,7 +27,7 @@ export interface MemberOptions {
 export type MemberMessage =
   | { readonly type: 'started' }
   | { readonly type: 'ready' }
-  /** Sent once, when this member first sees all members vote in both subjects. */
+  /** Sent once, when this member first sees all members vote in all subjects. */
   | { readonly type: 'formed' }
   | { readonly type: 'reply'; readonly id: number; readonly outcome: Outcome }
   | { readonly type: 'leads'; readonly subject: Subject; readonly term: number }

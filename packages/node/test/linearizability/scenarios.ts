@@ -5,7 +5,7 @@ export interface Round {
   readonly cluster: Cluster
   /** Counts the faults from 0. */
   readonly number: number
-  /** All members: the leader of the Map or of the registers, then the others in random order. */
+  /** All members: the leader of one subject, then the others in random order. */
   readonly order: readonly number[]
   /** Lets the fault last for a random number of seconds in this range. */
   readonly hold: (what: string, least: number, most?: number) => Promise<void>
@@ -15,6 +15,8 @@ export interface Round {
 
 export interface Scenario extends ClusterShape {
   readonly name: string
+  /** Whether it needs the whole machine. */
+  readonly isAlone?: boolean
   /** Causes one fault and undoes it. */
   readonly fault: (round: Round) => Promise<void>
 }
@@ -83,9 +85,15 @@ function release(round: Round): Promise<void> {
   return round.number % 4 === 1 ? surge(round) : roll(round)
 }
 
+async function flood({ cluster, number }: Round): Promise<void> {
+  const follower = cluster.members.find((member) => member !== cluster.leaderOf('accounts')) as number
+  if (number === 0) console.log(`import: ${await cluster.ask(follower, 'import')} writes have cost no lock and no job`)
+}
+
 export const SCENARIOS: readonly Scenario[] = [
   { name: 'kills', size: 3, option: 'quorum', fault: kill },
   { name: 'pauses', size: 3, option: 'quorum', fault: pause },
   { name: 'partitions', size: 5, option: 'quorum', fault: partition },
   { name: 'releases', size: 3, option: 'replicas', fault: release },
+  { name: 'import', size: 3, option: 'replicas', fault: flood, isAlone: true },
 ]
