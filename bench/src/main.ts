@@ -17,6 +17,7 @@ import { localCalls } from './rows/collections/local.ts'
 import { stampCosts } from './rows/collections/stamps.ts'
 import { replicatedWrites } from './rows/collections/writes.ts'
 import { coordination } from './rows/coordination.ts'
+import { databases } from './rows/databases.ts'
 import { fanOut, latency, oneToOne } from './rows/flow-tables.ts'
 import { functions } from './rows/functions.ts'
 import { growth } from './rows/growth.ts'
@@ -49,10 +50,10 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large']
+const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases']
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(
-    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed or large',
+    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large or databases',
   )
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
@@ -71,6 +72,7 @@ const allBenches: readonly Bench[] = [
   scale,
   asDeployed,
   largeState,
+  databases,
   starting,
   idling,
   syncing,

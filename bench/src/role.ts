@@ -25,6 +25,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   local: () => import('./roles/local.ts'),
   replica: () => import('./roles/replica.ts'),
   scale: () => import('./roles/scale.ts'),
+  database: () => import('./roles/database.ts'),
   service: () => import('./roles/service.ts'),
   'large-state': () => import('./roles/large-state.ts'),
   stamps: () => import('./roles/stamps.ts'),

@@ -48,7 +48,7 @@ export async function run(options: ServiceOptions): Promise<void> {
   }
 }
 
-function orderOf(id: string): object {
+export function orderOf(id: string): object {
   const customer = `customer-${Math.floor(Math.random() * 1e6)}`
   const line = { item: 'floor lamp, steel', quantity: 3, price: 79.9 }
   return { id, customer, ...line, isPaid: false, createdAt: Date.now(), tags: ['sale', 'express'], note: 'ring twice at the front' }
@@ -94,7 +94,7 @@ async function redis({ ports }: ServiceOptions): Promise<Calls> {
   }
 }
 
-async function closedLoop(call: () => unknown, inFlight: number, ms: number): Promise<Served> {
+export async function closedLoop(call: () => unknown, inFlight: number, ms: number): Promise<Served> {
   const from = now() + LEAD_IN_MS
   let count = 0
   const lane = async (): Promise<void> => {

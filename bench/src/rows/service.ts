@@ -97,7 +97,8 @@ function section(storage: Storage, rows: readonly Row[]): Section {
         else if (load !== 'moderate') trials[name] = () => service.rate(operation, Number(load), context.ms / 5)
         else
           paced[side] = async () => {
-            const figures = await service.moderate(context.ms / 3)
+            // In a shorter trial, a single garbage collection decides the p99.
+            const figures = await service.moderate(context.ms)
             for (const [figure, value] of Object.entries(figures)) {
               const key = `${side},moderate,${figure}`
               moderate.set(key, [...(moderate.get(key) ?? []), value])
@@ -105,7 +106,7 @@ function section(storage: Storage, rows: readonly Row[]): Section {
             return figures.p99
           }
       }
-      await alternate(this.title, 2 * context.runs - 1, paced)
+      await alternate(this.title, context.runs, paced)
       return new Map([...moderate, ...(await alternate(this.title, context.runs, trials))])
     },
   }
