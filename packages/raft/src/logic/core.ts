@@ -245,6 +245,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     holdings: undefined,
     ended: undefined,
     closing: undefined,
+    remindAt: 0,
     isReleased: false,
     ignored: 0,
     halted: undefined,

@@ -151,6 +151,8 @@ export interface State {
   ended: EndedLineage | undefined
   /** When this member started to leave the group, or undefined if it is not leaving. */
   closing: number | undefined
+  /** Earliest time at which a closing member repeats its announcement. */
+  remindAt: number
   /** Whether the leader has confirmed that this member may leave. */
   isReleased: boolean
   /** Number of dropped messages, such as those from a stale incarnation or from a false leader. */

@@ -379,3 +379,14 @@ test('a graceful leave hands over leadership and removes the voter, and the othe
   expect(cluster.leader()).toBeDefined()
   expect(votersOf(cluster.leader() as Node)).toEqual(['b', 'c'])
 })
+
+test('a member that closes without a leader does not announce that with every tick', () => {
+  const cluster = new Cluster('reminders')
+  cluster.found(['a', 'b', 'c'])
+  cluster.stabilize()
+  const node = cluster.node('a')
+  cluster.step(node, { type: 'close' })
+  cluster.packets.length = 0
+  for (let i = 0; i < 30; i++) cluster.pass(node, 1)
+  expect(cluster.packets.filter(({ message }) => message.type === 'departure')).toHaveLength(4)
+})

@@ -166,3 +166,59 @@ test('a recovery asks a member again whose bond was replaced before it answered'
   cluster.tick(5_000)
   expect(cluster.node('n').applied.map(({ text }) => text)).toEqual(['kept'])
 })
+
+test('a frame that was not asked for last is appended if it is new, and its copy requests nothing', () => {
+  const cluster = new Cluster('twice')
+  cluster.found(['a', 'b', 'c'])
+  cluster.stabilize()
+  const { state } = cluster.node('b').core
+  const previous = state.log.last
+  const entries = [{ index: previous.index + 1, term: previous.term, data: { kind: 'session-open', session: 's' } }]
+  const envelope = { lineage: state.lineage.id, term: state.term, incarnation: state.peers.get('a').id.incarnation }
+  state.recovery.fetching = { peerId: 'a', previous: { ...previous, index: 9 }, at: state.now }
+  for (let i = 0; i < 2; i++) cluster.deliver({ from: 'a', to: 'b', message: { type: 'fetched', previous, entries, ...envelope } })
+  expect([state.log.lastIndex, cluster.packets.filter(({ message }) => message.type === 'fetch').length]).toEqual([previous.index + 1, 1])
+})
+
+test("neither a tick nor the response to an earlier request ends the copy of a leaver's log", () => {
+  const cluster = new Cluster('leaver')
+  cluster.found(['a', 'b', 'c'])
+  cluster.stabilize()
+  cluster.step(cluster.node('a'), { type: 'close' })
+  cluster.stabilize()
+  const { state } = cluster.node('b').core
+  const envelope = { lineage: state.lineage.id, term: state.term, incarnation: state.peers.get('a').id.incarnation }
+  state.recovery.fetching = { peerId: 'a', previous: state.log.last, at: state.now }
+  cluster.pass(cluster.node('b'), 10)
+  cluster.deliver({ from: 'a', to: 'b', message: { type: 'fetched', previous: { term: 1, index: 9 }, entries: [], ...envelope } })
+  expect(state.recovery.fetching?.peerId).toBe('a')
+})
+
+test('a candidate gives up when it fetches an entry of its own term', () => {
+  const cluster = new Cluster('candidate')
+  cluster.found(['a', 'b', 'c'])
+  const { until, stateOf } = controlsOf(cluster)
+  const state = stateOf('b')
+  until(() => state.role === 'candidate', ['b'])
+  const {
+    term,
+    log: { last: previous },
+  } = state
+  const entries = [{ index: previous.index + 1, term, data: { kind: 'session-open', session: 's' } }]
+  const envelope = { lineage: state.lineage.id, term, incarnation: state.peers.get('a').id.incarnation }
+  state.recovery.fetching = { peerId: 'a', previous, at: state.now }
+  cluster.deliver({ from: 'a', to: 'b', message: { type: 'fetched', previous, entries, ...envelope } })
+  expect(state.role).toBe('follower')
+})
+
+test('leavers that do not respond to a fetch take turns, which grow longer', () => {
+  const cluster = new Cluster('turns')
+  cluster.found(['a', 'b', 'c'])
+  cluster.stabilize()
+  const { state } = cluster.node('b').core
+  for (const peer of state.peers.values())
+    Object.assign(peer, { leavingSince: state.now, introduction: { ...peer.introduction, last: { term: 1, index: 9 } } })
+  state.recovery.fetching = { peerId: 'a', previous: state.log.last, at: state.now }
+  for (const end = state.now + 1.75 * state.options.timing.electionTimeout; state.now < end;) cluster.pass(cluster.node('b'), 50)
+  expect(cluster.packets.flatMap(({ to, message }) => (message.type === 'fetch' ? [to] : []))).toEqual(['c', 'a'])
+})

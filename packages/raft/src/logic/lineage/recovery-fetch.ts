@@ -54,12 +54,16 @@ export function onFetched(s: State, peer: Peer, m: EntriesResponse): void {
   if (recovery.fetching?.peerId !== peerId || s.leader !== undefined) return
   if (m.entries.length === 0) {
     const { previous } = recovery.fetching
+    if (m.previous.index > previous.index) return // the response to an earlier request
     if (m.previous.index === previous.index && m.previous.term === previous.term) return abandonFetch(s)
     const common = log.candidateFor(m.previous.index, m.previous.term)
     if (common.index >= s.commit && common.index < previous.index) return requestEntries(s, peerId, common)
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
+  // A fetch that was abandoned and begun again gets two responses. One that brings nothing new must not request more.
+  const last = m.entries.at(-1) as Cursor
+  if (m.previous.index !== recovery.fetching.previous.index && log.termAt(last.index) === last.term) return
   if (!appendFetched(s, m)) {
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
@@ -85,6 +89,8 @@ function appendFetched(s: State, { previous, entries }: EntriesResponse): boolea
       if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
       truncateLog(s, entry.index)
     }
+    // That term has had a leader, and its entries may change whose votes count.
+    if (entry.term >= s.term && s.role === 'candidate') becomeFollower(s, s.term, undefined)
     if (entry.term > s.term) setTerm(s, entry.term)
     appendEntry(s, entry)
   }
@@ -99,6 +105,7 @@ export function onSurvivorSnapshot(s: State, peer: Peer, snapshot: SnapshotMeta)
   if (s.recovery.fetching?.peerId !== peer.id.peerId || s.leader !== undefined) return
   const { peerId } = peer.id
   abandonFetch(s)
+  if (snapshot.term >= s.term && s.role === 'candidate') becomeFollower(s, s.term, undefined)
   if (snapshot.term > s.term) setTerm(s, snapshot.term)
   if (!hasUpTo(s, snapshot)) return requestSnapshot(s, snapshot)
   commitTo(s, snapshot.index)

@@ -81,14 +81,33 @@ export function peerAhead(s: State): Peer | undefined {
 
 function resetRecovery(s: State): void {
   const { recovery } = s
+  if (recovery.since !== undefined) recovery.lateFetches = 0
   recovery.since = undefined
   recovery.ask = undefined
   recovery.granted = undefined
   recovery.isForced = false
   recovery.rejoin = undefined
-  abandonFetch(s)
-  recovery.lateFetches = 0
+  reviewFetch(s)
+  if (recovery.fetching === undefined) recovery.lateFetches = 0
   recovery.contradicted.clear()
+}
+
+/** Without a recovery, only the copy of a leaving peer's log goes on. If that peer is silent, the next leaver gets a longer turn. */
+function reviewFetch(s: State): void {
+  const { fetching } = s.recovery
+  const source = fetching && s.peers.get(fetching.peerId)
+  if (fetching === undefined || source?.isLeaving !== true) return abandonFetch(s)
+  const leavers = [...s.peers.values()].filter(
+    (peer) => peer === source || (peer.isLeaving && peer.introduction?.led === false && hasLongerLog(s, peer)),
+  )
+  const next = leavers[(leavers.indexOf(source) + 1) % leavers.length] as Peer
+  const { lateFetches } = s.recovery
+  const turn = (s.options.timing.electionTimeout * 2 ** lateFetches) / (next === source ? 1 : 2)
+  if (s.now - fetching.at < turn) return
+  s.recovery.lateFetches = Math.min(lateFetches + 1, MAX_DOUBLINGS)
+  const isFree = s.closing === undefined && s.installing === undefined && s.ended === undefined
+  if (isFree && next !== source) fetchFrom(s, next.id.peerId)
+  else abandonFetch(s)
 }
 
 /**

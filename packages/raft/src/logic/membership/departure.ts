@@ -12,6 +12,9 @@ import { isOfOtherLineage, reachesEnoughMembers, reachesQuorum } from './reachab
 import { mayLeaveSeated } from './reconfiguration.ts'
 import { isShuttingDown, stayingPeers, leaderSuccessors } from './successors.ts'
 
+/** Least time between two reminders. Each makes its receiver tick, so closing members would multiply them. */
+const REMINDER_MS = 20
+
 /**
  * Announces to all peers that this member is leaving. With `force`, the member leaves at once without waiting for a
  * handover.
@@ -26,11 +29,12 @@ export function beginClosing(s: State, force: boolean): void {
 }
 
 /**
- * Repeats this member's departure announcement on each tick, because the announcement or its response may be lost. The
+ * Repeats this member's departure announcement, because the announcement or its response may be lost. The
  * announcement goes to the leader, or to all peers if there is no leader.
  */
 export function remindLeader(s: State): void {
-  if (s.closing === undefined) return
+  if (s.closing === undefined || s.now < s.remindAt) return
+  s.remindAt = s.now + REMINDER_MS
   for (const peerId of s.peers.keys()) {
     if (s.leader === undefined || s.leader === peerId) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
   }
