@@ -13,7 +13,7 @@ import { VISITOR } from '../src/monitor/index.ts'
 import { Prices } from './definitions.ts'
 import { run } from './typed.ts'
 
-const page = readFileSync(fileURLToPath(new URL('../../../docs/troubleshooting.md', import.meta.url)), 'utf8')
+const page = readFileSync(fileURLToPath(new URL('../../../docs/incident.md', import.meta.url)), 'utf8')
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-operating-'))
 const name = randomId()
 const listen = '/ip4/127.0.0.1/udp/0/quic-v1'
@@ -88,7 +88,7 @@ afterAll(async () => {
 })
 
 it(
-  'the incident of docs/troubleshooting.md happens as it says',
+  'the incident of docs/incident.md happens as it says',
   async () => {
     expect(steps.filter(({ printed }) => printed !== '').length).toBeGreaterThan(6)
     for (const { heading, commands, printed } of steps) {

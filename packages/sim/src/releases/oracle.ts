@@ -109,7 +109,7 @@ export class ReleasesOracle {
     const majority = sides.find((side) => 2 * side.length > Math.max(replicas, pods.length))
     // Among more than `replicas` pods, the larger side of a partition need not have the voters.
     this.#isSplitInSurge = pods.some(({ isCutOff }) => isCutOff) && (this.#isSplitInSurge || pods.length > replicas)
-    // A pod in memory does not take the seat of the disk that it replaces, so the other disks are needed (docs/deploying.md).
+    // A pod in memory does not take the seat of the disk that it replaces, so the other disks are needed (docs/reference/nodes.md).
     const isDiskAwaited =
       this.#platform.ended.some(({ pod }) => pod.release.hasDataDir) &&
       pods.some(({ release }) => !release.hasDataDir) &&

@@ -7,7 +7,7 @@ export const MAP_RULES = {
   'transactions-are-atomic': 'a transaction applies its writes once and together, if all that it has read is true (MapWriter.transaction)',
   'reads-are-current': 'the reads of a transaction were current at one moment during the call (MapWriter.transaction)',
   'conflicts-are-reported':
-    'in a merge, a transaction of the ended lineage gives way, and no value is lost unreported (docs/consistency.md)',
+    'in a merge, a transaction of the ended lineage gives way, and no value is lost unreported (docs/reference/partitions.md)',
   'increments-add-up': 'each increment is added exactly once, also across a merge (MapWriter.increment)',
   'never-early': 'an entry stays until its `ttl` is over, and one without a lifetime stays (Lifetime)',
   'at-most-1s-late': 'an entry expires at most 1 s late while there is a leader (Lifetime.ttl)',

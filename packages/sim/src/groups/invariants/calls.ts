@@ -11,7 +11,7 @@ import type { Applied } from '../world/oracle.ts'
  */
 export const ownIndex: MemberInvariant = {
   name: 'own-index',
-  rule: 'each call has a log entry of its own, and `feed` returns the index of that entry (docs/consistency.md, promise 2)',
+  rule: 'each call has a log entry of its own, and `feed` returns the index of that entry (docs/reference/groups.md, calls)',
   watch: (sim, fail) => ({
     onApply: (_run, { change, entry, offset }, first) => {
       if (first === undefined && offset !== sim.callOf(change.id)?.offset)
@@ -32,7 +32,7 @@ export const ownIndex: MemberInvariant = {
 
 export const callOrder: MemberInvariant = {
   name: 'calls-keep-order',
-  rule: 'calls on one handle take effect in the order in which they were made (docs/consistency.md, promises)',
+  rule: 'calls on one handle take effect in the order in which they were made (docs/reference/groups.md, calls)',
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, Applied>()
     return {

@@ -4,7 +4,7 @@ import type { LogMirror } from '../world/mirror.ts'
 /** After a crash, a store holds everything that it had confirmed, plus a prefix of the writes that were pending. */
 export const durableFirst: MemberInvariant = {
   name: 'confirmed-is-on-disk',
-  rule: 'vote, term and entries are durable before they are acknowledged, and a durable store brings the same member back (docs/consistency.md, members)',
+  rule: 'vote, term and entries are durable before they are acknowledged, and a durable store brings the same member back (docs/reference/partitions.md, members)',
   watch: (_sim, fail) => ({
     onOpened: (run, before) => {
       if (before === undefined || !run.store.durable || possible(before).some((holding) => isSame(holding, run))) return

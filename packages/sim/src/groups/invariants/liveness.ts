@@ -18,7 +18,7 @@ const forEachGroup = (sim: MembersSim, missing: (runs: readonly MemberRun[]) => 
 
 export const bondsUp: Goal = {
   name: 'bonds-come-back',
-  rule: 'members that can reach each other are bonded, observers with everyone but observers (docs/consistency.md, members)',
+  rule: 'members that can reach each other are bonded, observers with everyone but observers (docs/reference/partitions.md, members)',
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       for (const a of runs) {
@@ -32,7 +32,7 @@ export const bondsUp: Goal = {
 
 export const oneLineage: Goal = {
   name: 'one-leader-again',
-  rule: 'members that can reach each other follow one leader in one lineage (docs/consistency.md, lineages)',
+  rule: 'members that can reach each other follow one leader in one lineage (docs/reference/partitions.md, lineages)',
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const leader = runs.find(({ group }) => group.isLeader)
@@ -58,7 +58,7 @@ export const sameEverywhere: Goal = {
 
 export const rightVoters: Goal = {
   name: 'votes-are-given',
-  rule: 'present members vote, up to `maxVoters` and in odd numbers from three on; in-memory members do not vote alone with one durable member or beside three or more; absent members do not vote (docs/consistency.md, members)',
+  rule: 'present members vote, up to `maxVoters` and in odd numbers from three on; in-memory members do not vote alone with one durable member or beside three or more; absent members do not vote (docs/reference/partitions.md, members)',
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const eligible = runs.filter((run) => !isObserver(run))

@@ -6,7 +6,7 @@ import type { MemberInvariant } from '../world/members-sim.ts'
  */
 export const pruning: MemberInvariant = {
   name: 'pruned-behind-a-snapshot',
-  rule: 'a log is pruned only up to a snapshot that its store has confirmed (docs/consistency.md, members)',
+  rule: 'a log is pruned only up to a snapshot that its store has confirmed (docs/reference/partitions.md, members)',
   watch: (_sim, fail) => ({
     onPrune: (run, upTo) => {
       const confirmed = run.durable.snapshot?.index ?? 0

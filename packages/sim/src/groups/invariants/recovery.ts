@@ -7,7 +7,7 @@ const NOTICED_MS = 1_500
 
 export const recovery: MemberInvariant = {
   name: 'data-on-disks-is-waited-for',
-  rule: 'survivors do not recover without a majority while an absent durable voter may return (docs/consistency.md, when the majority is lost)',
+  rule: 'survivors do not recover without a majority while an absent durable voter may return (docs/reference/partitions.md, when the majority is lost)',
   watch: (sim, fail) => ({
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return

@@ -144,7 +144,7 @@ export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise
   if (took > LEAVE_MS)
     sim.fail(
       'everything-settles',
-      'close() of a group waits at most two election timeouts for its removal, and is bounded (docs/consistency.md, members)',
+      'close() of a group waits at most two election timeouts for its removal, and is bounded (docs/reference/partitions.md, members)',
       `close() on ${proc.name} took ${took} ms`,
     )
   await proc.discovery.close()
