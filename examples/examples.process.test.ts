@@ -1,4 +1,7 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from '../tools/test/time.ts'
 import { addressOf, killAll, start } from '../tools/test/terminal.ts'
 import type { Terminal } from '../tools/test/terminal.ts'
@@ -6,7 +9,11 @@ import type { Terminal } from '../tools/test/terminal.ts'
 // Several processes start one after the other, each of which loads all sources.
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
+const directory = mkdtempSync(join(tmpdir(), 'mosaik-examples-'))
+vi.stubEnv('TMPDIR', directory) // members keep their logs in this directory
+
 afterEach(killAll)
+afterAll(() => rmSync(directory, { recursive: true, maxRetries: 10 }))
 
 // The tests that run the pages' commands check that the examples do what the pages describe.
 describe('the examples', () => {
@@ -35,7 +42,7 @@ describe('the examples', () => {
   })
 
   it('share one counter, and continue when one is killed', async () => {
-    const members = [start('examples/counter.ts'), start('examples/counter.ts'), start('examples/counter.ts')]
+    const members = ['ann', 'bob', 'eve'].map((name) => start('examples/tutorials/groups/member.ts', name))
     const counts: number[] = []
     const count = async (member: Terminal, times: number): Promise<void> => {
       for (let i = 0; i < times; i++) counts.push(Number(await member.next(/counted to (\d+)/)))

@@ -1,13 +1,9 @@
 import { createNetwork } from 'mosaik'
 
-await using network = await createNetwork('my-app', { zeroConfig: 'machine' })
+const network = await createNetwork('my-app', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
 
-async function report(): Promise<void> {
-  for await (const event of network.discovery.events()) {
-    if (event.type === 'discovered') console.log(`${event.entry.peerId} has joined`)
-    if (event.type === 'updated' && event.entry.unreachableSince !== undefined) console.log(`${event.entry.peerId} is unreachable`)
-    if (event.type === 'departed') console.log(`${event.peerId} has left`)
-  }
+for await (const event of network.discovery.events()) {
+  if (event.type === 'discovered') console.log(`${event.entry.peerId} has joined`)
+  if (event.type === 'updated' && event.entry.unreachableSince !== undefined) console.log(`${event.entry.peerId} is unreachable`)
+  if (event.type === 'departed') console.log(`${event.peerId} has left`)
 }
-
-await Promise.race([report(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

@@ -1,12 +1,19 @@
 import { afterEach, expect, it } from 'vitest'
 import { killAll, start } from '../tools/test/terminal.ts'
+import type { Terminal } from '../tools/test/terminal.ts'
 
 afterEach(killAll)
 
-it("two copies of the README's program find each other by the network's name, and leave on Ctrl+C", async () => {
-  const terminals = [start('examples/ticks.ts'), start('examples/ticks.ts')]
-  const speakers = await Promise.all(terminals.map((terminal) => terminal.first(/^(\S+) says \d+/m)))
-  expect(new Set(speakers).size).toBe(2)
+/** Resolves when a number is missing from the terminal's orders, because the other process took it. */
+async function skipsAnOrder(terminal: Terminal): Promise<void> {
+  let expected = 1
+  while (Number(await terminal.next(/^took order (\d+)$/m)) === expected) expected++
+}
+
+it("two copies of the README's program share their orders and jobs, and leave on Ctrl+C", async () => {
+  const terminals = [start('examples/shop.ts'), start('examples/shop.ts')]
+  await Promise.all(terminals.map(skipsAnOrder))
+  await Promise.any(terminals.map((terminal) => terminal.first(/^sent receipt 1$/m)))
   for (const terminal of terminals) terminal.interrupt()
   expect(await Promise.all(terminals.map(({ ended }) => ended))).toEqual([0, 0])
 })

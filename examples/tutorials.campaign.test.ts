@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from '../tools/test/time.ts'
-import { addressOf, killAll, start } from '../tools/test/terminal.ts'
+import { killAll, start } from '../tools/test/terminal.ts'
 import type { Terminal } from '../tools/test/terminal.ts'
 
 // Several processes start one after the other, each of which loads all sources.
@@ -19,10 +19,9 @@ afterAll(() => rmSync(room, { recursive: true, maxRetries: 10 }))
 describe('what the tutorials say of several terminals', () => {
   it('streams: a display continues when a sensor is killed, and receives from a new one', async () => {
     const display = start('examples/tutorials/streams/display.ts')
-    const address = await addressOf(display)
     const sensor = async (): Promise<{ terminal: Terminal; name: string }> => {
-      const terminal = start('examples/tutorials/streams/sensor.ts', address)
-      return { terminal, name: await terminal.next(/^sensor (\w+),/m) }
+      const terminal = start('examples/tutorials/streams/sensor.ts')
+      return { terminal, name: await terminal.next(/^sensor (\w+) /m) }
     }
     const shown = (name: string): Promise<string> => display.next(new RegExp(`^${name}: 2[0-4] °C$`, 'm'))
     const [first, second] = await Promise.all([sensor(), sensor()])
@@ -53,7 +52,7 @@ describe('what the tutorials say of several terminals', () => {
   })
 
   it('leader: a worker that leaves or is killed is followed by another, with a greater token', async () => {
-    const workers = new Set(Array.from({ length: 3 }, () => start('examples/tutorials/leader/worker.ts')))
+    const workers = new Set(Array.from({ length: 3 }, () => start('examples/recipes/one-task.ts')))
     await Promise.all(Array.from(workers, (worker) => worker.first(/ is ready$/m)))
     const nextLeader = async (): Promise<{ worker: Terminal; token: number }> => {
       const leader = await Promise.any(
@@ -71,17 +70,13 @@ describe('what the tutorials say of several terminals', () => {
     expect((await nextLeader()).token).toBeGreaterThan(second.token)
   })
 
-  it('queue: a job whose worker is killed is done by another one, and the page shows it', async () => {
-    const page = start('examples/tutorials/queue/dashboard.ts', '0')
+  it('queue: a job whose worker is killed is done by another one', async () => {
     const workers = Array.from({ length: 2 }, () => start('examples/tutorials/queue/worker.ts'))
-    const address = await page.first(/^(http:.*)$/m)
     start('examples/tutorials/queue/add.ts', 'sweep')
     const busy = await Promise.any(workers.map(async (worker) => (await worker.first(/ does sweep$/m), worker)))
     busy.kill()
     const other = workers.find((worker) => worker !== busy)!
     await other.first(/ does sweep$/m)
-    const isCompleted = async (): Promise<boolean> => /^completed +sweep$/m.test(await (await fetch(address)).text())
-    await vi.waitUntil(isCompleted, { timeout: 20_000, interval: 200 })
     other.interrupt()
     expect(await other.ended).toBe(0)
   })
@@ -89,18 +84,18 @@ describe('what the tutorials say of several terminals', () => {
   it('groups: two members continue without their leader, it returns, and the count survives a full restart', async () => {
     const counts: number[] = []
     const count = async (member: Terminal): Promise<void> => void counts.push(Number(await member.next(/counted to (\d+)$/m)))
-    const members = await together()
+    const members = together()
     await Promise.all([...members.values()].map(count))
     const leader = await Promise.any([...members].map(async ([name, { first }]) => (await first(/\(leader\)/), name)))
     members.get(leader)?.kill()
     members.delete(leader)
     const others = [...members.values()]
     for (let i = 0; i < 3; i++) await Promise.all(others.map(count))
-    members.set(leader, member(leader, await addressOf(others[0]!)))
+    members.set(leader, member(leader))
     await Promise.all([...members.values()].map(count))
     const before = Math.max(...counts)
     killAll()
-    const again = await together()
+    const again = together()
     await Promise.all([...again.values()].map(count))
     expect(new Set(counts).size).toBe(counts.length)
     expect(Math.min(...counts.slice(-3))).toBeGreaterThan(before)
@@ -112,8 +107,6 @@ function member(...args: readonly string[]): Terminal {
 }
 
 /** Starts the three members as the page does. */
-async function together(): Promise<Map<string, Terminal>> {
-  const ann = member('ann')
-  const address = await addressOf(ann)
-  return new Map([['ann', ann], ['bob', member('bob', address)], ['eve', member('eve', address)]]) // prettier-ignore
+function together(): Map<string, Terminal> {
+  return new Map(['ann', 'bob', 'eve'].map((name) => [name, member(name)]))
 }

@@ -5,7 +5,7 @@ import { createEndpoint } from 'mosaik/libp2p'
 import { createGroups } from 'mosaik/raft'
 import { createStreams } from 'mosaik/streams'
 
-await using endpoint = await createEndpoint('my-app') // an identity, connections, gossip
+await using endpoint = await createEndpoint('my-app', { listen: ['127.0.0.1:0'] }) // an identity, connections, gossip
 await using discovery = await createDiscovery(endpoint, { bootstrap: process.argv.slice(2) }) // finds the other nodes
 await using streams = createStreams(discovery) // typed data from producers to consumers
 await using groups = createGroups(discovery) // replicated state machines

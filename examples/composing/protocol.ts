@@ -2,7 +2,7 @@ import { CloseReasons, createLink } from 'mosaik/core'
 import { createEndpoint } from 'mosaik/libp2p'
 
 const PROTOCOL = '/my-app/upper/1.0'
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
+const listen = ['127.0.0.1:0']
 await using server = await createEndpoint('my-app', { listen })
 await using client = await createEndpoint('my-app', { listen })
 

@@ -8,9 +8,9 @@ const NewJob = OldJob.extend({ priority: z.number().default(0) })
 await using world = simWorld({ seed: 1 })
 await world.run(async () => {
   const a = await world.node('my-app')
-  const b = await world.node('my-app', { discovery: { bootstrap: a.local.addresses } })
-  const older = a.collections.writer(defineMap('jobs', { value: OldJob }))
-  const newer = b.collections.writer(defineMap('jobs', { value: NewJob }))
+  const b = await world.node('my-app', { bootstrap: a.local.addresses })
+  const older = a.database('shop').writer(defineMap('jobs', { value: OldJob }))
+  const newer = b.database('shop').writer(defineMap('jobs', { value: NewJob }))
 
   await newer.when.reaches(older.insert('mail', { state: 'waiting' }))
   const job = newer.get('mail')

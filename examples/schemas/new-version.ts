@@ -1,44 +1,24 @@
-import { defineMap } from 'mosaik'
-import type { Network } from 'mosaik'
-import { simWorld } from 'mosaik/testing'
-import { z } from 'zod'
+import { createNetwork, defineMap } from 'mosaik'
 
-const InEuros = defineMap('accounts', { key: z.string(), value: z.object({ euros: z.number(), moved: z.boolean().default(false) }) })
-const InCents = defineMap('accounts', { key: z.string(), value: z.object({ cents: z.number() }) }, { version: 2 })
+await using network = await createNetwork('tutorial', { listen: [] })
+const db = network.database('shop')
+const inEuros = db.writer(defineMap<string, number>('accounts'))
+const inCents = db.writer(defineMap<string, number>('accounts', undefined, { version: 2 }))
 
-function openAccounts({ collections }: Network, { move }: { move: boolean }) {
-  const [before, after] = [collections.writer(InEuros), collections.writer(InCents)]
-  const cents = (name: string) => after.get(name)?.cents ?? (before.get(name)?.euros ?? 0) * 100
-
-  async function deposit(name: string, euros: number): Promise<void> {
-    for (;;) {
-      const old = before.get(name)
-      if (old?.moved) {
-        if ((await after.compareExchange(name, after.get(name), { cents: cents(name) + euros * 100 })).result) return
-      } else if (move) {
-        await before.compareExchange(name, old, { euros: old?.euros ?? 0, moved: true })
-      } else if ((await before.compareExchange(name, old, { euros: (old?.euros ?? 0) + euros })).result) return
-    }
-  }
-
-  async function moveAll(): Promise<void> {
-    await before.transaction(() => {}) // waits until this replica has all earlier writes
-    for (const name of before.keys()) await deposit(name, 0)
-  }
-
-  return { deposit, moveAll, after }
+async function deposit(name: string, euros: number, { move }: { move: boolean }): Promise<void> {
+  await db.transaction((tx) => {
+    const old = tx.in(inEuros).get(name) ?? 0
+    const cents = tx.in(inCents).get(name)
+    if (cents === undefined && !move) return tx.in(inEuros).insert(name, old + euros)
+    tx.in(inCents).insert(name, (cents ?? old * 100) + euros * 100)
+    tx.in(inEuros).remove(name)
+  })
 }
 
-await using world = simWorld({ seed: 1 })
-await world.run(async () => {
-  const a = await world.node('my-app')
-  const b = await world.node('my-app', { discovery: { bootstrap: a.local.addresses } })
-  const [older, newer] = [openAccounts(a, { move: false }), openAccounts(b, { move: true })]
+await deposit('ada', 5, { move: false }) // release 1
+await deposit('bob', 7, { move: false })
+await deposit('ada', 1, { move: true }) // release 2
 
-  await older.deposit('ada', 5)
-  await older.deposit('bob', 7)
-  for (let i = 0; i < 10; i++) await Promise.all([older.deposit('ada', 1), newer.deposit('ada', 1)])
-
-  await newer.moveAll()
-  console.log(Object.fromEntries(newer.after))
-})
+await inEuros.transaction(() => {})
+for (const name of inEuros.keys()) await deposit(name, 0, { move: true }) // moves the rest
+console.log(Object.fromEntries(inCents))

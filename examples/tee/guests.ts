@@ -21,9 +21,8 @@ const onlyOurs = teeValidator({
 const Secrets = defineStream<string>('secrets')
 const Prices = defineMap<string, number>('prices', undefined, { requireTicket: onlyOurs })
 
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
-await using one = await createNetwork('tee', { listen })
-const join = (): Promise<Network> => createNetwork('tee', { listen, discovery: { bootstrap: one.local.addresses } })
+await using one = await createNetwork('tee', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+const join = (): Promise<Network> => createNetwork('tee', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 await using two = await join()
 await using stranger = await join()
 const options = isMock ? { provider } : { provider, collateral: fetched }

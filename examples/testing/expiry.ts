@@ -6,7 +6,7 @@ import { simWorld } from 'mosaik/testing'
 test('a login expires', async () => {
   await using world = simWorld({ seed: 1 })
   const network = await world.run(() => world.node('my-app'))
-  const logins = network.collections.writer(defineMap<string, string>('logins'))
+  const logins = network.database('shop').writer(defineMap<string, string>('logins'))
   await world.run(() => logins.insert('token', 'kim', { ttl: '12h' }))
 
   await world.skip('11h')

@@ -1,14 +1,14 @@
 import { defineMap } from 'mosaik'
 import type { Network } from 'mosaik'
 
-const Seats = defineMap<string, string>('seats', undefined, { consensus: { minMembers: 2 } })
+const Seats = defineMap<string, string>('seats')
 
 /** Sells seats. It takes a network, so it runs on a real one and on a simulated one. */
-export function openBoxOffice({ collections, local }: Network) {
-  const seats = collections.writer(Seats)
+export function openBoxOffice(network: Network) {
+  const seats = network.database('theatre', { replicas: 3 }).writer(Seats)
   return {
     /** False when the seat was already taken. */
-    reserve: async (seat: string) => (await seats.compareExchange(seat, undefined, local.id, { timeout: '2m' })).result,
+    reserve: async (seat: string) => (await seats.compareExchange(seat, undefined, network.local.id, { timeout: '2m' })).result,
     sold: () => seats.size,
   }
 }

@@ -8,8 +8,8 @@ for (const seed of [1, 2, 3]) {
     await using world = simWorld({ seed, loss: 0.02 })
     await world.run(async () => {
       const first = await world.node('my-app')
-      const discovery = { bootstrap: first.local.addresses }
-      const nodes = [first, await world.node('my-app', { discovery }), await world.node('my-app', { discovery })]
+      const bootstrap = first.local.addresses
+      const nodes = [first, await world.node('my-app', { bootstrap }), await world.node('my-app', { bootstrap })]
       const offices = nodes.map(openBoxOffice)
       assert.equal(await offices[0]!.reserve('7A'), true)
 

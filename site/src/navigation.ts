@@ -5,11 +5,11 @@ import { entryPoints, pageOf, read, ROOT } from './paths.ts'
 
 type Item = DefaultTheme.SidebarItem
 
-/** Returns the manual's sidebar: the tables of `docs/README.md`, and then the pages that those tables do not list one by one. */
+/** Returns the manual's sidebar: the sections of `docs/README.md`, and then the pages that it does not list one by one. */
 export function manualSidebar(): Item[] {
   const [, ...sections] = read('docs/README.md').split(/^## /m)
   return [
-    ...sections.map((section) => ({ text: section.slice(0, section.indexOf('\n')), collapsed: false, items: firstColumn(section) })),
+    ...sections.map((section) => ({ text: section.slice(0, section.indexOf('\n')), collapsed: false, items: linksOf(section) })),
     group('Protocol', 'docs/protocol/*.md'),
     group('Packages', 'packages/*/README.md'),
     group('Programs', 'apps/*/README.md'),
@@ -20,10 +20,8 @@ export function apiSidebar(): Item[] {
   return [{ text: 'API reference', link: '/api/', items: entryPoints().map(({ name, page }) => item(name, page)) }]
 }
 
-/** Returns the links in the first column of the table in `section`. */
-function firstColumn(section: string): Item[] {
-  const cells = section.match(/^\|[^|]*/gm)?.join('') ?? ''
-  return Array.from(cells.matchAll(/\[(.)(.*?)\]\((.+?)\)/g), ([, initial = '', rest = '', path = '']) =>
+function linksOf(section: string): Item[] {
+  return Array.from(section.matchAll(/\[(.)(.*?)\]\((.+?)\)/g), ([, initial = '', rest = '', path = '']) =>
     item(initial.toUpperCase() + rest, posix.join('docs', path)),
   )
 }

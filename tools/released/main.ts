@@ -16,19 +16,16 @@ import { declarationsOf } from './declarations.ts'
 const PROGRAMS = [
   'examples/composing/layers.ts',
   'examples/composing/protocol.ts',
-  'examples/tutorials/collections/changes.ts',
+  'examples/recipes/outbox.ts',
+  'examples/recipes/tenants.ts',
   'examples/tutorials/collections/presence.ts',
   'examples/tutorials/collections/ranges.ts',
   'examples/tutorials/collections/transactions.ts',
-  'examples/tutorials/functions/deadline.ts',
   'examples/tutorials/functions/keys.ts',
   'examples/tutorials/functions/streaming.ts',
-  'examples/tutorials/groups/durable.ts',
-  'examples/tutorials/groups/counter.ts',
   'examples/tutorials/locks/fence.ts',
   'examples/tutorials/queue/retries.ts',
   'examples/tutorials/streams/tickets.ts',
-  'examples/tutorials/streams/when.ts',
   'examples/tutorials/topic/cursors.ts',
 ]
 

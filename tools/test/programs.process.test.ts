@@ -1,5 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
@@ -34,9 +36,11 @@ it.concurrent.each(here.map((block) => [block.at, block] as const))(
 async function run(block: Block) {
   const example = exampleOf(block)
   const program = example === undefined ? ['--input-type=module-typescript', '--eval', block.code] : [join(root, example)]
+  // Programs that run at the same time and share a network name must not find each other.
+  using machine = mkdtempDisposableSync(join(tmpdir(), 'mosaik-program-'))
   const child = spawn(process.execPath, ['--conditions=@mosaik/source', ...program], {
     cwd: join(root, placeOf(block)),
-    env: { ...process.env, FORCE_COLOR: undefined },
+    env: { ...process.env, FORCE_COLOR: undefined, MOSAIK_MACHINE_DIR: machine.path },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: 60_000 * TIME_FACTOR,
     killSignal: 'SIGKILL',

@@ -5,9 +5,8 @@ import { createMockTee } from 'mosaik/tee/testing'
 const ours = { rtmr1: 'a1'.repeat(48) } // the measurement of the kernel that our guests boot
 const tee = createMockTee({ measurements: ours })
 
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
-await using owner = await createNetwork('tutorial', { listen })
-await using guest = await createNetwork('tutorial', { listen, discovery: { bootstrap: owner.local.addresses } })
+await using owner = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using guest = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 
 const onlyOurs = teeValidator({ tdx: { measurements: ours, roots: tee.roots }, collateral: tee.collateral })
 const Secrets = defineStream<string>('secrets')

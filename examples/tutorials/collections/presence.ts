@@ -1,13 +1,12 @@
 import { createNetwork, defineMap } from 'mosaik'
 
-const Status = defineMap<string, string>('status', undefined, { consensus: 'fast' })
+const Status = defineMap<string, string>('status')
 
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
-await using ann = await createNetwork('tutorial', { listen })
-await using bob = await createNetwork('tutorial', { listen, discovery: { bootstrap: ann.local.addresses } })
-const status = ann.collections.writer(Status)
+await using ann = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using bob = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+const status = ann.database('chat').writer(Status)
 await status.insert('online/ann', 'cooking', { lease: true })
-await status.when.reaches(bob.collections.writer(Status).insert('online/bob', 'reading', { lease: true }))
+await status.when.reaches(bob.database('chat').writer(Status).insert('online/bob', 'reading', { lease: true }))
 
 const shown = new Map<string, string>()
 for await (const { type, entries } of status.watch({ prefix: 'online/' })) {

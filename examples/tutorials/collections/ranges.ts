@@ -1,7 +1,7 @@
 import { createNetwork, defineMap } from 'mosaik'
 
-await using network = await createNetwork('tutorial')
-const users = network.collections.writer(defineMap<string, string>('users', undefined, { consensus: 'fast' }))
+await using network = await createNetwork('tutorial', { listen: [] })
+const users = network.database('shop').writer(defineMap<string, string>('users'))
 for (const key of ['acme/kim', 'acme/ann', 'acme/lee', 'trial/bob']) await users.insert(key, 'member')
 
 const keys = (entries: Iterable<[string, string]>) => Array.from(entries, ([key]) => key)

@@ -1,7 +1,7 @@
 import { createNetwork, defineMap, defineWorkQueue } from 'mosaik'
 
-await using network = await createNetwork('tutorial')
-const db = network.database('shop', { consensus: 'fast' })
+await using network = await createNetwork('tutorial', { listen: [] })
+const db = network.database('shop')
 const stock = db.writer(defineMap<string, number>('stock'))
 const points = db.writer(defineMap<string, number>('points'))
 const rewards = db.writer(defineWorkQueue<{ customer: string }>('rewards'))

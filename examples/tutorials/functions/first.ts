@@ -3,9 +3,8 @@ import { createNetwork, defineFunction } from 'mosaik'
 // Both sides agree on a name, and on the types of the input, the result and the expected errors.
 const Quote = defineFunction<string, number, 'unknown symbol'>('quote')
 
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
-await using one = await createNetwork('tutorial', { listen })
-await using two = await createNetwork('tutorial', { listen, bootstrap: one.local.addresses })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 
 const prices = new Map([['ETH', 3_200]])
 one.functions.serve(Quote, (symbol) => {

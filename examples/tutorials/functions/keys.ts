@@ -3,9 +3,8 @@ import { createNetwork, defineFunction } from 'mosaik'
 const Visit = defineFunction<string, number>('visit')
 const Visitors = defineFunction<void, string[]>('visitors')
 
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
-await using one = await createNetwork('tutorial', { listen })
-await using two = await createNetwork('tutorial', { listen, bootstrap: one.local.addresses })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 
 for (const { functions } of [one, two]) {
   const visits = new Map<string, number>() // each node has its own

@@ -18,7 +18,7 @@ const Locks = defineLocks('locks')
 await using world = simWorld({ seed: 1 })
 await world.run(async () => {
   const bob = await world.node('tutorial')
-  const ann = await world.node('tutorial', { discovery: { bootstrap: bob.local.addresses } })
+  const ann = await world.node('tutorial', { bootstrap: bob.local.addresses })
   const locks = bob.collections.writer(Locks)
 
   const annsLock = await ann.collections.writer(Locks, { preference: 'observer' }).acquire('sales')

@@ -1,13 +1,9 @@
 import { createNetwork } from 'mosaik'
 import { joinMarket } from './market.ts'
 
-await using network = await createNetwork('tutorial', { zeroConfig: 'machine' })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
 const market = joinMarket(network, 'normal')
 
-async function report(): Promise<void> {
-  for await (const event of market.events()) {
-    if (event.type === 'leader') console.log(market.isLeader ? 'this matcher leads' : `leader: ${event.leader ?? 'none'}`)
-  }
+for await (const event of market.events()) {
+  if (event.type === 'leader') console.log(market.isLeader ? 'this matcher leads' : `leader: ${event.leader ?? 'none'}`)
 }
-
-await Promise.race([report(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

@@ -1,20 +1,15 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork } from 'mosaik'
 import { Fills, joinMarket } from './market.ts'
 
 const [trader = 'ann'] = process.argv.slice(2)
-await using network = await createNetwork('tutorial', { zeroConfig: 'machine' })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
 const market = joinMarket(network, 'observer') // an observer has the book and sends orders, but never votes
 const ticker = network.streams.produce(Fills)
 
 async function trade(): Promise<void> {
-  for (;;) {
-    const order = { trader, side: Math.random() < 0.5 ? 'buy' : 'sell', price: 700 + Math.round(Math.random() * 20), quantity: 5 } as const
-    const { reply: fills } = await market.execute(order, { timeout: '1m' }) // applied exactly once, whichever matcher leads
-    console.log(`${trader}: ${order.side} 5 at ${order.price}, ${fills.length} fills`)
-    for (const fill of fills) ticker.trySend(fill) // does not wait, because there may be no ticker
-    await delay(500)
-  }
+  const order = { trader, side: Math.random() < 0.5 ? 'buy' : 'sell', price: 700 + Math.round(Math.random() * 20), quantity: 5 } as const
+  const { reply: fills } = await market.execute(order, { timeout: '1m' }) // applied exactly once, whichever matcher leads
+  console.log(`${trader}: ${order.side} 5 at ${order.price}, ${fills.length} fills`)
+  for (const fill of fills) ticker.trySend(fill) // does not wait, because there may be no ticker
 }
-
-await Promise.race([trade(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C
+setInterval(() => trade().catch(console.error), 500)

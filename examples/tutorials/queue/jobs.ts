@@ -1,9 +1,3 @@
-import { createNetwork, defineWorkQueue } from 'mosaik'
-import type { Network } from 'mosaik'
+import { defineWorkQueue } from 'mosaik'
 
 export const Jobs = defineWorkQueue<{ seconds: number }>('jobs')
-
-/** Joins the network. All programs of the queue use this function. */
-export function join(): Promise<Network> {
-  return createNetwork('my-queue', { zeroConfig: 'machine' })
-}

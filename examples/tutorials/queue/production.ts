@@ -6,9 +6,8 @@ const Mails = defineWorkQueue<{ to: string }>(
   { rateLimit: { max: 100, per: '1s' }, concurrency: 20, failedRetention: { entries: 10_000, age: '14d' } },
 )
 
-// On SIGTERM, running jobs get two minutes to finish. Keep the logger in a real service.
-await using network = await createNetwork('tutorial', { closeOnSignal: { timeout: '2m' }, logger: false })
-const mails = network.collections.writer(Mails)
+await using network = await createNetwork('tutorial', { listen: [], logger: false }) // keep the logger in a real service
+const mails = network.database('shop').writer(Mails)
 
 const statuses = [429, 400] // what the mail server will answer
 const worker = mails.work(

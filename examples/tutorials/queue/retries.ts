@@ -1,9 +1,9 @@
 import { createNetwork, defineWorkQueue } from 'mosaik'
 
-const Mails = defineWorkQueue<{ to: string }, string>('mails', {}, { consensus: 'fast', attempts: 2, backoff: { initial: '50ms' } })
+const Mails = defineWorkQueue<{ to: string }, string>('mails', {}, { attempts: 2, backoff: { initial: '50ms' } })
 
-await using network = await createNetwork('tutorial', { logger: false }) // hides the warning about the failed job
-const mails = network.collections.writer(Mails)
+await using network = await createNetwork('tutorial', { listen: [], logger: false }) // hides the warning about the failed job
+const mails = network.database('shop').writer(Mails)
 
 let isServerUp = false
 mails.work(({ data }) => {

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { join, Jobs } from './jobs.ts'
+import { createNetwork } from 'mosaik'
+import { Jobs } from './jobs.ts'
 
-await using network = await join()
+const network = await createNetwork('my-queue', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const jobs = network.database('shop').writer(Jobs)
 
-network.collections.writer(Jobs).work(async ({ id, data, signal }) => {
-  console.log(`${network.local.id.slice(-6)} does ${id}`)
+jobs.work(async ({ id, data, signal }) => {
+  console.log(`${process.pid} does ${id}`)
   await delay(data.seconds * 1_000, undefined, { signal })
 })
-
-await new Promise((resolve) => process.on('SIGINT', resolve)) // until Ctrl+C

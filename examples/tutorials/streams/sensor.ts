@@ -1,18 +1,9 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork } from 'mosaik'
 import { Readings } from './readings.ts'
 
-await using network = await createNetwork('tutorial', { discovery: { bootstrap: process.argv.slice(2) } })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
 const sensor = network.local.id.slice(-6)
-console.log(`sensor ${sensor}, others can join with`, network.local.addresses[0])
+console.log(`sensor ${sensor} is running`)
 
 const producer = network.streams.produce(Readings)
-
-async function measure(): Promise<void> {
-  for (let n = 0; ; n++) {
-    await producer.send({ sensor, celsius: 20 + (n % 5) })
-    await delay(200)
-  }
-}
-
-await Promise.race([measure(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C
+setInterval(() => producer.trySend({ sensor, celsius: 20 + Math.floor(Math.random() * 5) }), 200)

@@ -5,9 +5,8 @@ const key = generateJwtKey('ES256') // stays with the issuer; producers need onl
 const friends = jwtValidator({ keys: [publicJwtKey(key)], issuers: ['tutorial'] })
 const Secrets = defineStream<string>('secrets', undefined, { producer: { requireTicket: friends } })
 
-const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
-await using one = await createNetwork('tutorial', { listen })
-await using two = await createNetwork('tutorial', { listen, discovery: { bootstrap: one.local.addresses } })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 
 const producer = one.streams.produce(Secrets)
 const consumer = two.streams.consume(Secrets)

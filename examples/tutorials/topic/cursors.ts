@@ -1,7 +1,7 @@
 import { createNetwork, defineTopic } from 'mosaik'
 
-await using network = await createNetwork('tutorial')
-const orders = network.collections.writer(defineTopic<string>('orders', undefined, { consensus: 'fast' }))
+await using network = await createNetwork('tutorial', { listen: [] })
+const orders = network.database('shop').writer(defineTopic<string>('orders'))
 
 /** Runs the billing consumer until it has handled the last order, and then stops it. */
 async function bill(): Promise<void> {

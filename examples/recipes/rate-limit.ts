@@ -1,0 +1,21 @@
+import { createNetwork, defineMap, memoryLog } from 'mosaik'
+
+await using network = await createNetwork('tutorial', { listen: [] })
+const db = network.database('limits', { storage: memoryLog() }) // these counts need no disk
+const requests = db.writer(defineMap<string, number>('requests'))
+await network.ready()
+
+const LIMIT = 2
+
+async function isAllowed(customer: string): Promise<boolean> {
+  if (requests.isOnline && (requests.get(customer) ?? 0) >= LIMIT) return false // a flood costs no writes
+  try {
+    const { result: count } = await requests.increment(customer, 1, { ttl: '1m', timeout: '1s' })
+    return count <= LIMIT
+  } catch (error) {
+    console.warn('the rate limit is unavailable, so this request passes', error)
+    return true
+  }
+}
+
+for (const customer of ['ann', 'ann', 'ann', 'bob']) console.log(customer, await isAllowed(customer))
