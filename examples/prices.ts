@@ -12,4 +12,4 @@ async function sell(): Promise<void> {
   await prices.insert(network.local.id.slice(-6), price, { timeout: '1m' }) // resolves once this node can read the write
   console.log([...prices].map(([seller, price]) => `${seller} sells at ${price}`).join(', '))
 }
-setInterval(() => sell().catch(console.error), 500)
+setInterval(() => network.isReady && sell().catch(console.error), 500)

@@ -19,4 +19,4 @@ async function sell(item: string): Promise<void> {
   })
   console.log(`took order ${result}`)
 }
-setInterval(() => sell('tea').catch(console.error), 1_000)
+setInterval(() => network.isReady && sell('tea').catch(console.error), 1_000)

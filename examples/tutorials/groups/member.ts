@@ -16,4 +16,4 @@ async function count(): Promise<void> {
   const { reply } = await group.execute(1)
   console.log(`${name}${group.isLeader ? ' (leader)' : ''} counted to ${reply}`)
 }
-setInterval(() => count().catch(console.error), 500)
+setInterval(() => network.isReady && count().catch(console.error), 500)

@@ -12,4 +12,4 @@ async function trade(): Promise<void> {
   console.log(`${trader}: ${order.side} 5 at ${order.price}, ${fills.length} fills`)
   for (const fill of fills) ticker.trySend(fill) // does not wait, because there may be no ticker
 }
-setInterval(() => trade().catch(console.error), 500)
+setInterval(() => network.isReady && trade().catch(console.error), 500)
