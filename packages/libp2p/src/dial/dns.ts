@@ -101,7 +101,7 @@ export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer
 }
 
 /**
- * Checks that a DNS server responds, by querying the name in `address`. Rejects if none does.
+ * Checks that a DNS server responds, with the system's first query for the name in `address`. Rejects if none does.
  *
  * Call this before `dns.lookup`, which cannot be cancelled. If no server responds, `dns.lookup` would keep the process
  * alive until its timeout. This function detects that case first, with a query that can be cancelled.
@@ -109,8 +109,9 @@ export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer
 export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Promise<void> {
   const [{ name: kind, value: name = '' } = { name: '' }] = address.getComponents()
   if (!kind.startsWith('dns') || (await isLocal(name))) return
+  const query = firstQuery(name, await readFile('/etc/resolv.conf', 'utf8').catch(() => ''), process.env)
   try {
-    await askDns((resolver) => resolver.resolve4(name), signal)
+    await askDns((resolver) => resolver.resolve4(query), signal)
   } catch (error) {
     signal?.throwIfAborted()
     // Fail only on a timeout, which means that no DNS server responds. Other errors, such as an unknown name, are
@@ -118,6 +119,18 @@ export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Prom
     if ((error as NodeJS.ErrnoException).code === 'ETIMEOUT')
       throw new Error(`no DNS server answers: ${(error as Error).message}`, { cause: error })
   }
+}
+
+/**
+ * Returns the name that the system's resolver queries first, by the rules of resolv.conf(5). Node's `Resolver` ignores the
+ * search list, and a cluster without outside DNS never responds to a query for a bare `service.namespace`.
+ */
+export function firstQuery(name: string, resolvConf: string, env: NodeJS.ProcessEnv): string {
+  const settings = `${resolvConf}\nsearch ${env['LOCALDOMAIN'] ?? ''}\noptions ${env['RES_OPTIONS'] ?? ''}`
+  const last = (pattern: RegExp): string | undefined => [...settings.matchAll(pattern)].at(-1)?.[1]
+  const domain = last(/^(?:search|domain)[ \t]+(\S+)/gm) ?? '.'
+  const ndots = Number(last(/^options[ \t].*\bndots:(\d+)/gm) ?? 1)
+  return domain === '.' || name.endsWith('.') || name.split('.').length > ndots ? name : `${name}.${domain}`
 }
 
 /**

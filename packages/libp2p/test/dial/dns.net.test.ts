@@ -2,8 +2,8 @@ import dns from 'node:dns/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { generateSecretKey, peerIdOf, silentLogger } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
-import { afterEach, describe, expect, it } from 'vitest'
-import { lookUp } from '../../src/dial/dns.ts'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { firstQuery, lookUp } from '../../src/dial/dns.ts'
 import { createEndpoint } from '../../src/index.ts'
 
 // `node.test` has two addresses. Nobody listens at the first one.
@@ -15,7 +15,10 @@ Object.assign(dns, {
     return name === 'dual' ? ['fd00::1', 'fe80::1'].map((address) => ({ address, family: 6 })) : found
   },
   Resolver: class {
-    resolve4 = async () => found.map(({ address }) => address)
+    resolve4 = async (name: string) => {
+      if (name === 'shop.default') throw Object.assign(new Error(`queryA ETIMEOUT ${name}`), { code: 'ETIMEOUT' })
+      return found.map(({ address }) => address)
+    }
     resolveTxt = async (name: string) => records[name] ?? Promise.reject(new Error(`queryTxt ENOTFOUND ${name}`))
   },
 })
@@ -91,6 +94,23 @@ describe('resolve', () => {
   ])('returns every address of %s', async (name, addresses) => {
     records['_dnsaddr.shop.test'] = [['dnsaddr=/dns4/shop/tcp/1/tls'], ['dnsaddr=/dns4/missing/tcp/1/tls']]
     expect(await (await start()).resolve?.(name)).toEqual(addresses)
+  })
+
+  it('finds a service with its namespace where outside names get no response', async () => {
+    vi.stubEnv('LOCALDOMAIN', 'svc.cluster.local').stubEnv('RES_OPTIONS', 'ndots:5')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    expect(await (await start()).resolve?.('shop.default:1')).toEqual(['127.0.0.2:1', '127.0.0.1:1'])
+  })
+
+  it.each([
+    ['a.b', 'search old\nsearch\tone two\n#search off\noptions ndots:2 edns0', 'a.b.one'],
+    ['a.b.c', 'search one\noptions ndots:2', 'a.b.c'],
+    ['a.b.', 'search one\noptions ndots:5', 'a.b.'],
+    ['a.b', 'search .\noptions ndots:5', 'a.b'],
+    ['a.b', 'search one', 'a.b'],
+    ['a.b', '', 'a.b'],
+  ])('checks the DNS server for %s under %j with %s', (name, resolvConf, query) => {
+    expect(firstQuery(name, resolvConf, {})).toBe(query)
   })
 
   it('tells a missing name from a failing resolver', async () => {
