@@ -5,6 +5,7 @@ import { componentLogger, type Logger, MosaikError } from '@mosaik/core'
 import type { ServiceHost } from '../host.ts'
 import { interfaceAddresses, isOutOfResources } from '../system.ts'
 import { decodeEntry, parseEntryFileName, type MachineEntry, entryFileName, networkTag, encodeEntry } from './logic/machine-entry.ts'
+import { BLIND, ownStart, processState } from './process-state.ts'
 import { PeerListeners, type PeerSource } from './source.ts'
 
 /** Interval at which the shared directory of discovery files is polled for changes, ms. */
@@ -71,7 +72,7 @@ class MachinePeers implements PeerSource {
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:machine')
     this.#listeners = new PeerListeners(this.#logger)
-    this.#me = { network: networkTag(host.networkId), peer: host.id, pid: process.pid, start: processStartOf(process.pid) ?? '' }
+    this.#me = { network: networkTag(host.networkId), peer: host.id, pid: process.pid, start: ownStart() }
     this.#serial = host.prng.uint32().toString(36)
     this.#cursor = host.prng.uint32()
   }
@@ -141,7 +142,7 @@ class MachinePeers implements PeerSource {
       if (this.#entries.size >= MAX_ENTRIES) return
       const entry = name === this.#own?.name || this.#entries.has(name) ? undefined : parseEntryFileName(name)
       if (entry === undefined) continue
-      if (processStartOf(entry.pid) !== entry.start) this.#directory.remove(name)
+      if (processState(entry) === 'ended') this.#directory.remove(name)
       else if (entry.network !== this.#me.network) this.#entries.set(name, [])
       else this.#addEntry(name, entry, decodeEntry(this.#directory.read(name), entry.peer, hosts))
     }
@@ -160,11 +161,12 @@ class MachinePeers implements PeerSource {
    * Records the file through which another node on this machine publishes its addresses. `addresses` is undefined while
    * that file is still being written.
    */
-  #addEntry(name: string, { peer, pid }: MachineEntry, addresses: readonly string[] | undefined): void {
+  #addEntry(name: string, { peer, pid, start }: MachineEntry, addresses: readonly string[] | undefined): void {
     if (addresses === undefined) return
     const hasSameKey = peer === this.#host.id
     this.#entries.set(name, hasSameKey ? [] : addresses)
     if (hasSameKey) {
+      if (processState({ pid, start }) !== 'running') return // The file may be from this node's previous run.
       this.#logger.warn(
         'process %d runs with the same secret key as this node (%s); the network treats the two as one node. Give each node its own key',
         pid,
@@ -172,9 +174,10 @@ class MachinePeers implements PeerSource {
       )
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
-      // The peer has just started, and normally it dials this node. It cannot do that if this node has no address. In
-      // that case, report the peer as discovered, so that this node dials the peer instead.
-      if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
+      // The peer has just started, and normally it dials this node. It cannot do that if this node has no address, and
+      // takes long if it must try the files of ended processes too. Then report the peer as discovered, so that this
+      // node dials the peer instead.
+      if (this.#host.addresses.value.length === 0 || start === BLIND) this.#listeners.emit(addresses)
     }
   }
 
@@ -286,31 +289,5 @@ class MachineDirectory {
         value: this.#path,
       },
     )
-  }
-}
-
-/**
- * Returns an opaque token for the start time of the process `pid`. The token tells that process apart from a later one
- * with the same pid. That works only with Linux's `/proc`; without it, all processes get the same token.
- *
- * Returns undefined if the process has ended, or if the pid belongs to another user.
- *
- * Throws if the calling process is out of file descriptors or memory. Returning undefined then could make a live
- * process look as if it had ended.
- */
-function processStartOf(pid: number): string | undefined {
-  try {
-    process.kill(pid, 0)
-  } catch {
-    return undefined // The process has ended, or its pid now belongs to another user.
-  }
-  try {
-    // In `/proc/<pid>/stat`, the command name is in parentheses and may contain any character. The process state
-    // follows the name, and the start time is 19 fields after the state.
-    const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
-    return fields[0] === 'Z' ? undefined : fields[19]
-  } catch (error) {
-    if (isOutOfResources(error)) throw error
-    return 'once'
   }
 }

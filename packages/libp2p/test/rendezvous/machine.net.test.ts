@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Endpoint, generateSecretKey, type Logger, silentLogger, uniqueId } from '@mosaik/core'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
@@ -9,7 +9,7 @@ const directory = process.env['MOSAIK_MACHINE_DIR']!
 const entries = (): string[] => readdirSync(directory)
 
 afterEach(() => {
-  vi.unstubAllEnvs()
+  vi.unstubAllEnvs().unstubAllGlobals().restoreAllMocks()
   rmSync(directory, { recursive: true, force: true })
 })
 
@@ -67,6 +67,40 @@ it('warns two nodes that have the same key', async () => {
   await start('machine', { secretKey, logger: second.logger })
   await eventually('both are warned', () => first.warnings.length > 0 && second.warnings.length > 0)
   for (const { warnings } of [first, second]) expect(warnings).toEqual([expect.stringMatching(`same secret key.*${process.pid} ${id}`)])
+})
+
+function failKill(code: string): void {
+  vi.spyOn(process, 'kill').mockImplementation(() => {
+    throw Object.assign(new Error(code), { code })
+  })
+}
+
+function replaceStart(token: string): void {
+  for (const name of entries()) renameSync(join(directory, name), join(directory, name.split('.').with(3, token).join('.')))
+}
+
+const beDenoWithoutRun = (): void => void vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state: 'prompt' }) } })
+
+it.each([
+  ['it may not be signalled', true, () => failKill('EPERM')],
+  ['the runtime would ask for permission', true, () => (beDenoWithoutRun(), failKill('ESRCH'))],
+  ['it could not read its start time', true, () => replaceStart('once')],
+  ['it has ended', false, () => failKill('ESRCH')],
+  ['its pid was reused', process.platform !== 'linux', () => replaceStart('1')],
+])('the file of a process is kept when %s: %s', async (_, isKept, arrange) => {
+  const { id } = await start('machine')
+  arrange()
+  const [name] = entries()
+  const shown = shownTo(await start('machine'))
+  expect([entries().includes(name!), shown.has(id)]).toEqual([isKept, isKept])
+})
+
+it('does not warn of its own key in a file whose process it cannot check', async () => {
+  const [secretKey, { logger, warnings }] = [generateSecretKey(), listening()]
+  await start('machine', { secretKey })
+  beDenoWithoutRun()
+  await start('machine', { secretKey, logger })
+  expect(warnings).toEqual([])
 })
 
 it('stays out of the public DHT without an error if the variable forbids it', async () => {
