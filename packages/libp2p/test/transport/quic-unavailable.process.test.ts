@@ -11,9 +11,17 @@ const HIDDEN = `
       return next(specifier, context)
     },
   })`
-const PROGRAM = `${HIDDEN}
+/** Simulates a system on which the binary loads, but cannot listen. */
+const refusing = (message: string): string => `
+  import { loadNative } from '../../src/transport/quic/native.ts'
+  loadNative().Server = function () { throw new Error('${message}') }`
+const PROGRAM = `
+  const probe = process.getBuiltinModule('net').createServer()
+  await new Promise((resolve) => probe.listen(0, '127.0.0.1', resolve))
+  const { port } = probe.address()
+  await probe[Symbol.asyncDispose]()
   const { createEndpoint } = await import('@mosaik/libp2p')
-  const [tcp, quic] = ['/ip4/127.0.0.1/tcp/0', '/ip4/127.0.0.1/udp/0/quic-v1']
+  const [tcp, quic] = ['/ip4/127.0.0.1/tcp/' + port, '/ip4/127.0.0.1/udp/0/quic-v1']
   for (const listen of [[tcp], [quic], [quic, tcp]]) {
     try {
       await using endpoint = await createEndpoint('quic-unavailable-test', { listen })
@@ -23,9 +31,14 @@ const PROGRAM = `${HIDDEN}
     }
   }`
 
-it('without a binary for QUIC nodes listen on TCP, and are told what is missing for QUIC', async () => {
-  const args = ['--conditions=@mosaik/source', '--input-type=module', '--eval', PROGRAM]
+it.each([
+  ['is missing', HIDDEN, [], 'ERR_QUIC_UNAVAILABLE\nlistens 2', /^.*listening without QUIC: .*install it.*\n$/],
+  ['is forbidden', '', ['--no-addons'], 'ERR_QUIC_UNAVAILABLE\nlistens 2', /^.*listening without QUIC: .*--allow-addons.*\n$/],
+  ['gets no socket', refusing('Not supported (os error 95)'), [], 'ERR_LISTEN\nlistens 2', /^.*without QUIC: .*Not supported.*\n$/],
+  ['finds its port in use', refusing('Address already in use (os error 98)'), [], 'ERR_LISTEN\nERR_LISTEN', /^$/],
+])('nodes on TCP, on QUIC and on both, when the binary for QUIC %s', async (_, setup, flags, outcomes, warning) => {
+  const args = [...flags, '--conditions=@mosaik/source', '--input-type=module', '--eval', setup + PROGRAM]
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname })
-  expect(stdout).toBe('listens 2\nERR_QUIC_UNAVAILABLE\nlistens 2\n')
-  expect(stderr).toMatch(/^.*listening without QUIC: .*\n$/)
+  expect(stdout).toBe(`listens 2\n${outcomes}\n`)
+  expect(stderr).toMatch(warning)
 })

@@ -25,8 +25,6 @@ export interface QuicLimits {
   /** Receive windows per stream and per connection, bytes. */
   readonly streamBytes: number
   readonly connectionBytes: number
-  /** Kernel buffers of a socket, bytes. */
-  readonly socketBytes: number
   /**
    * Number of new handshakes that a listener is ready to start at any time. The native QUIC binding needs one pending
    * accept call per handshake. The listener therefore keeps this many spare calls pending, in addition to one for each
@@ -48,7 +46,6 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
   streams: 1024,
   streamBytes: 2 * 1024 * 1024,
   connectionBytes: 16 * 1024 * 1024,
-  socketBytes: 4 * 1024 * 1024,
   handshakes: 16,
   maxHandshakes: 1024,
 })

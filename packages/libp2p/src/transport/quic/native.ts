@@ -1,6 +1,5 @@
 import { createRequire } from 'node:module'
 import { MosaikError } from '@mosaik/core'
-import type { ResolvedOptions } from '../../options.ts'
 
 // Types for the parts of the native binding of `@chainsafe/libp2p-quic` (quinn through napi) that are used here.
 
@@ -92,7 +91,7 @@ export function binaryNames(platform: string, arch: string): readonly string[] {
 
 let loaded: Native | undefined
 
-/** Loads the native binary for this platform. Throws `ERR_QUIC_UNAVAILABLE`, naming the missing package. */
+/** Loads the native binary for this platform. Throws `ERR_QUIC_UNAVAILABLE`, naming the cause. */
 export function loadNative(platform: string = process.platform, arch: string = process.arch): Native {
   if (loaded !== undefined && platform === process.platform && arch === process.arch) return loaded
   const names = binaryNames(platform, arch)
@@ -100,38 +99,24 @@ export function loadNative(platform: string = process.platform, arch: string = p
     throw unavailable(`there is no QUIC binary for ${platform} ${arch}; listen on TCP instead: listen: ['/ip4/0.0.0.0/tcp/0']`)
   }
   const load = createRequire(import.meta.url)
-  const failures: unknown[] = []
+  const failures: NodeJS.ErrnoException[] = []
   for (const name of names) {
     try {
       return (loaded = load(`${PACKAGE}-${name}`) as Native)
     } catch (error) {
-      failures.push(error)
+      failures.push(error as Error)
     }
   }
   const packages = names.map((name) => `${PACKAGE}-${name}`).join(' or ')
-  throw unavailable(
-    `QUIC on ${platform} ${arch} needs ${packages}, which could not be loaded; install it beside the program or its bundle, or listen only on TCP`,
-    new AggregateError(failures),
-  )
+  const problem = `QUIC on ${platform} ${arch} needs ${packages}, which could not be loaded`
+  throw unavailable(`${problem}${adviceFor(failures)}, or listen only on TCP`, new AggregateError(failures))
+}
+
+function adviceFor(failures: readonly NodeJS.ErrnoException[]): string {
+  const failure = failures.find(({ code }) => code !== 'MODULE_NOT_FOUND')
+  if (failure === undefined) return '; install it beside the program or its bundle'
+  const advice = failure.code === 'ERR_DLOPEN_DISABLED' ? 'start Node with --allow-addons and without --no-addons' : 'correct that'
+  return ` (${failure.message.replaceAll(/\s+/g, ' ')}); ${advice}`
 }
 
 const unavailable = (message: string, cause?: unknown): MosaikError => new MosaikError('ERR_QUIC_UNAVAILABLE', message, { cause })
-
-/**
- * Falls back to TCP if QUIC's native binary is missing. It then removes the QUIC addresses from `listen`, and logs a
- * warning.
- *
- * The fallback needs a TCP address in `listen`. Without one, the options are returned unchanged, and the endpoint later
- * fails to start with `ERR_QUIC_UNAVAILABLE`.
- */
-export function withoutUnavailableQuic(options: ResolvedOptions): ResolvedOptions {
-  const listen = options.listen.filter((address) => !address.includes('/quic-v1'))
-  if (listen.length === options.listen.length || !listen.some((address) => address.includes('/tcp/'))) return options
-  try {
-    loadNative()
-    return options
-  } catch (error) {
-    options.logger.warn('listening without QUIC: %s', (error as Error).message)
-    return { ...options, listen }
-  }
-}

@@ -208,8 +208,9 @@ class QuicTransport implements Transport, OwnQuic {
         maxConcurrentStreamLimit: limits.streams,
         maxStreamData: limits.streamBytes,
         maxConnectionData: limits.connectionBytes,
-        receiveBufferSize: limits.socketBytes,
-        sendBufferSize: limits.socketBytes,
+        // The binding requires these two sizes but ignores them, so a socket has the system's default buffers.
+        receiveBufferSize: limits.streamBytes,
+        sendBufferSize: limits.streamBytes,
       })
     this.#native = { binding, dialer: configWith(limits.keepAliveMs), acceptor: configWith(limits.acceptorKeepAliveMs) }
     return this.#native

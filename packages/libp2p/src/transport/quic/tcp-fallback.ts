@@ -1,0 +1,29 @@
+import { MosaikError } from '@mosaik/core'
+import type { ResolvedOptions } from '../../options.ts'
+import { loadNative } from './native.ts'
+
+/** `EADDRINUSE` and `EADDRNOTAVAIL` as the binding reports them on macOS, Linux and Windows. */
+const WRONG_ADDRESS = /\(os error (?:48|49|98|99|10048|10049)\)/
+
+/**
+ * Calls `start`. If QUIC's binary does not load, or the system refuses its socket, the node starts without its QUIC
+ * addresses and logs a warning. That needs a TCP address in `listen`. A port in use or a foreign address remains an error.
+ */
+export async function withTcpFallback<T>(options: ResolvedOptions, start: (options: ResolvedOptions) => Promise<T>): Promise<T> {
+  const listen = options.listen.filter((address) => !address.includes('/quic-v1'))
+  if (listen.length === options.listen.length || !listen.some((address) => address.includes('/tcp/'))) return start(options)
+  try {
+    loadNative()
+    return await start(options)
+  } catch (error) {
+    if (!isQuicUnusable(error)) throw error
+    const started = await start({ ...options, listen })
+    options.logger.warn('listening without QUIC: %s', error.message)
+    return started
+  }
+}
+
+function isQuicUnusable(error: unknown): error is MosaikError {
+  if (MosaikError.is(error, 'ERR_QUIC_UNAVAILABLE')) return true
+  return MosaikError.is(error, 'ERR_LISTEN') && error.message.includes('/quic-v1') && !WRONG_ADDRESS.test(error.message)
+}
