@@ -1,8 +1,8 @@
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
-import { type Connection, type PeerId as Libp2pPeerId, start, stop } from '@libp2p/interface'
+import { type Connection, type PeerId as Libp2pPeerId, start, stop, type Stream } from '@libp2p/interface'
 import type { PeerId } from '@mosaik/core'
 import { componentsOf, type ServiceHost, withOverrides } from '../host.ts'
-import { MAX_RELAYED, STOP_PROTOCOL } from './transport.ts'
+import { MAX_RELAYED } from './transport.ts'
 
 /**
  * Limits of one relay.
@@ -36,10 +36,6 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
         () => true,
       )
   }
-  const isFull = (): boolean => {
-    const streams = host.libp2p.getConnections().flatMap((connection) => connection.streams)
-    return streams.filter(({ protocol, direction }) => protocol === STOP_PROTOCOL && direction === 'outbound').length >= limits.connections
-  }
   const verified = (peer = ''): Connection[] => [host.connection(peer as PeerId)].filter((connection) => connection !== undefined)
   const components = componentsOf(host.libp2p)
   const server = circuitRelayServer({
@@ -58,12 +54,13 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
     connectionManager: withOverrides(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
     connectionGater: {
       denyInboundRelayReservation: denied,
-      denyOutboundRelayedConnection: async (asking) => isFull() || denied(asking),
+      denyOutboundRelayedConnection: denied,
     },
     logger: components.logger,
   })
   const slots = createSlots(limits.slots)
   Object.assign(server, { reservationStore: slots })
+  limitConnections(server as unknown as StopDialer, host, limits.connections)
   await start(server)
   const remove = host.onLost((peer) => slots.removeReservation(peer))
   return {
@@ -71,6 +68,33 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
       remove()
       await stop(server)
     },
+  }
+}
+
+/** The method with which libp2p's relay server opens the stream to a destination. Without a stream, it refuses the request. */
+interface StopDialer {
+  stopHop(...args: unknown[]): Promise<Stream | undefined>
+}
+
+/** Limits the relayed connections. Those that are still opening count too, since many requests may arrive at once. */
+function limitConnections(server: StopDialer, host: ServiceHost, max: number): void {
+  const open = server.stopHop.bind(server)
+  const relayed = new WeakSet<Stream>()
+  let opening = 0
+  server.stopHop = async (...args) => {
+    const carried = host.libp2p.getConnections().flatMap(({ streams }) => streams.filter((stream) => relayed.has(stream)))
+    if (carried.length + opening >= max) {
+      host.logger.debug('the relay refused a connection, because it carries its maximum of %d', max)
+      return undefined
+    }
+    opening++
+    try {
+      const stream = await open(...args)
+      if (stream !== undefined) relayed.add(stream)
+      return stream
+    } finally {
+      opening--
+    }
   }
 }
 

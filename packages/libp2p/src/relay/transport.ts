@@ -9,7 +9,7 @@ export const MAX_RELAYED = 1_024
  * Protocol by which a relay delivers an inbound connection to a node with a reservation. The relay opens one stream per
  * connection.
  */
-export const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'
+const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'
 
 /** libp2p's relay transport, including the members that its interface does not declare. */
 interface StockTransport extends Transport, Startable {

@@ -38,14 +38,17 @@ function takeSlot(host: ServiceHost, relay: string): RelayClient {
   return client
 }
 
-test('one node has more than 64 connections through one relay', async () => {
-  const { relay, holder } = await relayed()
+test('one node has more than 64 connections through one relay, whose limit holds for simultaneous dials', async () => {
+  const { relay, holder } = await relayed({ slots: 1, connections: 70 })
   const node = await createNode(resolveOptions({ listen: [], logger: silentLogger }), { transports: [circuitTransport] })
   await node.libp2p.start()
   cleanups.push(async () => node.libp2p.stop())
   const signal = AbortSignal.timeout(20_000 * TIME_FACTOR)
-  await Promise.all(Array.from({ length: 70 }, () => node.dial(`${relay}/p2p-circuit/p2p/${holder.id}`, signal)))
+  const dial = () => node.dial(`${relay}/p2p-circuit/p2p/${holder.id}`, signal)
+  await Promise.allSettled(Array.from({ length: 80 }, dial))
   expect(node.libp2p.getConnections(holder.libp2p.peerId)).toHaveLength(70)
+  await node.libp2p.getConnections(holder.libp2p.peerId)[0]!.close()
+  await expect.poll(async () => (await dial()).status).toBe('open')
 })
 
 test('a relay refuses the slot and the connection beyond its limits, and gives them when there is room', async () => {
@@ -60,7 +63,7 @@ test('a relay refuses the slot and the connection beyond its limits, and gives t
   const dialer = await start()
   const dial = (): Promise<unknown> => dialer.libp2p.dial(multiaddr(`${relay}/p2p-circuit/p2p/${holder.id}`), { force: true })
   await dial()
-  await expect(dial()).rejects.toThrow(/PERMISSION_DENIED/)
+  await expect(dial()).rejects.toThrow(/CONNECTION_FAILED/)
 
   await holder.libp2p.stop()
   await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
