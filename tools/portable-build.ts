@@ -114,15 +114,15 @@ export function launcher(program: string): string {
 }
 
 /**
- * Returns code that runs `refuse`, with `message` in scope, on Bun and on an older Node. Deno is exempt, because the
+ * Returns code that runs `refuse`, with `message` in scope, on an older Node or Bun. Deno is exempt, because the
  * Node version that it reports says little about its features.
  */
 function runtimeCheck(refuse: string): string {
   return `{
   const { bun, deno, node } = (globalThis.process || {}).versions || {}
-  if (bun || (!deno && parseInt(node) < ${OLDEST_NODE})) {
-    const found = bun ? 'Bun ' + bun + '; run the program with node' : 'Node ' + node + '; upgrade Node'
-    const message = 'mosaik needs Node ${OLDEST_NODE} or newer, but this is ' + found
+  if (bun ? /^(0|1\\.[0-4])\\./.test(bun) : !deno && parseInt(node) < ${OLDEST_NODE}) {
+    const [name, oldest] = bun ? ['Bun', '1.5'] : ['Node', '${OLDEST_NODE}']
+    const message = 'mosaik needs ' + name + ' ' + oldest + ' or newer, but this is ' + name + ' ' + (bun || node) + '; upgrade ' + name
     ${refuse}
   }
 }`

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Provides what `pnpm test:system` needs on Debian: Deno, bundlers and promtool, and as root the tools for NATs and a browser.
-# `--campaign` adds more runtimes, and the emulator, TPM, shell, kernel and firmware of the boot test.
+# Provides what `pnpm test:system` needs on Debian: Bun, Deno, bundlers and promtool, and as root the tools for NATs and a browser.
+# `--campaign` adds more runtimes and platforms, and the emulator, TPM, shell, kernel and firmware of the boot test.
 set -eu
 case "$*" in
   '') emulator= ;;
-  --campaign) emulator='qemu-system-x86 swtpm' ;;
+  --campaign) emulator='qemu-system-x86 swtpm debootstrap' ;;
   *) echo "usage: $0 [--campaign]" >&2 && exit 2 ;;
 esac
 if [ "$(id -u)" = 0 ]; then
@@ -12,6 +12,9 @@ if [ "$(id -u)" = 0 ]; then
   DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables chromium $emulator >/dev/null
 fi
 "$(dirname "$0")/toolchains.sh" "$@"
+if [ -n "$emulator" ]; then
+  "$(dirname "$0")/platforms/install.sh" || echo 'the campaign will leave out the platforms that could not be installed' >&2
+fi
 directory=$(dirname "$0")/../node_modules/.cache/boot
 mkdir -p "$directory"
 cd "$directory"

@@ -29,7 +29,7 @@ export const COMMANDS: readonly Command[] = [
   },
   ...[
     'npx esbuild main.ts --bundle --platform=node --outfile=main.cjs',
-    'deno run --allow-net --allow-env --allow-read --allow-sys --allow-ffi main.ts',
+    'deno run --allow-net --allow-env --allow-read --allow-write --allow-sys --allow-ffi main.ts',
     'NODE_OPTIONS=--experimental-vm-modules npx jest',
   ].map((command) => ({ command, elsewhere: 'tools/test/install.process.test.ts' })),
   { command: 'npx -y pnpm@12 demo', elsewhere: 'apps/orderbook/test/demo.smoke.test.ts' },

@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import about from '../../package.json' with { type: 'json' }
+import { checkPlatform } from '../platforms/check.ts'
+import { BUN } from '../platforms/platforms.ts'
 import type { Project, Projects } from '../projects.ts'
 import { COMMANDS } from './commands.ts'
 import { canRun } from './prerequisite.ts'
@@ -45,6 +47,7 @@ export function describeToolchains(projects: Projects, project: Project, which: 
     })
     itBundles(projects, project)
     itRunsOnDeno(project)
+    it('Bun passes the platform check', async () => void (await checkPlatform(BUN, project)))
     itRunsInJest(project)
     itReloads(project)
     if (which === 'documented') return
@@ -78,12 +81,12 @@ function itRefusesRuntimes(project: Project): void {
     .map((entry) => join('mosaik', entry))
 
   describe.each([
-    ['node-18/bin/node', ['import'], 'Node 18.20.8; upgrade Node'], // Node 18 cannot require() an ES module.
-    ['node-22/bin/node', ['import', 'require'], 'Node 22.24.0; upgrade Node'],
-    ['@oven/bun-linux-x64/bin/bun', ['import', 'require'], 'Bun 1.5.0; run the program with node'],
-  ])('%s', (path, loaders, found) => {
+    ['node-18/bin/node', ['import'], 'Node 24', 'Node 18.20.8; upgrade Node'], // Node 18 cannot require() an ES module.
+    ['node-22/bin/node', ['import', 'require'], 'Node 24', 'Node 22.24.0; upgrade Node'],
+    ['bun-old/bin/bun', ['import', 'require'], 'Bun 1.5', 'Bun 1.3.0; upgrade Bun'],
+  ])('%s', (path, loaders, oldest, found) => {
     const runtime = join(TOOLS, path)
-    const sentence = `mosaik needs Node 24 or newer, but this is ${found}\n`
+    const sentence = `mosaik needs ${oldest} or newer, but this is ${found}\n`
 
     it.each(loaders)('%s of every entry names the cause', async (loader) => {
       const loads = entries.map((entry) => `try { await ${loader}('${entry}') } catch (error) { console.log(error.message) }`)

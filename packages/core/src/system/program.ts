@@ -24,11 +24,12 @@ function describe(): ProgramInfo {
   const file = programFile()
   const manifest = file === undefined ? undefined : manifestOf(file)
   const [host = ''] = systemHostName().split('.')
+  const runtime = ['bun', 'deno'].find((name) => name in process.versions) ?? 'node'
   return Object.freeze({
     label: `${part(nameOf(file, manifest?.name))}@${part(host)}`,
     version: manifest?.version,
     mosaik: MOSAIK_VERSION,
-    platform: `${process.platform} ${process.arch}, node ${process.versions.node}`,
+    platform: `${process.platform} ${process.arch}, ${runtime} ${process.versions[runtime]}`,
   })
 }
 
