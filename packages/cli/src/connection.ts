@@ -1,4 +1,5 @@
 import { secretOfTexts } from '@mosaik/core'
+import { strayCharacters } from '@mosaik/core/internal'
 import { createNetwork, type Logger, type Network, type NetworkOptions, randomId, secretKey } from '@mosaik/node'
 import type { ConnectionOptions } from './flags.ts'
 import { type HealthServer, serveHealth } from './health.ts'
@@ -56,6 +57,9 @@ export async function openConnection(
   overrides: NetworkOptions = {},
 ): Promise<Connection> {
   const flags = networkOptionsOf(options)
+  const stray = strayCharacters(options.secret ?? '')
+  if (stray !== undefined)
+    logger.warn("the node's secret (MOSAIK_SECRET) %s, and is used as it is; correcting it changes the peer id", stray)
   const network = await createNetwork(options.networkId ?? randomId(), {
     logger,
     signal,

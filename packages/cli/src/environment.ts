@@ -76,7 +76,8 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     // An empty variable normally counts as unset. The network secret is an exception, because an unset secret would let
     // any node join. Keep an empty secret as the option's value, so that validation rejects it later.
     const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
-    const variable = variables.find((name) => (env[name] ?? '') !== '') ?? empty
+    const filled = Array.isArray(option.defaultValue) && option.defaultValue.length === 0 ? /[^\s,]/ : /./s // a list needs an item
+    const variable = variables.find((name) => filled.test(env[name] ?? '')) ?? empty
     if (variable === undefined) continue
     const text = env[variable] ?? ''
     try {

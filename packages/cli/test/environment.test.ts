@@ -62,3 +62,8 @@ it.each(['mosaik', 'mosaik-bootstrap'])('%s reads its peers from MOSAIK_BOOTSTRA
 it('MOSAIK_DATA_DIR is not a stray variable', () => {
   expect(parse('mosaik-data', { MOSAIK_DATA_DIR: 'data' }).printed).toBe('')
 })
+
+it.each([' ', '\r', ','])('a MOSAIK_PEERS of %j does not hide MOSAIK_BOOTSTRAP', (blank) => {
+  const env = { MOSAIK_PEERS: blank, MOSAIK_BOOTSTRAP: '127.0.0.1:1' }
+  expect(parseProgram({ name: 'app', description: '' }, [], env).options.peers).toHaveLength(1)
+})

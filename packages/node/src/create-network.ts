@@ -6,7 +6,7 @@ import { createEndpoint } from '@mosaik/libp2p'
 import type { EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
-import { ignoredVariables, withEnvironment, withGroupVariables } from './environment.ts'
+import { ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'
 import { memoryLimits } from './memory-limit.ts'
 import { warnIfNoPeers } from './warn-no-peers.ts'
 import { buildNetwork } from './network.ts'
@@ -54,6 +54,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
     warnUnknownOptions(endpoint.logger, NETWORK, given)
     for (const line of ignoredVariables(env ?? systemEnvironment(), env !== undefined, Boolean(options.secret)))
       endpoint.logger.warn('%s', line)
+    for (const line of suspectSettings(name, options, systemEnvironment())) endpoint.logger.warn('%s', line)
     const layers = {
       discovery,
       streams,

@@ -1,4 +1,5 @@
 import { check, editDistance, secretOfTexts } from '@mosaik/core'
+import { strayCharacters } from '@mosaik/core/internal'
 import { memoryLimitOf } from './memory-limit.ts'
 import { withDefaults } from './options.ts'
 import type { Environment, NetworkOptions } from './types.ts'
@@ -36,7 +37,7 @@ export function withEnvironment(options: NetworkOptions, env: Environment): Netw
     dataDir: env['MOSAIK_DATA_DIR'] || undefined,
     secret: options.secret ?? secretOfTexts(env[SECRET], env[PREVIOUS_SECRET]),
   }
-  const bootstrap = [options.bootstrap ?? [], list(env['MOSAIK_PEERS'] ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP')].flat()
+  const bootstrap = [options.bootstrap ?? [], list(list('MOSAIK_PEERS').length > 0 ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP')].flat()
   return { ...withDefaults(withGroupVariables(options, env), fromEnvironment), bootstrap }
 }
 
@@ -90,4 +91,27 @@ export function ignoredVariables(env: Environment, isRead: boolean, hasSecret: b
     const meant = VARIABLES.find((known) => editDistance(name.toUpperCase(), known) <= MAX_TYPOS)
     return meant === undefined ? [] : [`the environment variable ${name} is not read; did you mean ${meant}?`]
   })
+}
+
+/** Returns a warning for each setting that accepts any text, and seems to have stray characters. The options must be valid. */
+export function suspectSettings(name: string, { dataDir, secret = false }: NetworkOptions, env: Environment): readonly string[] {
+  const warn = (subject: string, value: string | Uint8Array | false | undefined, advice: string): string[] => {
+    const text = typeof value === 'object' ? new TextDecoder('utf-8', { ignoreBOM: true }).decode(value) : value
+    // Random bytes may end with a line break by chance.
+    const stray = text && !text.includes('\ufffd') && strayCharacters(text)
+    return stray ? [`${subject} ${stray}, and is used as it is; ${advice}`] : []
+  }
+  const [current, previous] = [secret].flat()
+  const apart = 'only nodes with exactly the same characters'
+  return [
+    warn("the network's name", name, `${apart} connect. Correct it on all nodes`),
+    warn(`the network secret (${SECRET})`, current, `${apart} connect. Correct it on all nodes, or rotate it`),
+    warn(`the previous network secret (${PREVIOUS_SECRET})`, previous, `it admits ${apart}`),
+    warn(
+      `the data directory ${JSON.stringify(dataDir)} (MOSAIK_DATA_DIR)`,
+      dataDir,
+      'the data is probably outside the intended volume. Stop the node, move the data and correct the path',
+    ),
+    warn('MOSAIK_MACHINE_DIR', env['MOSAIK_MACHINE_DIR'], `${apart} find each other. Correct the path`),
+  ].flat()
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ignoredVariables, withEnvironment } from '../src/environment.ts'
+import { ignoredVariables, suspectSettings, withEnvironment } from '../src/environment.ts'
 
 const ENV = {
   MOSAIK_BOOTSTRAP: 'shop:4001, 10.0.0.7:4001,',
@@ -57,4 +57,26 @@ it.each([
 it('MOSAIK_COMPATIBLE_WITH completes the option groups', () => {
   expect(withEnvironment({ groups: { quorum: 2 } }, { MOSAIK_COMPATIBLE_WITH: '0.5' }).groups).toEqual({ quorum: 2, compatibleWith: '0.5' })
   expect(() => withEnvironment({}, { MOSAIK_COMPATIBLE_WITH: '0.4' })).toThrow('MOSAIK_COMPATIBLE_WITH is "0.4"')
+})
+
+it.each([' ', '\r', ','])('a MOSAIK_PEERS of %j does not hide MOSAIK_BOOTSTRAP', (blank) => {
+  expect(withEnvironment({}, { MOSAIK_PEERS: blank, MOSAIK_BOOTSTRAP: 'a:1' }).bootstrap).toEqual(['a:1'])
+})
+
+it.each([
+  ['sesame\n', 'line break'],
+  ['sesame\r', 'line break'],
+  ['sesame ', 'white space'],
+  ['\ufeffsesame', 'byte order mark'],
+  ['"sesame"', 'quotes'],
+  ['sesame # production', 'comment'],
+  ...['${sesame}', '$sesame', '/data/$(sesame)', '%sesame%', '{{ .sesame }}', '~/sesame'].map((text) => [text, 'not expanded']),
+])('warns of the setting %j, and quotes only a path', (text, sign) => {
+  const warnings = suspectSettings(text, { dataDir: text, secret: [text, Buffer.from(text)] }, { MOSAIK_MACHINE_DIR: text })
+  expect(warnings).toEqual(Array(5).fill(expect.stringContaining(sign)))
+  expect(warnings.filter((line) => line.includes('sesame'))).toEqual([expect.stringContaining('MOSAIK_DATA_DIR')])
+})
+
+it('does not warn of ordinary settings or random bytes', () => {
+  expect(suspectSettings('my app', { dataDir: 'C:\\My Data\\a$', secret: ['pa$word#1%', Uint8Array.of(0xff, 10)] }, {})).toEqual([])
 })
