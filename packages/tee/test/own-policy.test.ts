@@ -29,6 +29,12 @@ describe.each([
     for (const register of program) expect(await refusalFor(policy, peerWith(register))).toMatchObject({ reason: 'wrong-measurement' })
   })
 
+  it("verifies a mock with the collateral of the vendor's other mocks", async () => {
+    const [policy, verifier] = [await ownPolicy(provider, { roots }), peerWith(other)]
+    for (const peer of [verifier, peerWith(other)])
+      expect(await refusalFor(policy, { ...peer, collateral: verifier.collateral })).toBeUndefined()
+  })
+
   it('gives the guests of one program the same signature, so that they form one group', async () => {
     const policies = await Promise.all([provider, peerWith(other).provider].map((each) => ownPolicy(each, { roots })))
     expect(new Set(policies.map((policy) => teeValidator(policy).signature)).size).toBe(1)

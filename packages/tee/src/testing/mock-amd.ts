@@ -1,4 +1,4 @@
-import { sign } from 'node:crypto'
+import { createECDH, createHmac, createPrivateKey, sign } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { systemPrng } from '@mosaik/core/system'
 import type { SnpCollateral, SnpMeasurements } from '../types.ts'
@@ -24,8 +24,8 @@ export interface AmdChanges {
 /** A mock SEV-SNP machine, certified by the mock vendor. */
 export interface AmdMachine {
   report(reportData: Uint8Array, measurements?: Partial<SnpMeasurements>): Uint8Array
-  /** Returns collateral as the vendor's service would, valid for 30 days from `issued`. */
-  collateral(issued: number): Required<SnpCollateral>
+  /** Returns collateral as the vendor's service would, valid for 30 days from `issued`. Default chip: this machine's. */
+  collateral(issued: number, chipId?: Uint8Array): Required<SnpCollateral>
   /** Revokes the CA that certifies the vendor's machines, by adding it to all later revocation lists. */
   revoke(): void
 }
@@ -36,6 +36,7 @@ const NAMES: Readonly<Record<AmdRole, string>> = { root: 'ARK-Milan', authority:
 const SERIALS: Readonly<Record<AmdRole, number>> = { root: 1, authority: 2, machine: 0 }
 const AMD = '1.3.6.1.4.1.3704.1'
 const SIGNED_BYTES = 0x2a0
+const CHIP_ID = 0x1a0
 const TCB = { bootloader: 4, tee: 1, snp: 24, microcode: 219 } as const
 /** Offsets of the registers in a report. */
 const OFFSETS: Readonly<Record<keyof SnpMeasurements, number>> = {
@@ -53,7 +54,8 @@ export function createAmdVendor(now: number, changes: AmdChanges = {}): AmdVendo
 }
 
 export function createAmdMachine({ root, keys }: AmdVendor, now: number, changes: AmdChanges = {}): AmdMachine {
-  const [key, chipId] = [newKey('P-384'), systemPrng.bytes(64)]
+  const chipId = systemPrng.bytes(64)
+  const key = chipKey(keys.authority, chipId)
   const certificate = certify('machine', key, keys.authority, now, { changes, chipId })
   const chain = pem(certify('authority', keys.authority, keys.root, now, { changes })) + pem(root)
   const serials: number[] = []
@@ -66,13 +68,33 @@ export function createAmdMachine({ root, keys }: AmdVendor, now: number, changes
       report.set(signature.subarray(48).reverse(), SIGNED_BYTES + 72)
       return Uint8Array.from(report)
     },
-    collateral: (issued) => {
+    collateral: (issued, chip = chipId) => {
       const fields = { issuer: NAMES.root, thisUpdate: issued, nextUpdate: issued + 30 * DAY, serials: [...serials], signer: keys.root }
       changes.list?.(fields)
-      return { key: certificate, chain, crl: writeList(fields) }
+      const isOwn = Buffer.compare(chip, chipId) === 0
+      const certified = isOwn
+        ? certificate
+        : certify('machine', chipKey(keys.authority, chip), keys.authority, now, { changes, chipId: chip })
+      return { key: certified, chain, crl: writeList(fields) }
     },
     revoke: () => void serials.push(SERIALS.authority),
   }
+}
+
+export function chipIdOf(report: Uint8Array): Uint8Array {
+  return report.subarray(CHIP_ID, CHIP_ID + 64)
+}
+
+/** Derives a chip's key from its id, so that every mock of the vendor can certify every chip, as AMD's service does. */
+function chipKey(authority: KeyObject, chipId: Uint8Array): KeyObject {
+  const secret = createHmac('sha384', authority.export({ format: 'jwk' }).d as string)
+    .update(chipId)
+    .digest()
+  const curve = createECDH('secp384r1')
+  curve.setPrivateKey(secret)
+  const point = curve.getPublicKey()
+  const [x, y] = [point.toString('base64url', 1, 49), point.toString('base64url', 49)]
+  return createPrivateKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-384', x, y, d: secret.toString('base64url') } })
 }
 
 function certify(
@@ -112,7 +134,7 @@ function writeReport(reportData: Uint8Array, measurements: Partial<SnpMeasuremen
   for (const [register, value] of Object.entries(measurements)) report.write(value, OFFSETS[register as keyof SnpMeasurements], 'hex')
   report.set(tcb, 0x180)
   report.set([0x19, 0x01], 0x188)
-  report.set(chipId, 0x1a0)
+  report.set(chipId, CHIP_ID)
   report.set(tcb, 0x1e0)
   return report
 }

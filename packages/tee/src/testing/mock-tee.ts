@@ -4,7 +4,7 @@ import { checkNames, checkRegisters } from '../logic/options.ts'
 import { SNP_REGISTERS, TDX_REGISTERS } from '../logic/policy.ts'
 import type { Collateral, CollateralLookup, QuoteProvider, SnpMeasurements, TdxMeasurements } from '../types.ts'
 import { keyBytes, keyFrom } from './der.ts'
-import { createAmdMachine, createAmdVendor } from './mock-amd.ts'
+import { chipIdOf, createAmdMachine, createAmdVendor } from './mock-amd.ts'
 import { createIntelMachine, createIntelVendor } from './mock-intel.ts'
 
 /**
@@ -47,7 +47,7 @@ interface Machine {
   readonly root: Uint8Array
   readonly vendor: Uint8Array
   report(reportData: Uint8Array): Uint8Array
-  collateral(issued: number): Collateral
+  collateral(issued: number, chipId?: Uint8Array): Collateral
   revoke(): void
 }
 
@@ -59,7 +59,13 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
   const now = check.integer('now', options.now, { default: systemClock.now() })
   const machine = (platform === 'tdx' ? tdxMachine : snpMachine)(options, now)
   let issued = now - DAY
-  let collateral: Collateral | undefined
+  let latest: { readonly chip: string; readonly collateral: Collateral } | undefined
+  const find: CollateralLookup['find'] = (evidence) => {
+    const chipId = platform === 'snp' ? chipIdOf(evidence.report) : undefined
+    const chip = String(chipId)
+    if (latest?.chip !== chip) latest = { chip, collateral: machine.collateral(issued, chipId) }
+    return latest.collateral
+  }
   return {
     provider: {
       platform,
@@ -69,7 +75,7 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
         return { platform, report: machine.report(reportData) }
       },
     },
-    collateral: { find: () => (collateral ??= machine.collateral(issued)) },
+    collateral: { find },
     roots: [new Uint8Array(machine.root)],
     vendor: machine.vendor,
     revoke: () => {
@@ -81,7 +87,7 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
       // The step has to be large, because the new list must also be newer than the lists of other mocks. A mock that
       // was created after this one starts with a slightly later date.
       issued = Math.round((issued + now) / 2)
-      collateral = undefined
+      latest = undefined
     },
   }
 }
