@@ -56,6 +56,7 @@ catalog:
   cborg: 6.1.5
   commander: 15.1.0
   croner: 11.2.0
+  cross-spawn: 8.0.0
   csv-parse: 7.0.3
   dns-packet: 5.6.1
   fast-check: 4.10.2

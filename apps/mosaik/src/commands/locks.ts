@@ -1,8 +1,9 @@
-import { spawn } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { Option, type ProgramCommand } from '@mosaik/cli'
 import { type HeldLock, type LocksWriter, MosaikError } from '@mosaik/node'
+import { spawn } from 'cross-spawn'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { sanitize } from '../terminal/text.ts'
 import { actionCommand, type ActionFlags, type ActionRun, durationFlag, quoted } from './actions.ts'
@@ -77,7 +78,9 @@ async function runLocked(run: LocksRun): Promise<void> {
   const child = spawn(file, args, { stdio: 'inherit', env: { ...process.env, MOSAIK_LOCK_TOKEN: String(lock.token) } })
   using ending = new DisposableStack()
   const terminate = (): void => {
-    child.kill('SIGTERM')
+    // On Windows a batch file runs in cmd.exe. Ending only that process would leave the work running without the lock.
+    if (process.platform === 'win32') execFile('taskkill', ['/pid', String(child.pid), '/t', '/f'], () => child.kill())
+    else child.kill('SIGTERM')
     ending.defer(client.network.discovery.endpoint.clock.after(KILL_MS, () => void child.kill('SIGKILL')))
   }
   stop.addEventListener('abort', terminate)

@@ -36,13 +36,16 @@ export function checkSecretMismatch({ discovery }: Network): Finding | undefined
   return warning && { check: 'secret', verdict: 'problem', text: warning.text, help: SECRET_HELP }
 }
 
-/** Reports the transports that this node listens on, and from where it can be reached. */
+/** Reports the transports that this node listens on, and what its addresses suggest. It cannot see firewalls. */
 export function checkOwnPorts({ discovery, local }: Network): Finding {
   const { addresses } = local
   const isOnline = discovery.endpoint.online.value
   if (addresses.length === 0)
     return { check: 'ports', verdict: 'ok', text: 'this node only dials, and can be reached over connections that it opened' }
   const kinds = ['/quic-v1', '/tcp/'].filter((kind) => addresses.some((address) => address.includes(kind)))
-  const text = `listens on ${kinds.map((kind) => (kind === '/tcp/' ? 'TCP' : 'UDP (QUIC)')).join(' and ')}; ${isOnline ? 'can be reached from the internet' : 'reachable on its own network only'}`
+  const reach = isOnline
+    ? 'has a public address or a relay, but a firewall may block it; to test a node, run mosaik doctor ADDRESS from outside'
+    : 'has no known public address and no relay'
+  const text = `listens on ${kinds.map((kind) => (kind === '/tcp/' ? 'TCP' : 'UDP (QUIC)')).join(' and ')}; ${reach}`
   return { check: 'ports', verdict: 'ok', text }
 }
