@@ -3,7 +3,7 @@
 import { type Run, runProgram } from '@mosaik/cli'
 import { type ChatOptions, chatCommand } from './options.ts'
 import { type ChatRoom, enterRoom } from './room.ts'
-import { type ChatScreen, openScreen } from './screen.ts'
+import { type ChatScreen, openPipe, openScreen } from './screen.ts'
 import { piecesOf } from './text.ts'
 import { invitation, Viewer } from './viewer.ts'
 
@@ -11,7 +11,7 @@ const FLUSH_TIMEOUT_MS = 2_000
 
 async function main({ options, signal, output, connect }: Run<ChatOptions>): Promise<void> {
   const isForPeople = !output.isJson && !options.quiet
-  using screen = openScreen(output.say, isForPeople)
+  using screen = process.stdin.isTTY ? openScreen(output.say, isForPeople) : openPipe(output.say)
   signal.addEventListener('abort', () => screen[Symbol.dispose]())
   const print = isForPeople ? screen.print : (): void => {}
   const { network } = await connect(options.mdns ? {} : { mdns: false })

@@ -1,5 +1,9 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline'
 import { printable } from '@mosaik/cli'
+import { readLines } from '@mosaik/cli/files'
+
+/** Maximum length of a line from a file or pipe, in characters. */
+const MAX_LINE = 128 * 1024 * 1024
 
 /** The terminal: reads typed lines, and prints incoming lines above the prompt. */
 export interface ChatScreen extends Disposable {
@@ -57,4 +61,17 @@ export function openScreen(write: (line: string) => void, isForPeople: boolean, 
     print: isTerminal ? above : write,
     [Symbol.dispose]: close,
   }
+}
+
+/** Like `openScreen`, for a standard input that is a file or pipe. Reading a line that is not text throws. */
+export function openPipe(print: (line: string) => void): ChatScreen {
+  const closing = new AbortController()
+  async function* lines(): AsyncGenerator<string, undefined> {
+    for await (const records of readLines('-', { maxLine: MAX_LINE, signal: closing.signal }))
+      for (const { line, text, value } of records) {
+        if (value instanceof Error) throw new Error(`line ${line}: ${value.message}`)
+        yield text
+      }
+  }
+  return { lines: lines(), isTerminal: false, print, [Symbol.dispose]: () => closing.abort() }
 }

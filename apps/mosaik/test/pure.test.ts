@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { whereFlag } from '../src/commands/sub.ts'
 import { contextsFile, readContexts, withContext, writeContexts } from '../src/contexts.ts'
 import { versionsOf } from '../src/data/streams.ts'
-import { parseJson, toJson, valueOf } from '../src/data/values.ts'
+import { displayText, parseJson, toJson, valueOf } from '../src/data/values.ts'
 import { suggestNames } from '../src/terminal/suggestions.ts'
 import { tableOf } from '../src/terminal/table.ts'
 import { sanitize, truncateToWidth, widthOf } from '../src/terminal/text.ts'
@@ -56,8 +56,13 @@ describe('values', () => {
 
   it('of the command line are text where the others are', () => {
     expect(valueOf('7', ['a', 'b'])).toBe('7')
+    expect(valueOf('123e4567', ['a'])).toBe('123e4567')
     expect(valueOf('7', ['a', 1])).toBe(7)
     expect(valueOf('"7"', ['a'])).toBe('7')
+  })
+
+  it.each(['\u200f12.50 ₪', 'two\nlines', { price: '\u200f1\u2028\u009b' }])('are printed without a change: %j', (given) => {
+    expect(valueOf(sanitize(displayText(given)))).toEqual(given)
   })
 
   it('lose no digits, and what begins like an object must be one', () => {
@@ -83,6 +88,13 @@ describe('text on a terminal', () => {
     expect(lines[1]).toContain('kept')
     expect(lines[0]).not.toContain('EMPTY')
     expect(tableOf(columns, rows, Number.POSITIVE_INFINITY, paint)[1]).toBe('a long name  kept  日本語日本語日本語')
+  })
+
+  it('makes a table of any length, in which one large cell does not widen the other rows', () => {
+    const large = 'x'.repeat(500_000)
+    const rows = [[large, 'y'], ...Array.from({ length: 150_000 }, () => ['a', 'b'])]
+    const lines = tableOf([{ title: 'A', min: 4 }, { title: 'B' }], rows, Infinity, (_, text) => text)
+    expect(lines.slice(1, 3)).toEqual([`${large}  y`, 'a  b'])
   })
 
   it('has units that people read', () => {

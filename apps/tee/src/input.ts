@@ -1,5 +1,6 @@
-import { createReadStream } from 'node:fs'
+import { buffer } from 'node:stream/consumers'
 import { Argument } from '@mosaik/cli'
+import { streamBytes, readText } from '@mosaik/cli/files'
 import { MosaikError } from '@mosaik/node'
 import { inspectEvidence, readTeeTicket } from '@mosaik/tee'
 import type { Collateral, Evidence } from '@mosaik/tee'
@@ -45,18 +46,18 @@ export async function readEvidence(file: string): Promise<Input> {
  * limit is checked while reading, because a device or pipe may never end.
  */
 export async function readBytes(file: string, maxBytes: number = MAX_BYTES): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = []
-  let size = 0
-  try {
-    for await (const chunk of file === '-' ? process.stdin : createReadStream(file, { highWaterMark: 2 ** 20 })) {
-      chunks.push(chunk as Uint8Array)
-      size += (chunk as Uint8Array).length
-      if (size > maxBytes) throw new Error(`the input has more than ${maxBytes} bytes, which is the limit`)
-    }
-  } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', `${file} cannot be read: ${(cause as Error).message}`, { cause })
+  return new Uint8Array(await buffer(streamBytes(file, { maxBytes })).catch(unreadable(file)))
+}
+
+/** Reads a key that is stored as text. Throws as `readBytes` does. */
+export async function readKey(file: string): Promise<string> {
+  return (await readText(file, { maxLine: MAX_BYTES }).catch(unreadable(file))).trim()
+}
+
+function unreadable(file: string): (cause: Error) => never {
+  return (cause) => {
+    throw new MosaikError('ERR_INVALID_OPTION', `${file} cannot be read: ${cause.message}`, { cause })
   }
-  return Uint8Array.from(Buffer.concat(chunks))
 }
 
 /**

@@ -1,13 +1,13 @@
-import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { addAbortSignal } from 'node:stream'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import { streamBytes } from '@mosaik/cli/files'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { type Backup, decodeBackup, encodeBackup, type SavedCollection } from '../data/backup/file.ts'
+import { type Backup, encodeBackup, readBackup, type SavedCollection } from '../data/backup/file.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
 import { saveCollections } from '../data/backup/save.ts'
 import { type CollectionFilter, collectionTitle, select } from '../data/backup/selection.ts'
+import { inputName, readFailure } from '../data/files/input.ts'
 import { writeOutput } from '../data/files/output.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -169,17 +169,14 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
 }
 
 async function read(file: string, signal: AbortSignal): Promise<Backup> {
-  const name = file === '-' ? 'the standard input' : sanitize(file)
   if (file === '-' && process.stdin.isTTY)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
       'the file name "-" reads binary data from the standard input, which is a terminal; redirect the input from a file or pipe',
     )
-  const stream = addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file))
-  const stored = await stream.toArray().then(Buffer.concat, (cause: Error) => {
-    throw new MosaikError('ERR_INVALID_OPTION', `${name} cannot be read: ${cause.message}`, { cause })
+  return readBackup(streamBytes(file, { signal }), inputName(file)).catch((cause: unknown) => {
+    throw readFailure(file, cause, signal)
   })
-  return decodeBackup(stored, name)
 }
 
 /**

@@ -1,5 +1,6 @@
 import { MosaikError } from '@mosaik/node'
 import type { PeerId } from '@mosaik/node'
+import { safeJson } from '../data/files/cells.ts'
 import { toJson } from '../data/values.ts'
 import type { NodeState } from '../monitor/index.ts'
 import { nameIn } from './tables.ts'
@@ -59,7 +60,7 @@ export function failureOf(error: unknown, { name, nodes, signal, hasResults }: C
   if (signal.aborted) return { ran, code, message: 'stopped before the call had ended' }
   if (code === 'ERR_APPLICATION') {
     const value = toJson((error as MosaikError).value)
-    return { ran, code, message: `function ${name} reported the error ${JSON.stringify(value)}`, value }
+    return { ran, code, message: `function ${name} reported the error ${safeJson(JSON.stringify(value))}`, value }
   }
   const message = (error instanceof Error ? error.message : String(error)).replace(MAY_HAVE_RUN, '')
   return { ran, code, message: message.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameIn(nodes, peer as PeerId)) }

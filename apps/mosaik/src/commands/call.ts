@@ -1,14 +1,13 @@
-import { once } from 'node:events'
 import { fstatSync } from 'node:fs'
-import { addAbortSignal } from 'node:stream'
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { check } from '@mosaik/core'
 import { type Duration, MosaikError, type Network, type PeerId } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
+import { inputText } from '../data/files/input.ts'
 import { findFunction, type FoundFunction, type WantedFunction } from '../data/functions.ts'
-import { toJson, valueOf } from '../data/values.ts'
+import { jsonText, toJson, valueOf } from '../data/values.ts'
 import type { NodeState } from '../monitor/index.ts'
-import { createScreen } from '../terminal/screen.ts'
+import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { type CallFailure, FailedCall, failureOf, failureOfAll, notSent } from './call-outcome.ts'
 import { nameIn, nodeCalled } from './tables.ts'
@@ -22,8 +21,6 @@ interface CallFlags extends WantedFunction {
   readonly timeout?: number
 }
 
-/** Maximum size of the standard input. It leaves room for the JSON of a value that has 16 MiB when it is encoded. */
-const MAX_INPUT_BYTES = 64 * 1024 * 1024
 /** Time without a result after which the command says that it is still waiting, ms. */
 const PATIENCE_MS = 3_000
 const MAX_TIMEOUT_MS = 24 * 3_600_000
@@ -88,7 +85,7 @@ async function callOne(run: Run<CallFlags>, plan: CallPlan): Promise<CallFailure
   const screen = createScreen(run.output, run.options)
   const failure = await callHandler(run, plan, (result) => {
     run.output.value(toJson(result))
-    if (result !== undefined) screen.line(sanitize(JSON.stringify(toJson(result))))
+    if (result !== undefined) screen.line(jsonText(result))
   })
   // A streaming call may be endless, so stopping it after a result is a normal end, as it is for `mosaik sub`.
   return failure?.code === 'ERR_INTERRUPTED' && failure.ran === 'yes' ? undefined : failure
@@ -101,7 +98,7 @@ async function callAll(run: Run<CallFlags>, plan: CallPlan): Promise<CallFailure
     plan.target.handlers.map(async ({ peerId, name }) => {
       const failure = await callHandler(run, { ...plan, peer: peerId }, (result) => {
         output.value({ peerId, name, ran: 'yes', result: toJson(result) })
-        screen.line(sanitize(`${name}: ${result === undefined ? 'done' : JSON.stringify(toJson(result))}`))
+        screen.line(sanitize(`${name}: ${result === undefined ? 'done' : jsonText(result)}`))
       })
       if (failure === undefined || (failure.code === 'ERR_INTERRUPTED' && failure.ran === 'yes')) return []
       const { ran, ...error } = failure
@@ -138,7 +135,7 @@ async function callHandler(
       stopWarning()
       hasResults = true
       print(result)
-      if (target.isStreaming && process.stdout.writableNeedDrain) await once(process.stdout, 'drain', { signal })
+      if (target.isStreaming) await outputDrained(signal)
     }
     return undefined
   } catch (error) {
@@ -157,24 +154,14 @@ async function inputOf({ options, output, signal, logger }: Run<CallFlags>): Pro
   }
   if (options.input === '-' && process.stdin.isTTY) createScreen(output, options).note('type the input; Ctrl+D ends it')
   try {
-    return valueOf(options.input === '-' ? await standardInput(signal) : options.input)
+    if (options.input !== '-') return valueOf(options.input)
+    const text = await inputText({ signal, logger })
+    if (text === '') throw new Error('the standard input is empty; leave out the - to call without an input')
+    return valueOf(text.replace(/\r?\n$/, ''))
   } catch (cause) {
     signal.throwIfAborted()
     throw new MosaikError('ERR_INVALID_OPTION', `the input is invalid: ${(cause as Error).message}`, { cause })
   }
-}
-
-/** Reads all of the standard input as UTF-8, without its last line break. */
-async function standardInput(signal: AbortSignal): Promise<string> {
-  const pieces: Buffer[] = []
-  let size = 0
-  for await (const piece of addAbortSignal(signal, process.stdin) as AsyncIterable<Buffer>) {
-    size += piece.length
-    if (size > MAX_INPUT_BYTES) throw new Error(`the standard input has more than ${MAX_INPUT_BYTES} bytes; send less in one call`)
-    pieces.push(piece)
-  }
-  if (size === 0) throw new Error('the standard input is empty; leave out the - to call without an input')
-  return new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(pieces)).replace(/\r?\n$/, '')
 }
 
 function timeoutFlag(text: string): number {

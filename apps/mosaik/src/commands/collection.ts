@@ -5,8 +5,8 @@ import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
-import { displayText, toJson, valueOf } from '../data/values.ts'
-import { createScreen } from '../terminal/screen.ts'
+import { displayText, possibleKeys, toJson } from '../data/values.ts'
+import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 import { plural } from '../terminal/units.ts'
@@ -74,7 +74,7 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
       const found = await locateCollection(client, { name, kind, secret, group, database }, run.signal)
       if (run.options.stale === true) return await exportStale(run, client, found, secret)
       const keys = ['get', 'set', 'delete', 'clear'].includes(action)
-        ? (action === 'set' ? words.slice(0, 1) : words).flatMap((word) => [word, valueOf(word)])
+        ? (action === 'set' ? words.slice(0, 1) : words).flatMap(possibleKeys)
         : undefined
       const handle = await openFound(client, found, { secret, signal: run.signal, isLive: action === 'watch', keys })
       using _outages = reportLeaderless(run, client, handle)
@@ -116,9 +116,15 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
     output.value({ deleted })
     createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
   },
-  async ls({ run: { options, output }, handle, adapter }) {
+  async ls({ run: { options, output, signal }, handle, adapter }) {
     const entries = [...adapter.entries(handle)]
-    for (const entry of entries) output.value(plain(entry))
+    if (output.isJson) {
+      for (const entry of entries) {
+        await outputDrained(signal)
+        output.value(plain(entry))
+      }
+      return
+    }
     const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
     createScreen(output, options).table(
       columns,

@@ -7,6 +7,7 @@ import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type Kind
 import { checkCapacity, checkTypes } from '../data/files/check-target.ts'
 import { exportLines, type Format, writeLines } from '../data/files/export.ts'
 import { importEntries, importReplacing } from '../data/files/import.ts'
+import { readFailure } from '../data/files/input.ts'
 import { readEntries, type ReadEntries } from '../data/files/read.ts'
 import type { CollectionState } from '../monitor/index.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
@@ -79,9 +80,7 @@ export async function readFor({ options, signal }: Run<TransferFlags>, kind: Col
   try {
     return await readEntries(file, { kind, key: options.key, isText: options.text === true, signal })
   } catch (cause) {
-    signal.throwIfAborted()
-    if (MosaikError.is(cause)) throw cause
-    throw new MosaikError('ERR_INVALID_OPTION', `${file} cannot be read: ${(cause as Error).message}`, { cause })
+    throw readFailure(file, cause, signal)
   }
 }
 

@@ -3,6 +3,7 @@ import { type JobInfo, type JobState, MosaikError, type WorkQueueWriter } from '
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
 import { JOB_STATE_ORDER, queueFacts } from '../monitor/collections.ts'
+import { outputDrained } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatCount, formatDate, plural } from '../terminal/units.ts'
 import { actionCommand, type ActionFlags, type ActionRun, durationFlag, quoted } from './actions.ts'
@@ -78,11 +79,12 @@ function stateOf(word: string): JobState {
   throw new MosaikError('ERR_INVALID_OPTION', `${quoted(word)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
 }
 
-function listJobs({ handle, client, options, output, screen }: JobsRun): void {
+async function listJobs({ handle, client, options, output, screen, signal }: JobsRun): Promise<void> {
   const [state] = options.words.map(stateOf)
   const rows: string[][] = []
   for (const job of Iterator.from(handle.jobs(state)).take(options.limit ?? Infinity)) {
     const { id, attempt, worker, data, error = '' } = job
+    await outputDrained(signal)
     if (output.isJson) output.value(plain(job))
     else
       rows.push(

@@ -1,8 +1,8 @@
-import { createInterface } from 'node:readline'
-import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
+import { Argument, Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { type Clock, type PeerId, sleep } from '@mosaik/core'
-import { MosaikError, type Producer, type StreamId } from '@mosaik/node'
+import type { Producer, StreamId } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
+import { inputValues } from '../data/files/input.ts'
 import { streamOf } from '../data/streams.ts'
 import { valueOf } from '../data/values.ts'
 import type { Overview } from '../monitor/index.ts'
@@ -83,21 +83,6 @@ export const pub: ProgramCommand<PubFlags> = {
 
 function* repeated(items: readonly unknown[], times: number): Generator<unknown> {
   for (let i = 0; i < times; i++) yield* items
-}
-
-/** Yields the lines of the standard input as values, and skips empty lines. */
-export async function* inputValues({ signal }: Run): AsyncGenerator<unknown> {
-  const lines = createInterface({ input: process.stdin, signal })
-  let number = 0
-  for await (const line of lines) {
-    number++
-    if (line.trim() === '') continue
-    try {
-      yield valueOf(line)
-    } catch (cause) {
-      throw new MosaikError('ERR_INVALID_DATUM', `line ${number}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
-    }
-  }
 }
 
 /**

@@ -2,6 +2,7 @@ import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, 
 import { sleep } from '@mosaik/core'
 import type { Consumer, Criteria } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
+import { safeJson } from '../data/files/cells.ts'
 import { streamOf } from '../data/streams.ts'
 import { toJson, valueOf } from '../data/values.ts'
 import { reportOutages } from '../terminal/outages.ts'
@@ -59,7 +60,7 @@ async function showItems(consumer: Consumer<unknown>, { options, output, signal 
       const item = toJson(await consumer.receive({ signal }))
       received++
       output.value(item)
-      screen.line(sanitize(JSON.stringify(item)))
+      screen.line(safeJson(JSON.stringify(item)))
     }
   } finally {
     const perSecond = received / Math.max(0.001, (performance.now() - begun) / 1_000)

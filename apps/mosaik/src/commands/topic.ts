@@ -1,13 +1,13 @@
-import { once } from 'node:events'
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { MosaikError, type TopicWriter } from '@mosaik/node'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
+import { inputValues } from '../data/files/input.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
+import { outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatCount, formatDate, plural } from '../terminal/units.ts'
 import { actionCommand, type ActionFlags, type ActionRun, quoted } from './actions.ts'
-import { inputValues } from './pub.ts'
 
 interface Flags {
   readonly id?: string
@@ -65,7 +65,7 @@ async function read({ handle, options, output, screen, signal, logger }: TopicRu
     const label = `${position}  ${formatDate(appendedAt) ?? ''}`.trim()
     screen.line(`${screen.paint('gray', label)}  ${sanitize(displayText(value))}`)
     if (--left === 0) return
-    if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain', { signal })
+    await outputDrained(signal)
   }
 }
 

@@ -1,4 +1,8 @@
 import { MosaikError } from '@mosaik/node'
+import { sanitize } from '../terminal/text.ts'
+import { safeJson } from './files/cells.ts'
+import { checkJson } from './files/exact-json.ts'
+import { type FilePosition, LineError } from './files/line-error.ts'
 
 /** The typed arrays that a value may contain, apart from `Uint8Array`. */
 const ARRAYS = {
@@ -39,30 +43,35 @@ export function fromJson(json: unknown): unknown {
   return special === undefined ? fieldsFrom(json) : special.value
 }
 
-/**
- * Parses JSON that a user typed. Throws `ERR_INVALID_DATUM` for invalid JSON, and for a number that would lose digits.
- */
+/** Like `fromJson`, for JSON from a file. Throws a `LineError`. */
+export function valueAt(place: FilePosition, json: unknown): unknown {
+  try {
+    return fromJson(json)
+  } catch (error) {
+    throw new LineError(place, (error as Error).message)
+  }
+}
+
+/** Parses JSON that a user typed. Throws `ERR_INVALID_DATUM` for invalid JSON, and for what `checkJson` refuses. */
 export function parseJson(text: string): unknown {
   try {
-    return fromJson(JSON.parse(text, exactNumbers))
+    const json: unknown = JSON.parse(text)
+    checkJson(text, 1)
+    return fromJson(json)
   } catch (cause) {
     if (MosaikError.is(cause)) throw cause
     throw new MosaikError('ERR_INVALID_DATUM', cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }
 
-/** Formats a value for display, in a form that is also accepted as input: text as it is, everything else as JSON. */
-export function displayText(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(toJson(value))
+/** Formats a value as one line of JSON that is safe to print, and that parses to the same value. */
+export function jsonText(value: unknown): string {
+  return safeJson(JSON.stringify(toJson(value)))
 }
 
-function exactNumbers(this: unknown, _name: string, value: unknown, context?: { readonly source?: string }): unknown {
-  const source = context?.source ?? ''
-  if (typeof value !== 'number' || !INTEGER.test(source) || Number.isSafeInteger(value) || String(value) === source) return value
-  throw new MosaikError(
-    'ERR_INVALID_DATUM',
-    `${source} has more digits than a JavaScript number can hold; write {"$bigint":"${source}"} or "${source}"`,
-  )
+/** Formats a value for display, in a form that is also accepted as input: printable text as it is, all else as JSON. */
+export function displayText(value: unknown): string {
+  return typeof value === 'string' && sanitize(value) === value ? value : jsonText(value)
 }
 
 function objectToJson(value: object): unknown {
@@ -153,14 +162,20 @@ const SAMPLE = 100
  * `7` then becomes the string "7" and not a number.
  */
 export function valueOf(word: string, others: Iterable<unknown> = []): unknown {
+  const sample = Iterator.from(others).take(SAMPLE).toArray()
+  const isText = sample.length > 0 && sample.every((other) => typeof other === 'string')
+  if (isText && /^[\d-]/.test(word)) return word
   const value = jsonOr(word)
-  if (typeof value === 'string') return value
-  let count = 0
-  for (const other of others) {
-    if (typeof other !== 'string') return value
-    if (++count === SAMPLE) break
+  return isText && typeof value !== 'string' ? word : value
+}
+
+/** Returns the keys that an argument may mean: its text, and its value if that is valid. */
+export function possibleKeys(word: string): unknown[] {
+  try {
+    return [word, valueOf(word)]
+  } catch {
+    return [word]
   }
-  return count > 0 ? word : value
 }
 
 function jsonOr(word: string): unknown {
@@ -170,7 +185,7 @@ function jsonOr(word: string): unknown {
   } catch (error) {
     // The argument is not valid JSON. Report that as an error if it starts like an object, array or string, or if it is
     // a number that would lose digits. Treat anything else as plain text, for example 12:30 or 10.0.0.1.
-    if (/^\s*[[{"]/.test(word) || (error as MosaikError).message.includes('digits')) throw error
+    if (/^\s*[[{"]/.test(word) || (error as MosaikError).cause instanceof LineError) throw error
     return word
   }
 }

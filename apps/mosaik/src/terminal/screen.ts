@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { styleText } from 'node:util'
 import type { Output } from '@mosaik/cli'
 import { type Cell, type Colour, type Paint, type TableColumn, tableOf } from './table.ts'
@@ -40,6 +41,11 @@ export function createScreen(output: Output, { quiet }: { readonly quiet: boolea
       for (const each of tableOf(columns, rows, (out.isTTY ? out.columns : 0) || ENDLESS, paint)) line(each)
     },
   }
+}
+
+/** Waits while the reader of stdout is behind. Without this wait, a long result would stop the program as unread output. */
+export async function outputDrained(signal: AbortSignal): Promise<void> {
+  if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain', { signal })
 }
 
 /** A status line that is overwritten in place. It appears only on a terminal. */

@@ -19,6 +19,10 @@ export interface TableColumn {
 export type Paint = (colour: Colour, text: string) => string
 
 const GAP = '  '
+/** Width up to which a cell widens its column if nothing is truncated. A wider cell only shifts the rest of its own row. */
+const MAX_ALIGNED = 120
+/** Number of a cell's characters that are measured. They fill more than any terminal's line. */
+const MAX_MEASURED = 4_096
 
 /**
  * Formats a header and rows as lines of at most `width` characters, truncating the widest columns that allow it.
@@ -32,8 +36,17 @@ export function tableOf(
 ): readonly string[] {
   const cells = rows.map((row) => row.map((cell) => (typeof cell === 'string' ? { text: cell } : cell)))
   const used = columns.map((_, i) => i).filter((i) => i === 0 || cells.some((row) => (row[i]?.text ?? '') !== ''))
+  const isTruncated = (column: number): boolean => Number.isFinite(width) && columns[column]?.min !== undefined
+  const columnWidth = (column: number): number =>
+    cells.reduce(
+      (widest, row) => {
+        const own = widthOf(row[column]?.text.slice(0, MAX_MEASURED) ?? '')
+        return own > MAX_ALIGNED && !isTruncated(column) ? widest : Math.max(widest, own)
+      },
+      widthOf(columns[column]?.title ?? ''),
+    )
   const widths = fitted(
-    used.map((i) => Math.max(widthOf(columns[i]?.title ?? ''), ...cells.map((row) => widthOf(row[i]?.text ?? '')))),
+    used.map(columnWidth),
     used.map((i) => columns[i]?.min),
     width - GAP.length * (used.length - 1),
   )
@@ -42,9 +55,10 @@ export function tableOf(
       .map((column, i) => {
         const { text = '', colour } = row[column] ?? {}
         const isLast = i === used.length - 1
-        const kept = truncateToWidth(text, widths[i] ?? 0)
-        const spaces = padToWidth(kept, widths[i] ?? 0, columns[column]?.align === 'right' ? 'left' : 'right')
-        const placed = isLast && columns[column]?.align !== 'right' ? kept : spaces
+        const isRight = columns[column]?.align === 'right'
+        const kept = isTruncated(column) ? truncateToWidth(text.slice(0, MAX_MEASURED), widths[i] ?? 0) : text
+        const placed =
+          (isLast && !isRight) || kept.length > MAX_MEASURED ? kept : padToWidth(kept, widths[i] ?? 0, isRight ? 'left' : 'right')
         return colour === undefined || kept === '' ? placed : placed.replace(kept, () => paint(colour, kept))
       })
       .join(GAP)

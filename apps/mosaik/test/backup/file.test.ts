@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
+import { decodeBackup, encodeBackup, readBackup } from '../../src/data/backup/file.ts'
 import { pack } from '../../src/data/collections/items.ts'
 
 const page = readFileSync(new URL('../../../../docs/protocol/backup.md', import.meta.url), 'utf8')
@@ -28,7 +29,9 @@ it('stores an entry as the page shows it', () => {
 })
 
 it.each([plain, gzipSync(plain), gzipSync(gzipSync(plain))])('reads and writes the documented format (%#)', async (stored) => {
-  expect(gunzipSync(await buffer(encodeBackup(await decodeBackup(stored, 'f'))))).toEqual(plain)
+  expect(
+    gunzipSync(await buffer(encodeBackup(await readBackup(Readable.from(Array.from(stored, (byte) => Buffer.of(byte))), 'f')))),
+  ).toEqual(plain)
 })
 
 it('refuses every truncation and every changed byte', async () => {
@@ -49,3 +52,11 @@ it.each([
   [fileOf('00000004 00000002 74455448 01'), 'ends in the middle'],
   [fileOf('00000004 00000001 74455448 ff'), 'truncated or corrupt'],
 ])('says what is wrong with a file (%#)', (stored, message) => expect(decodeBackup(stored, 'f')).rejects.toThrow(message))
+
+it.each([Buffer.from(page), gzipSync(page).subarray(0, 500)])('refuses another kind of file by its start (%#)', async (start) => {
+  async function* source(): AsyncGenerator<Buffer> {
+    yield start
+    throw new Error('the rest was read')
+  }
+  await expect(readBackup(source(), 'f')).rejects.toThrow('was not written by')
+})

@@ -46,7 +46,7 @@ describe('the input', () => {
       expect(await piped('{\n"a":', ' 1\n}\n')).toEqual([{ a: 1 }])
       expect(await piped('two\nlines\n')).toEqual(['two\nlines'])
       await expect(piped()).rejects.toThrow('the standard input is empty')
-      await expect(piped([0xff])).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
+      await expect(piped([0x81])).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
     }))
 })
 

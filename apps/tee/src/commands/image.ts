@@ -4,7 +4,7 @@ import { MosaikError } from '@mosaik/node'
 import type { Logger } from '@mosaik/node'
 import { buildImage, measureBoot, measureFirmware } from '@mosaik/tee-image'
 import type { ImageOptions, MachineProfile } from '@mosaik/tee-image'
-import { readBytes } from '../input.ts'
+import { readBytes, readKey } from '../input.ts'
 import { printFields } from '../table.ts'
 
 /** Size limit for the files to measure. It is large because an initrd contains a whole system. */
@@ -79,10 +79,6 @@ export const imageCommand: ProgramCommand<Options> = {
  */
 async function build(options: Options, signal: AbortSignal, logger: Logger): Promise<object> {
   const { rootfs, base = rootfs === undefined ? 'debian' : { rootfs }, repository, repositoryKey, sshKeys } = options
-  const textOf = async (file: string): Promise<string> =>
-    Buffer.from(await readBytes(file))
-      .toString()
-      .trim()
   const image = await buildImage({
     base,
     entry: options.entry,
@@ -90,12 +86,12 @@ async function build(options: Options, signal: AbortSignal, logger: Logger): Pro
     env: options.env,
     files: options.file,
     modules: options.module,
-    sshKeys: sshKeys === undefined ? [] : [await textOf(sshKeys)],
+    sshKeys: sshKeys === undefined ? [] : [await readKey(sshKeys)],
     kernel: options.kernel,
     firmware: options.firmware,
     packages: options.packages,
     repositories: repository.length === 0 ? undefined : repository,
-    repositoryKeys: repositoryKey.length === 0 ? undefined : await Promise.all(repositoryKey.map(textOf)),
+    repositoryKeys: repositoryKey.length === 0 ? undefined : await Promise.all(repositoryKey.map(readKey)),
     snapshot: options.snapshot,
     lock: options.lock,
     output: options.out,

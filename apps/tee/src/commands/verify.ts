@@ -3,7 +3,7 @@ import type { ProgramCommand } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import { createCollateralStore, verifyCcaToken, verifySnpReport, verifyTdxQuote } from '@mosaik/tee'
 import type { Collateral, Evidence, SnpCollateral, TdxCollateral } from '@mosaik/tee'
-import { fileOperand, readBytes, readEvidence } from '../input.ts'
+import { fileOperand, readBytes, readEvidence, readKey } from '../input.ts'
 import { sourcesAt, urlFlag } from '../online.ts'
 import { printFields } from '../table.ts'
 
@@ -69,7 +69,7 @@ async function verifyEvidence({ platform, report }: Evidence, collateral: Collat
   if (platform === 'snp') return verifySnpReport(report, { collateral: collateral as SnpCollateral | undefined, now, policy })
   if (options.key === undefined)
     throw new MosaikError('ERR_INVALID_OPTION', "the CCA token cannot be verified without the platform's public key; set --key")
-  const keys = [{ key: Buffer.from(await readBytes(options.key)).toString() }]
+  const keys = [{ key: await readKey(options.key) }]
   return verifyCcaToken(report, { policy: { ...policy, keys } })
 }
 

@@ -18,3 +18,5 @@
  */
 export type { FileRecord, RecordRules } from './record.ts'
 export { readRecords } from './read.ts'
+export { readLines, readText } from './lines.ts'
+export { streamBytes } from './text.ts'

@@ -1,31 +1,14 @@
+import { linesOf } from './lines.ts'
 import { invalidRecord, undecodable } from './record.ts'
 import type { FileRecord } from './record.ts'
 import type { TextStream } from './text.ts'
 
 /** Number of characters before a syntax error that the message quotes. */
 const SHOWN = 30
-const LINE_END = /\r\n?|\n/
 
 /** Yields one value per line. An invalid line does not affect the others. */
 export async function* jsonLines(stream: TextStream, max: number): AsyncGenerator<FileRecord, void, undefined> {
-  let line = 1
-  let text = ''
-  let isAfterReturn = false
-  for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) {
-    const parts = (isAfterReturn && piece.startsWith('\n') ? piece.slice(1) : piece).split(LINE_END)
-    isAfterReturn = piece.endsWith('\r')
-    for (const [i, part] of parts.entries()) {
-      if (i > 0) {
-        if (text.length <= max && text.trim() !== '') yield { line, text, value: valueOf(text, max) }
-        line++
-        text = ''
-      }
-      if (text.length > max) continue // skip the rest of a line that was already reported as too long
-      text += part
-      if (text.length > max) yield { line, text: text.slice(0, max + 1), value: valueOf(text, max) }
-    }
-  }
-  if (text.length <= max && text.trim() !== '') yield { line, text, value: valueOf(text, max) }
+  for await (const lines of linesOf(stream, max)) for (const { line, text } of lines) yield { line, text, value: valueOf(text, max) }
 }
 
 /**

@@ -15,7 +15,7 @@ export class TextStream {
 
   /** The file name `-` means standard input. */
   constructor(file: string, rules: RecordRules) {
-    this.#pieces = decoded(bytesOf(file, rules), rules.onEncoding)
+    this.#pieces = decoded(streamBytes(file, rules), rules.onEncoding)
   }
 
   /**
@@ -36,13 +36,22 @@ export class TextStream {
   }
 }
 
-async function* bytesOf(file: string, { signal, maxBytes = Infinity }: RecordRules): AsyncGenerator<Buffer, void, undefined> {
+/**
+ * Yields the bytes of a file or pipe as they arrive. The file name `-` means standard input.
+ *
+ * Throws `ERR_TOO_LARGE` if the file exceeds `maxBytes`. Also throws file system errors and `AbortError`.
+ */
+export async function* streamBytes(
+  file: string,
+  { signal, maxBytes = Infinity }: Pick<RecordRules, 'signal' | 'maxBytes'> = {},
+): AsyncGenerator<Buffer, void, undefined> {
   const { stream, size } = file === '-' ? { stream: process.stdin, size: 0 } : await opened(file)
   if (signal !== undefined) addAbortSignal(signal, stream)
   let count = 0
   for await (const piece of stream as AsyncIterable<Buffer>) {
     count += piece.length
-    if (Math.max(size, count) > maxBytes) throw new MosaikError('ERR_TOO_LARGE', `the file has more than ${maxBytes} bytes; split it`)
+    if (Math.max(size, count) > maxBytes)
+      throw new MosaikError('ERR_TOO_LARGE', `the input has more than ${maxBytes} bytes; give a smaller file`)
     yield piece
   }
 }

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
-import { createGzip, gunzip } from 'node:zlib'
+import { constants, createGzip, gunzip, type ZlibOptions } from 'node:zlib'
 import { decodeCanonical, isUniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { CollectionState } from '../../monitor/index.ts'
@@ -17,6 +17,8 @@ const HASH_BYTES = 32
 /** Maximum number of bytes passed to one `hash.update` call. Node.js accepts less than 2 GiB per call. */
 const MAX_UPDATE = 2 ** 30
 const GZIP = Buffer.of(0x1f, 0x8b)
+/** Number of bytes that contain the first line: in the plain file, and in a compressed one. */
+const [FIRST_LINE_BYTES, START_BYTES] = [32, 4_096]
 
 /** The kinds that a backup saves. Locks are left out, because a lock ends with its holder. */
 export type SavedKind = Exclude<AnyKindName, 'locks'>
@@ -65,21 +67,36 @@ export function encodeBackup(backup: Backup): AsyncIterable<Uint8Array> {
   return Readable.from([...parts, hashOf(parts)]).pipe(createGzip())
 }
 
+/** Like `decodeBackup`, but refuses a file of another kind by its start, without reading the rest. */
+export async function readBackup(source: AsyncIterable<Buffer>, file: string): Promise<Backup> {
+  const chunks: Buffer[] = []
+  let size = 0
+  const startOf = (bytes: Buffer): Promise<Buffer> => decompress(bytes.subarray(0, START_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
+  for await (const chunk of source) {
+    chunks.push(chunk)
+    if (size < START_BYTES) {
+      // `decodeBackup` reports a file that cannot be decompressed.
+      const start = await startOf(Buffer.concat(chunks))
+        .then(startOf)
+        .catch(() => undefined)
+      if (start !== undefined && start.length >= FIRST_LINE_BYTES) firstLine(start, file)
+    }
+    size += chunk.length
+  }
+  return decodeBackup(Buffer.concat(chunks.splice(0)), file)
+}
+
 /**
  * Verifies and decodes a backup file. It also accepts a file that the user has decompressed, or compressed a second
  * time. Throws `ERR_INVALID_DATUM` for an invalid file; `file` is the name used in the message.
  */
 export async function decodeBackup(stored: Buffer, file: string): Promise<Backup> {
-  const refused = (why: string): Error => new MosaikError('ERR_INVALID_DATUM', `${file} ${why}`)
-  const damaged = (why: string): Error => refused(`is truncated or corrupt (${why}); nothing was changed. Use another copy of the backup`)
+  const damaged = (why: string): Error =>
+    refused(file, `is truncated or corrupt (${why}); nothing was changed. Use another copy of the backup`)
   const bytes = await decompress(stored)
     .then(decompress)
     .catch((error: Error) => Promise.reject(damaged(error.message)))
-  const [line, format] = new RegExp(`^${MAGIC} (\\d+)\n`).exec(bytes.toString('latin1', 0, 32)) ?? []
-  if (line === undefined)
-    throw refused(bytes.length === 0 ? 'is empty' : 'was not written by "mosaik backup"; to load an exported file, use the import action')
-  if (Number(format) < 1 || Number(format) > FORMAT)
-    throw refused(`has backup format ${format}, but this program reads formats 1 and ${FORMAT}; use a newer mosaik`)
+  const line = firstLine(bytes, file)
   const body = bytes.subarray(0, -HASH_BYTES)
   if (!hashOf([body]).equals(bytes.subarray(-HASH_BYTES))) throw damaged('its checksum does not match')
   try {
@@ -87,6 +104,23 @@ export async function decodeBackup(stored: Buffer, file: string): Promise<Backup
   } catch (error) {
     throw damaged((error as Error).message)
   }
+}
+
+/** Returns the line that names the format. Throws unless this program reads that format. */
+function firstLine(bytes: Buffer, file: string): string {
+  const [line, format] = new RegExp(`^${MAGIC} (\\d+)\n`).exec(bytes.toString('latin1', 0, FIRST_LINE_BYTES)) ?? []
+  if (line === undefined)
+    throw refused(
+      file,
+      bytes.length === 0 ? 'is empty' : 'was not written by "mosaik backup"; to load an exported file, use the import action',
+    )
+  if (Number(format) < 1 || Number(format) > FORMAT)
+    throw refused(file, `has backup format ${format}, but this program reads formats 1 and ${FORMAT}; use a newer mosaik`)
+  return line
+}
+
+function refused(file: string, why: string): Error {
+  return new MosaikError('ERR_INVALID_DATUM', `${file} ${why}`)
 }
 
 function parse(body: Buffer): Backup {
@@ -122,8 +156,8 @@ function checked(saved: SavedCollection): SavedCollection {
   return { ...saved, ...parts, entries: kept }
 }
 
-async function decompress(bytes: Buffer): Promise<Buffer> {
-  return GZIP.equals(bytes.subarray(0, GZIP.length)) ? promisify(gunzip)(bytes) : bytes
+async function decompress(bytes: Buffer, options: ZlibOptions = {}): Promise<Buffer> {
+  return GZIP.equals(bytes.subarray(0, GZIP.length)) ? promisify(gunzip)(bytes, options) : bytes
 }
 
 function hashOf(parts: readonly Uint8Array[]): Buffer {

@@ -9,7 +9,7 @@ import {
   type SetWriter,
   type VecWriter,
 } from '@mosaik/node'
-import { displayText, valueOf } from '../values.ts'
+import { displayText, possibleKeys, valueOf } from '../values.ts'
 
 // prettier-ignore
 
@@ -171,7 +171,7 @@ interface Keyed {
  * the existing keys.
  */
 function keyIn(handle: Keyed, word: string): unknown {
-  const value = valueOf(word)
+  const value = possibleKeys(word).at(-1)
   return value !== word && !handle.has(value) && handle.has(word) ? word : valueOf(word, handle.keys())
 }
 

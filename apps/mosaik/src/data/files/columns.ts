@@ -1,5 +1,6 @@
+import { valueAt } from '../values.ts'
 import { BOOLEAN, isPlainText, JSON_START, NUMBER } from './cells.ts'
-import { checkJson, isExact, valueAt } from './exact-json.ts'
+import { checkJson, isExact } from './exact-json.ts'
 import { type FilePosition, LineError } from './line-error.ts'
 
 /** The type as which the cells of a column are parsed. */

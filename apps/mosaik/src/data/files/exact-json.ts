@@ -1,8 +1,7 @@
-import { fromJson } from '../values.ts'
-import { excerpt, type FilePosition, LineError } from './line-error.ts'
+import { excerpt, LineError } from './line-error.ts'
 
 /**
- * Maximum nesting depth of imported JSON. The limit prevents a stack overflow in recursive code. It is far above the
+ * Maximum nesting depth of JSON input. The limit prevents a stack overflow in recursive code. It is far above the
  * depth of any stored value.
  */
 const MAX_DEPTH = 200
@@ -30,8 +29,10 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
       if (isName) {
         const name = nameOf(text.slice(i, end + 1))
         const fields = open.at(-1) as Map<string, number>
-        if (fields.has(name))
-          throw refusal(`the field ${excerpt(JSON.stringify(name))} appears twice, first in line ${fields.get(name)}; remove one`)
+        if (fields.has(name)) {
+          const first = fields.get(name) === line ? '' : `, first in line ${fields.get(name)}`
+          throw refusal(`the field ${excerpt(JSON.stringify(name))} appears twice${first}; remove one`)
+        }
         fields.set(name, line)
       }
       isName = false
@@ -50,15 +51,6 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
     } else if (character === '\r' || (character === '\n' && text.charAt(i - 1) !== '\r')) line++
   }
   return outermost ?? new Map()
-}
-
-/** Converts tagged JSON such as `{"$bigint": "7"}` to the value that it stands for. Throws a `LineError`. */
-export function valueAt(place: FilePosition, json: unknown): unknown {
-  try {
-    return fromJson(json)
-  } catch (error) {
-    throw new LineError(place, (error as Error).message)
-  }
 }
 
 function endOfString(text: string, start: number): number {

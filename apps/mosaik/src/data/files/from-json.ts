@@ -1,5 +1,6 @@
 import type { FileRecord } from '@mosaik/cli/files'
-import { checkJson, valueAt } from './exact-json.ts'
+import { valueAt } from '../values.ts'
+import { checkJson } from './exact-json.ts'
 import { LineError } from './line-error.ts'
 import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape.ts'
 

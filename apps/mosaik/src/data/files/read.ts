@@ -4,6 +4,7 @@ import { type Checked, checkEntries, checkImportLimits } from './check.ts'
 import type { ColumnType, TableRow } from './columns.ts'
 import { fromRecords, fromWholeMap, isWholeMap } from './from-json.ts'
 import { checkHeader, fromTable } from './from-table.ts'
+import { MAX_INPUT_LINE } from './input.ts'
 import { LineError } from './line-error.ts'
 import type { EntryShape } from './shape.ts'
 
@@ -25,11 +26,6 @@ export interface ReadRules {
 }
 
 const MAX_BYTES = 512 * 1024 * 1024
-/**
- * Maximum length of a row or JSON value, in characters. It allows for the largest possible entry, even if JSON escapes
- * each of its bytes as six characters.
- */
-const MAX_LINE = 128 * 1024 * 1024
 
 /** The parsed contents of a file: `rows` for a table, `records` for JSON. */
 interface Contents {
@@ -70,7 +66,7 @@ async function contentsOf(file: string, { fields, key }: EntryShape, { kind, sig
   const { rows, records } = contents
   const rules: RecordRules = {
     required: fields.includes('key') ? [key] : [],
-    maxLine: MAX_LINE,
+    maxLine: MAX_INPUT_LINE,
     maxBytes: MAX_BYTES,
     keepArrays: kind === 'cell' || kind === 'once',
     signal,
