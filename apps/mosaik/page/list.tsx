@@ -35,7 +35,7 @@ export function List<T>({ title, kind, rows, columns, idOf, selection, empty, om
   const shown = rows.slice(0, isWhole ? MAX_ROWS : rows.length === INITIAL_ROWS + 1 ? INITIAL_ROWS + 1 : INITIAL_ROWS)
   const classOf = ({ isNumber, isExtra }: ListColumn<T>): string => `${isNumber ? 'number' : ''} ${isExtra ? 'extra' : ''}`
   return (
-    <section class="card" id={`${kind}s`}>
+    <section class="card" id={title.toLowerCase()}>
       <h2>
         {title} <small>{rows.length}</small>
       </h2>

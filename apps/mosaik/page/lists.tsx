@@ -2,11 +2,12 @@ import type { VNode } from 'preact'
 import { activityOf, referenceOf } from '../src/monitor/collections.ts'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import type { PageFunction, PageNode, PageState, PageStream } from '../src/ui/types.ts'
-import { formatBytes, formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
+import { formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
 import { List } from './list.tsx'
 import type { ListColumn } from './list.tsx'
 import { displayName, Failures, HEALTH, Pips, Spark, StatusLabel } from './parts.tsx'
 import type { Selection } from './route.ts'
+import { USAGE_COLUMNS } from './usage.tsx'
 
 export interface ListsProps {
   readonly page: PageState
@@ -16,11 +17,32 @@ export interface ListsProps {
 }
 
 export function Lists({ page, selection, search }: ListsProps): VNode {
-  const { groups, streams, functions, collections, nodes, now } = page
+  const { groups, streams, functions, collections, databases, nodes, now } = page
   const names = new Map(nodes.map(({ peerId, name }) => [peerId, name]))
   const fits = (...texts: readonly (string | undefined)[]): boolean => texts.some((text) => text?.toLowerCase().includes(search))
   return (
     <>
+      {databases.length > 0 && (
+        <List
+          title="Databases"
+          kind="group"
+          rows={databases.filter(({ name, kind }) => fits(name, kind))}
+          columns={DATABASE_COLUMNS}
+          idOf={({ group }) => group}
+          selection={selection}
+          empty="No database has this name."
+        />
+      )}
+      <List
+        title="Collections"
+        kind="collection"
+        rows={collections.filter(({ name, kind, database }) => fits(name, kind, database?.name))}
+        columns={COLLECTION_COLUMNS}
+        idOf={referenceOf}
+        selection={selection}
+        empty="No node has a collection open."
+        omitted={page.omitted.collections}
+      />
       <List
         title="Groups"
         kind="group"
@@ -48,16 +70,6 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         selection={selection}
         empty="No node serves or calls a function."
         omitted={page.omitted.functions}
-      />
-      <List
-        title="Collections"
-        kind="collection"
-        rows={collections.filter(({ name, kind, database }) => fits(name, kind, database?.name))}
-        columns={COLLECTION_COLUMNS}
-        idOf={referenceOf}
-        selection={selection}
-        empty="No node has a collection open."
-        omitted={page.omitted.collections}
       />
       <List
         title="Nodes"
@@ -128,14 +140,20 @@ const FUNCTION_COLUMNS: readonly ListColumn<PageFunction>[] = [
   { title: 'Failed/s', isNumber: true, cell: ({ rate }) => <Failures count={rate?.failed} /> },
 ]
 
+const DATABASE_COLUMNS: readonly ListColumn<CollectionState>[] = [
+  { title: 'Name', cell: displayName },
+  { title: 'Collections', isNumber: true, cell: ({ size }) => formatCount(size) },
+  ...USAGE_COLUMNS,
+  { title: 'Copies', isNumber: true, isExtra: true, cell: ({ replicas }) => replicas.length },
+]
+
 const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
   { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + displayName(each) },
   { title: 'Kind', cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
-  { title: 'Memory', isNumber: true, cell: ({ bytes }) => (bytes === undefined ? '–' : formatBytes(bytes)) },
+  ...USAGE_COLUMNS,
   { title: 'Activity', isExtra: true, cell: (collection) => activityOf(collection) || '–' },
-  { title: 'Version', isNumber: true, isExtra: true, cell: ({ version }) => formatCount(version) },
-  { title: 'Copies', isNumber: true, cell: ({ replicas }) => replicas.length },
+  { title: 'Copies', isNumber: true, isExtra: true, cell: ({ replicas }) => replicas.length },
   {
     title: 'Displaced',
     isNumber: true,

@@ -1,4 +1,6 @@
-import { MosaikError, type Network } from '@mosaik/node'
+import { sleep } from '@mosaik/core'
+import { inspect, withRates } from '@mosaik/inspect'
+import { defineMap, MosaikError, type Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
 import { createMonitor, type FetchReport, type MonitorOptions, VISITOR } from '../src/monitor/index.ts'
@@ -38,4 +40,30 @@ it('polls all nodes concurrently with a timeout each, and skips visitors', async
   const fewer = monitor.overview.until((overview) => overview.nodes.length === 3)
   await world.run(good.close())
   await world.run(fewer)
+})
+
+it('measures the writes of each database and collection, and finds the node that is nearest to its memory limit', async () => {
+  await using world = simWorld({ seed: 1, lan: true })
+  const me = await world.node('net', { discovery: { tags: VISITOR } })
+  const join = (label: string, memoryLimit: number) =>
+    world.node('net', { memoryLimit, discovery: { bootstrap: me.local.addresses, about: { label } } })
+  const [ann, bob] = [await join('ann', 2 ** 30), await join('bob', 2 ** 24)]
+  const db = ann.database('shop')
+  const [a, b, c] = [db.writer(defineMap('a')), db.writer(defineMap('b')), ann.collections.writer(defineMap('c'))]
+  using monitor = createMonitor(me, { ask: inspect, compare: withRates })
+  const { databases, collections } = await world.run(async () => {
+    await Promise.all([bob.database('shop').ready(), ...[a, b, c].map((map) => map.insert(0, 0))])
+    await sleep(world.clock, 1_000)
+    await monitor.refresh()
+    await Promise.all([sleep(world.clock, 1_000), ...[a, a, a, b, c, c].map((map, i) => map.insert(i, i))])
+    return monitor.refresh()
+  })
+  expect(
+    [...databases, ...collections].map(({ name, writeRate, memory }) => [name, Math.round(writeRate!), memory?.node, memory?.limit]),
+  ).toEqual([
+    ['shop', 4, 'bob', 2 ** 24],
+    ['a', 3, 'bob', 2 ** 24],
+    ['b', 1, 'bob', 2 ** 24],
+    ['c', 2, 'ann', 2 ** 30],
+  ])
 })

@@ -74,12 +74,17 @@ class NodeCollections extends OpenHandles {
       group: replica.group.id,
       size: replica.machine.size,
       bytes: replica.machine.bytes,
+      writes: (replica.machine as KindMachine<unknown>).writes,
       version: replica.version,
       isOnline: replica.isOnline,
       ...(replica.displaced !== undefined && { displaced: replica.displaced }),
       options,
       ...machineDetailsOf(kind, replica.machine.state),
     }))
+  }
+
+  describeMemory(): MemoryBudget['usage'] {
+    return this.#memory.usage
   }
 
   describeDatabases(): readonly DatabaseDescription[] {

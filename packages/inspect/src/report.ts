@@ -22,6 +22,11 @@ export interface NodeReport {
   readonly collections: readonly CollectionReport[]
   /** Missing if the node has none. */
   readonly databases?: readonly DatabaseReport[]
+  /**
+   * The bytes of all the node's collections, and its `memoryLimit`. If their limit in the heap is nearer, both figures
+   * are those of the heap. Missing without a limit, and before release 0.6.
+   */
+  readonly memory?: { readonly used: number; readonly limit: number }
   /** Warnings and errors of the last hour, latest first. */
   readonly warnings: readonly WarningReport[]
   /** One item for each file system that holds a log store of this node. */
@@ -227,6 +232,10 @@ export interface CollectionReport {
   readonly size: number
   /** The memory that the collection takes, as `memoryLimit` counts it. It may be missing if it is 0, or before release 0.6. */
   readonly bytes?: number
+  /** Number of writes that the node has applied. A batch such as `extend` counts once. Missing before release 0.6. */
+  readonly writes?: number
+  /** Writes per second. Only `withRates` sets it. */
+  readonly writeRate?: number
   readonly version: { readonly lineage: LineageId; readonly index: number }
   /** True if this replica has everything that was committed when it last connected. */
   readonly isCurrent: boolean

@@ -15,7 +15,7 @@ export interface Inspected extends Inspectable {
   readonly streams: Pick<Streams, 'describe'>
   readonly functions?: Pick<Functions, 'describe'>
   readonly groups: Pick<Groups, 'describe' | 'onTransition'>
-  readonly collections: Pick<Collections, 'describe' | 'describeDatabases'>
+  readonly collections: Pick<Collections, 'describe' | 'describeDatabases' | 'describeMemory'>
 }
 
 export interface InspectOptions extends WaitOptions {

@@ -5,6 +5,7 @@ import type { CollectionState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
 import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { usageFacts } from '../usage.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 import { CursorTable, LockTable } from './coordination.tsx'
 import { Entries } from './entries.tsx'
@@ -29,6 +30,8 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
         facts={{
           Database: collection.database && displayName(collection.database),
           Entries: formatCount(size),
+          Version: formatCount(collection.version),
+          ...usageFacts(collection),
           Positions: topic && topic.end > topic.start ? `${topic.start} to ${topic.end - 1}` : undefined,
           Activity: activityOf(collection) || undefined,
           'Last append': formatDate(topic?.appendedAt),

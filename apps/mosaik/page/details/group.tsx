@@ -5,6 +5,7 @@ import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDuration } from '../../src/terminal/units.ts'
 import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
 import { TimelineList } from '../timeline.tsx'
+import { usageFacts } from '../usage.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 
 const MOST = 100
@@ -14,6 +15,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
   const { tone, text } = HEALTH[health]
   const advice = groupAdvice(group, page.now)
   const collection = page.collections.find((each) => each.group === id && each.database === undefined)
+  const database = page.databases.find((each) => each.group === id)
   return (
     <Sheet
       kind={kind === 'group' ? 'group' : `group of a ${kind}`}
@@ -38,6 +40,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
               {formatCount(collection.size)} {collection.size === 1 ? 'entry' : 'entries'}
             </DetailsLink>
           ),
+          ...(database && usageFacts(database)),
           Waiting: missing,
         }}
       />

@@ -75,7 +75,7 @@ function statesOf(
 function collectionState(replicas: readonly Replica[], leader: PeerId | undefined, nameOf: NameOf): CollectionState {
   const isLeaders = ({ by }: Replica): number => Number(by.peerId === leader)
   const [best] = replicas.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
-  const { id, kind, group, size, bytes, version, details, database } = best.report
+  const { id, kind, group, size, bytes, writeRate, version, details, database } = best.report
   // Commands that write send this definition's retention. The default one could remove what another node wants to keep.
   // A member of a database that has not opened a queue knows none of its settings.
   const withAny = (...names: readonly string[]): Replica | undefined =>
@@ -87,6 +87,9 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
   const [displaced] = replicas
     .flatMap(({ report }) => report.displaced ?? [])
     .toSorted((a, b) => b.count - a.count || b.latest.length - a.latest.length)
+  const [memory] = replicas
+    .flatMap(({ by }) => (by.report?.memory === undefined ? [] : [{ ...by.report.memory, node: nameOf(by.peerId) }]))
+    .toSorted((a, b) => b.used / b.limit - a.used / a.limit)
   return {
     id,
     name: replicas.find(({ report }) => report.name !== undefined)?.report.name,
@@ -95,6 +98,8 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
     ...(database !== undefined && { database }),
     size,
     ...(bytes !== undefined && bytes > 0 && { bytes }),
+    ...(writeRate !== undefined && { writeRate }),
+    ...(memory !== undefined && { memory }),
     version: version.index,
     replicas: replicas.map((replica) => replicaState(replica, nameOf)).toSorted(byName),
     ...(displaced !== undefined && { displaced }),

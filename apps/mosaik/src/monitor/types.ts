@@ -283,6 +283,10 @@ export interface CollectionState {
   readonly size: number
   /** The memory of that replica. Missing if it is empty, or its release does not report that. */
   readonly bytes?: number
+  /** Writes per second on that replica. Missing until it has reported twice. */
+  readonly writeRate?: number
+  /** The memory of the replica's node that is nearest to its limit. All collections of a node share that limit. */
+  readonly memory?: NonNullable<NodeReport['memory']> & { readonly node: string }
   readonly version: number
   readonly replicas: readonly ReplicaState[]
   /**

@@ -23,7 +23,7 @@ export interface PageContext {
 }
 
 export function pageStateOf(overview: Overview, { network, canWrite, now, trends }: PageContext): PageState {
-  const { groups, collections, warnings } = overview
+  const { groups, collections, databases, warnings } = overview
   const edges = overview.streams.flatMap((stream) => stream.edges)
   const least = edges.length <= MAX_EDGES ? -1 : (edges.map(weightOf).toSorted((a, b) => b - a)[MAX_EDGES] ?? -1)
   const streams = overview.streams.map((stream) => ({
@@ -44,13 +44,14 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     streams,
     functions,
     collections,
+    databases,
     warnings: warnings.slice(0, MAX_WARNINGS),
     timeline: overview.timeline.map(({ seenBy: _, ...event }) => event),
     trend: trends.recent(),
     omitted: {
       edges: edges.length - kept + omittedCalls,
       functions: overview.functions.length - functions.length,
-      collections: overview.databases.reduce((sum, each) => sum + unreportedCount(each, overview), 0),
+      collections: databases.reduce((sum, each) => sum + unreportedCount(each, overview), 0),
       warnings: Math.max(0, warnings.length - MAX_WARNINGS),
     },
   }

@@ -21,6 +21,7 @@ export interface PageState {
   readonly streams: readonly PageStream[]
   readonly functions: readonly PageFunction[]
   readonly collections: readonly CollectionState[]
+  readonly databases: readonly CollectionState[]
   readonly warnings: readonly NodeWarning[]
   /** Recent events, the latest first. */
   readonly timeline: readonly Omit<TimelineEvent, 'seenBy'>[]

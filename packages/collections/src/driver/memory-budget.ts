@@ -40,6 +40,12 @@ export class MemoryBudget {
     metrics.gauge('mosaik.collections.memory.limit_bytes', labels).set(limits.total === Infinity ? 0 : limits.total)
   }
 
+  /** The nearer limit and the bytes that count towards it. Undefined without a limit. */
+  get usage(): { readonly used: number; readonly limit: number } | undefined {
+    const part = this.#nearer
+    return this.#limits[part] === Infinity ? undefined : { used: this.#used[part], limit: this.#limits[part] }
+  }
+
   add(holder: Holder): void {
     this.#holders.set(holder, { total: 0, heap: 0 })
     holder.group.office.setFull(this.#isFull)
@@ -82,12 +88,16 @@ export class MemoryBudget {
     this.#logger.warn('writes that add data %s with ERR_FULL: %s', isFull ? 'now reject' : 'will soon reject', this.#describe())
   }
 
+  get #nearer(): keyof MemoryLimits {
+    return this.#shareOf('heap') > this.#shareOf('total') ? 'heap' : 'total'
+  }
+
   #shareOf(part: keyof MemoryLimits): number {
     return this.#used[part] / this.#limits[part]
   }
 
   #describe(): string {
-    const part = this.#shareOf('heap') > this.#shareOf('total') ? 'heap' : 'total'
+    const part = this.#nearer
     const [largest] = [...this.#holders].reduce((a, b) => (b[1][part] > a[1][part] ? b : a))
     const limit = part === 'heap' ? 'their share of the heap' : 'memoryLimit'
     const taken = `this node's collections take ${mib(this.#used[part])}, and ${limit} is ${mib(this.#limits[part])}`

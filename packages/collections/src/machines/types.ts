@@ -137,6 +137,8 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
 
 /** The machine of one of the nine kinds, with what a database needs to hold it. */
 export interface KindMachine<State> extends CollectionMachine<State> {
+  /** Number of writes that this node has applied, for monitoring. It is not part of the state. */
+  readonly writes: number
   readonly kind: CollectionKind
   /** Like the methods `stamps` and `receiver` of `merging`, which is built at each use. */
   stamps(): SnapshotSource

@@ -50,6 +50,8 @@ export interface CollectionDescription {
   readonly size: number
   /** The memory that the collection takes, as `memoryLimit` counts it. */
   readonly bytes?: number
+  /** Number of writes that this node has applied. */
+  readonly writes?: number
   readonly version: Version
   readonly isOnline: boolean
   /**
@@ -87,6 +89,8 @@ export interface Collections extends AsyncDisposable {
   describe(): readonly CollectionDescription[]
   /** @internal */
   describeDatabases?(): readonly DatabaseDescription[]
+  /** @internal */
+  describeMemory?(): { readonly used: number; readonly limit: number } | undefined
   /**
    * The first step of closing: work loops take nothing new, except for jobs whose `result` this node awaits and no other
    * node can run. `timeout` is the time in ms that is left for handlers.

@@ -40,6 +40,7 @@ export class NodeReporter {
       ...this.#replica(database),
       collections: largest(Math.floor(MAX_ITEMS.collections / all.length)).map((collection) => this.#collection(collection)),
     }))
+    const memory = collections.describeMemory?.()
     const warnings = (discovery.endpoint.warnings?.() ?? []).map((warning) => withoutCallDetails(warning, this.#areNamesShown))
     return {
       at: clock.now(),
@@ -50,6 +51,7 @@ export class NodeReporter {
       groups: groups.describe().map((group) => this.#group(group)),
       collections: collections.describe().map((collection) => this.#collection(collection)),
       ...(databases.length > 0 && { databases }),
+      ...(memory !== undefined && { memory }),
       warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings, groups.describe()),
       disks,
       history: this.#history

@@ -1,4 +1,4 @@
-import type { ChannelReport, NodeReport, StreamReport, Traffic } from '../report.ts'
+import type { ChannelReport, CollectionReport, NodeReport, StreamReport, Traffic } from '../report.ts'
 import { withCallRates } from './calls.ts'
 
 const NOTHING: Traffic = { items: 0, bytes: 0, dropped: 0 }
@@ -22,7 +22,27 @@ export function withRates(before: NodeReport, after: NodeReport): NodeReport {
       }),
     }
   })
-  return { ...after, streams, ...(after.functions !== undefined && { functions: withCallRates(before, after.functions, seconds) }) }
+  const inDatabases = (before.databases ?? []).flatMap(({ collections }) => collections)
+  const databases = withWriteRates(before.databases ?? [], after.databases ?? [], seconds).map((database) => ({
+    ...database,
+    collections: withWriteRates(inDatabases, database.collections, seconds),
+  }))
+  return {
+    ...after,
+    streams,
+    collections: withWriteRates(before.collections, after.collections, seconds),
+    ...(databases.length > 0 && { databases }),
+    ...(after.functions !== undefined && { functions: withCallRates(before, after.functions, seconds) }),
+  }
+}
+
+/** A collection gets no rate if the earlier report lacks it, or if its count has restarted. */
+function withWriteRates<T extends Omit<CollectionReport, 'kind'>>(before: readonly T[], after: readonly T[], seconds: number): T[] {
+  const known = new Map(before.map(({ group, id, writes }) => [group + id, writes]))
+  return after.map((each) => {
+    const added = (each.writes ?? NaN) - (known.get(each.group + each.id) ?? NaN)
+    return added >= 0 ? { ...each, writeRate: added / seconds } : each
+  })
 }
 
 /**

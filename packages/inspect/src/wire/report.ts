@@ -47,6 +47,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   const omitted = Object.keys(MAX_ITEMS).map((name) => [name, report.record('omitted').amount(name)] as const)
   const history = report.list('history', MAX_HISTORY, readEvent)
   const functions = report.list('functions', MAX_ITEMS.functions, readFunction)
+  const memory = amounts(report.record('memory'), ['used', 'limit'])
   const databases = report.list('databases', MAX_ITEMS.databases, readDatabase)
   return {
     at,
@@ -57,6 +58,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     groups: report.list('groups', MAX_ITEMS.groups, readGroup),
     collections: report.list('collections', MAX_ITEMS.collections, readCollection),
     ...(databases.length > 0 && { databases }),
+    ...(memory.limit > 0 && { memory }),
     warnings: report.list('warnings', MAX_ITEMS.warnings, readWarning),
     disks: report.list('disks', MAX_ITEMS.disks, readDisk),
     ...(history.length > 0 && { history }),
@@ -226,6 +228,7 @@ function readReplica(collection: ReportFields): Omit<CollectionReport, 'kind'> |
     group,
     size: collection.amount('size'),
     ...(bytes > 0 && { bytes }),
+    ...numbers(collection, ['writes']),
     version: { lineage, index: collection.record('version').amount('index') },
     isCurrent: collection.flag('isCurrent'),
     ...(count > 0 && { displaced: { count, latest: displaced.list('latest', MAX_DISPLACED, readDisplaced) } }),
