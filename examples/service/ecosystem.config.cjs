@@ -1,4 +1,5 @@
 // Three replicas in memory on one machine. `pm2 reload shop` replaces them without losing the state.
+// Their probes and metrics are on the ports 9090, 9091 and 9092.
 module.exports = {
   apps: [
     {

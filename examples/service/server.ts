@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import Fastify from 'fastify'
 import { createNetwork, defineFunction, defineMap, defineWorkQueue, healthHandler, memoryLog } from 'mosaik'
@@ -87,11 +89,14 @@ async function drain(): Promise<void> {
 }
 
 const health = healthHandler(network)
-createServer((request, response) => {
+const probes = createServer((request, response) => {
   // The node is ready a moment before the app listens. The load balancer must wait for both.
   if (request.url === '/readyz' && network.isReady && !app.server.listening) response.writeHead(503).end()
   else health(request, response)
-}).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
+})
+// Under pm2 each process needs its own port, or every scrape would read another process's counters.
+probes.listen(Number(process.env['HEALTH_PORT'] ?? 9090) + Number(process.env['NODE_APP_INSTANCE'] ?? 0))
+await once(probes, 'listening')
 // pm2 starts one process at a time, but a new service needs all three.
 setTimeout(() => db.group.lineage === undefined && process.send?.('ready'), 5_000).unref()
 await network.ready()
@@ -100,5 +105,6 @@ mails.work(({ data }) => console.log(`mail: ${data.subject}`), { concurrency: 8 
 reports.work(({ id }) => console.log(`report ${id}: ${orders.size} orders`))
 await reports.schedule('daily', { cron: '0 7 * * *', timeZone: 'Europe/Berlin' }, null)
 
-await app.listen({ host: '0.0.0.0', port: Number(process.env['PORT'] ?? 3000) })
+const { address: host } = probes.address() as AddressInfo // every interface, with IPv6 if the machine has it
+await app.listen({ host, port: Number(process.env['PORT'] ?? 3000) })
 process.send?.('ready') // pm2 stops the old process after this message

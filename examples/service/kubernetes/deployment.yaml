@@ -41,4 +41,4 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             preStop:
-              sleep: { seconds: 5 } # until the load balancers have dropped this pod
+              exec: { command: [sleep, '5'] } # until the load balancers have dropped this pod
