@@ -89,8 +89,23 @@ describe('the recipe for OpenTelemetry, in three processes', () => {
     ])
   })
 
+  it('does not count a loop that was left, or a declared error, as a failure', () => {
+    for (const name of ['news', 'refund'])
+      expect(draw(name)).toEqual([`shop: CLIENT ${name} with stock`, `  stock: SERVER ${name} with shop`])
+  })
+
+  it('sets the attributes of the RPC conventions', () => {
+    const failed = spans.find(({ role, error }) => role === 'shop' && error !== undefined)
+    expect(failed?.attributes).toMatchObject({ 'rpc.system.name': 'mosaik', 'rpc.method': 'checkout', 'error.type': 'ERR_HANDLER_FAILED' })
+  })
+
+  it('continues a trace in its jobs, also in those of a transaction', () => {
+    const jobs = ['tea', 'cups'].flatMap((item) => ['  stock: CONSUMER process parcels', `    stock: INTERNAL pack ${item}`])
+    expect(draw('ship')).toEqual(['shop: INTERNAL ship', ...jobs])
+  })
+
   it('creates no other traces or spans', () => {
-    expect(new Set(spans.map(({ traceId }) => traceId)).size).toBe(23)
-    expect(spans).toHaveLength(21 * 8 + 7 + 4)
+    expect(new Set(spans.map(({ traceId }) => traceId)).size).toBe(26)
+    expect(spans).toHaveLength(21 * 8 + 7 + 4 + 2 * 2 + 5)
   })
 })

@@ -3,12 +3,13 @@
  * `stock`. Each process prints every span as a line of JSON, and knows nothing of the recipe that the test preloads.
  */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { context, propagation, trace } from '@opentelemetry/api'
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
 import { CompositePropagator, ExportResultCode, W3CBaggagePropagator, W3CTraceContextPropagator } from '@opentelemetry/core'
 import { SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import type { SpanExporter } from '@opentelemetry/sdk-trace'
-import { createNetwork, defineFunction, defineStreamingFunction } from 'mosaik'
+import { createNetwork, defineFunction, defineStreamingFunction, defineWorkQueue } from 'mosaik'
 
 export interface PrintedSpan {
   readonly role: string
@@ -19,6 +20,7 @@ export interface PrintedSpan {
   readonly spanId: string
   readonly parentId: string | undefined
   readonly peer: string | undefined
+  readonly attributes: object
   readonly error: string | undefined
 }
 
@@ -26,6 +28,9 @@ const CONCURRENT_ITEMS = 20
 const Checkout = defineFunction<string>('checkout')
 const Reserve = defineFunction<string>('reserve')
 const Shelves = defineStreamingFunction<void, number>('shelves')
+const News = defineStreamingFunction<void, string>('news')
+const Refund = defineFunction<void, void, string>('refund')
+const Parcels = defineWorkQueue<string>('parcels')
 
 const [role = '', ...bootstrap] = process.argv.slice(2)
 const network = await createNetwork('tracing', { listen: ['/ip4/127.0.0.1/tcp/0/tls'], bootstrap, logger: false })
@@ -36,7 +41,7 @@ const exporter: SpanExporter = {
       const { name, kind, parentSpanContext, attributes, status } = span
       const { traceId, spanId } = span.spanContext()
       const ids = { traceId, spanId, parentId: parentSpanContext?.spanId, node: network.local.id, peer: attributes['mosaik.peer'] }
-      console.log(JSON.stringify({ role, name, kind, ...ids, error: status.message }))
+      console.log(JSON.stringify({ role, name, kind, ...ids, attributes, error: status.message }))
     }
     done({ code: ExportResultCode.SUCCESS })
   },
@@ -60,6 +65,15 @@ function serveStock(): void {
     if (item.startsWith('item-')) await allArrived
     mark(`query ${item} for ${propagation.getActiveBaggage()?.getEntry('customer')?.value}`)
   })
+  network.functions.serve(Refund, () => Promise.reject(Refund.error('too late')))
+  network.functions.serve(News, async function* (_, { signal }) {
+    yield 'open'
+    await once(new EventTarget(), 'never', { signal })
+  })
+  network
+    .database('shop')
+    .writer(Parcels)
+    .work(({ data }) => mark(`pack ${data}`))
   network.functions.serve(Shelves, async function* () {
     for (const shelf of [1, 2]) {
       yield shelf
@@ -92,6 +106,15 @@ async function shop(): Promise<void> {
   await Promise.all(Array.from({ length: CONCURRENT_ITEMS }, (_, i) => buy(`item-${i}`)))
   await buy('poison')
   for await (const shelf of network.functions.caller(Shelves).call()) assert.ok(shelf > 0)
+  for await (const news of network.functions.caller(News).call()) if (news === 'open') break
+  await assert.rejects(network.functions.caller(Refund).call(), { code: 'ERR_APPLICATION' })
+  const db = network.database('shop', { preference: 'observer' })
+  const parcels = db.writer(Parcels)
+  await tracer.startActiveSpan('ship', async (span) => {
+    await parcels.result((await parcels.add('tea')).id)
+    await parcels.result((await db.transaction((tx) => tx.in(parcels).add('cups'))).result)
+    span.end()
+  })
 }
 
 if (role === 'shop') await shop()

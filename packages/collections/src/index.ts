@@ -44,7 +44,7 @@ export type {
 } from './types/index.ts' // prettier-ignore
 export type { Retention, TopicConsumeOptions, TopicEntry, TopicOptions, TopicReader, TopicWriter, WorkLoop } from './types/index.ts'
 export type {
-  ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, Repeat, RetryOptions, RunningJob, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
+  ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, JobTrace, Repeat, RetryOptions, RunningJob, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
 } from './types/index.ts' // prettier-ignore
 export type { KeyRange, Lifetime, MapEvent, MapTransaction } from './types/index.ts'
 

@@ -62,6 +62,7 @@ export type {
   JobInfo,
   JobOptions,
   JobState,
+  JobTrace,
   KeyRange,
   Lifetime,
   MapEvent,

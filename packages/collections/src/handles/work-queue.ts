@@ -17,6 +17,7 @@ import { writeInBulk } from '../driver/jobs/bulk.ts'
 import { type AddReply, CapacityLine } from '../driver/jobs/capacity.ts'
 import { scheduleTimes } from '../driver/jobs/cron.ts'
 import { ResultWaiters } from '../driver/jobs/results.ts'
+import { traceAdd } from '../driver/jobs/tracing.ts'
 import { JobWorker } from '../driver/jobs/worker.ts'
 import { wallTime } from '../driver/lease-keeper.ts'
 import type { Drafts } from '../driver/transaction-attempt.ts'
@@ -53,6 +54,7 @@ interface PlannedJob {
   readonly spec: JobSpec
   readonly delay: number
   readonly at: number | null
+  readonly metadata: string | null
 }
 
 const ofWrite = mustAwait('a write to a collection', ['version', 'result', 'id'])
@@ -149,17 +151,19 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
 
   #plan(data: T, given: AddOptions): PlannedJob {
     const { clock, prng } = this.replica
+    const id = given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME })
     return {
-      id: given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME }),
+      id,
       spec: this.#specOf(data, given),
       delay: given.delay === undefined ? 0 : Math.ceil(check.duration('delay', given.delay, { max: MAX_WAIT_MS })),
       at: given.at === undefined ? null : startTime(given, clock.now()),
+      metadata: traceAdd(this.replica, id),
     }
   }
 
-  #addArguments({ id, delay, at }: PlannedJob, spec: JobSpec): readonly unknown[] {
+  #addArguments({ id, delay, at, metadata }: PlannedJob, spec: JobSpec): readonly unknown[] {
     const wait = at === null ? delay : Math.max(0, at - wallTime(this.replica.clock))
-    return [id, spec, wait, this.#settings.capacity, ...this.#trailer(), this.#isCheckable, at]
+    return [id, spec, wait, this.#settings.capacity, ...this.#trailer(), this.#isCheckable, at, metadata]
   }
 
   protected override transactional(drafts: Drafts): TransactionQueue<T> {

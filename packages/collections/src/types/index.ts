@@ -13,5 +13,5 @@ export type { SetChange, SetLike, SetReader, SetWriter } from './set.ts'
 export type { TopicConsumeOptions, TopicEntry, TopicOptions, TopicReader, TopicWriter } from './topic.ts'
 export type { VecChange, VecReader, VecWriter } from './vec.ts'
 export type {
-  ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, Repeat, RetryOptions, RunningJob, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
+  ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, JobTrace, Repeat, RetryOptions, RunningJob, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
 } from './work-queue.ts' // prettier-ignore

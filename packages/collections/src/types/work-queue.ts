@@ -214,3 +214,22 @@ export interface WorkQueueWriter<T, R, Input = never> extends WorkQueueReader<T,
   /** Removes a schedule, but not the jobs that it has added. Returns false if there is no such schedule. */
   unschedule(name: string, options?: CallOptions): Write<boolean>
 }
+
+/**
+ * The message of two channels of `node:diagnostics_channel`. The plain channel `mosaik.jobs.add` announces each call of
+ * `add` before its write, and the tracing channel `mosaik.jobs.run` surrounds each run of a handler.
+ */
+export interface JobTrace {
+  /** The queue's name, as logs show it. */
+  readonly name: string
+  readonly id: string
+  /** Number of the attempt, from 1. It is 0 on `mosaik.jobs.add`. */
+  readonly attempt: number
+  /**
+   * Fields that subscribers of `mosaik.jobs.add` set, and that are stored with the job. Those beyond 4 KiB are left out
+   * with a warning. None are stored while the queue's group stays compatible with release 0.5.
+   */
+  readonly metadata: Record<string, string>
+  /** The error that the handler has thrown, other than that of `postpone`. */
+  readonly error?: unknown
+}

@@ -122,7 +122,12 @@ export function entryData(entry: QueueEntry, { data, result }: JobElements): Can
 
 /** Whether an entry has parts that members below level 2 cannot read. */
 export function needsLevel2(entry: QueueEntry): boolean {
-  return isControl(entry) || entry.spec.isCheckable === true || (isJob(entry) && laterFields(entry).length > 0)
+  return (
+    isControl(entry) ||
+    entry.spec.isCheckable === true ||
+    entry.spec.metadata !== undefined ||
+    (isJob(entry) && laterFields(entry).length > 0)
+  )
 }
 
 /** Returns the snapshot item of an entry without the parts of level 2, or undefined for a control. */
@@ -226,14 +231,15 @@ function scheduleOf(name: string, data: CanonicalValue, elements: JobElements): 
   }
 }
 
-function specData({ priority, key, attempts, backoff, isCheckable }: JobSpec, data: CanonicalValue): CanonicalValue {
+function specData({ priority, key, attempts, backoff, isCheckable, metadata }: JobSpec, data: CanonicalValue): CanonicalValue {
   const waits = backoff === undefined ? null : [backoff.initial, backoff.factor, backoff.max, backoff.jitter]
   const fields = [data, priority, key ?? null, attempts, waits]
+  if (metadata !== undefined) return [...fields, isCheckable === true, metadata]
   return isCheckable === true ? [...fields, true] : fields
 }
 
 function specOf(given: Data, element: Element<unknown>): JobSpec {
-  const [data = null, priority, key, attempts, waits = null, isCheckable] = asArray(given ?? null, 'a job', 5, 6)
+  const [data = null, priority, key, attempts, waits = null, isCheckable, metadata] = asArray(given ?? null, 'a job', 5, 7)
   const backoff =
     waits === null ? undefined : (asArray(waits, 'backoff', 4, 4).map((each) => finite(each)) as [number, number, number, number])
   return {
@@ -243,6 +249,7 @@ function specOf(given: Data, element: Element<unknown>): JobSpec {
     attempts: count(attempts, 1),
     backoff: backoff && { initial: backoff[0], factor: backoff[1], max: backoff[2], jitter: backoff[3] },
     isCheckable: isCheckable === true,
+    metadata: optional(metadata, text),
   }
 }
 

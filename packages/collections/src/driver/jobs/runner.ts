@@ -7,6 +7,7 @@ import type { RunningJob, WorkOptions } from '../../types/work-queue.ts'
 import type { CollectionReplica } from '../replica.ts'
 import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
 import type { Registration } from './registration.ts'
+import { traceRun } from './tracing.ts'
 
 /** Shortest time between two writes of progress, ms. */
 const PROGRESS_GAP_MS = 500
@@ -37,12 +38,14 @@ export class AttemptRunner {
   readonly #progressAlarm: Alarm
   #progressSentAt = -Infinity
   #hasRejected = false
+  /** Calls the handler in the context of `work`. */
+  readonly #start = bindContext((job: Job, shown: RunningJob<unknown>) => traceRun(this.#init.replica, job, this.#init.handler, shown))
   /** Aborts a handler's signal, so that its listeners run in the context of `work`. */
   readonly #signal = bindContext((attempt: JobAttempt, reason: Error) => attempt.controller.abort(reason))
 
   /** `onIdle` is called whenever `isIdle` has become true. */
   constructor({ replica, handler, onFailure, timeout }: AttemptRunnerInit, ended: AbortSignal, onIdle: () => void) {
-    this.#init = { replica, handler: bindContext(handler), onFailure: onFailure && bindContext(onFailure), timeout }
+    this.#init = { replica, handler, onFailure: onFailure && bindContext(onFailure), timeout }
     this.#onIdle = onIdle
     const counters = OUTCOMES.map((outcome) => [outcome, replica.metrics.counter('jobs.attempts', { outcome })])
     this.#counters = Object.fromEntries(counters) as Record<Outcome, Counter>
@@ -55,7 +58,7 @@ export class AttemptRunner {
 
   /** Never rejects. */
   async run(job: Job, registration: Registration): Promise<void> {
-    const { replica, handler, timeout } = this.#init
+    const { replica, timeout } = this.#init
     const { data } = replica.machine.state.queue.elements
     const attempt = new JobAttempt(job, registration)
     this.#running.set(job.id, attempt)
@@ -66,7 +69,7 @@ export class AttemptRunner {
     let result: unknown
     try {
       attempt.shown = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
-      result = await handler(attempt.shown)
+      result = await this.#start(job, attempt.shown)
     } catch (error) {
       return this.#conclude(attempt, () => this.#onThrown(attempt, error))
     }

@@ -183,5 +183,6 @@ function lineKey(line: string, { state, order }: Job): string {
 
 function memoryOf(job: Job | undefined): number {
   if (job === undefined) return 0
-  return JOB_BYTES + detachedSizeOf(job.spec.data) + detachedSizeOf(job.result) + (job.error?.length ?? 0) + (job.stack?.length ?? 0)
+  const texts = (job.error?.length ?? 0) + (job.stack?.length ?? 0) + (job.spec.metadata?.length ?? 0)
+  return JOB_BYTES + detachedSizeOf(job.spec.data) + detachedSizeOf(job.result) + texts
 }

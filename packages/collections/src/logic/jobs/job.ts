@@ -8,6 +8,7 @@ export const JOB_STATES: readonly JobState[] = ['waiting', 'delayed', 'active', 
 export const MAX_JOB_NAME = 1_024
 /** Maximum length of a job's error message, and of its stack. */
 export const MAX_ERROR = 4_096
+export const MAX_METADATA = 4_096
 export const MAX_CONCURRENCY = 65_536
 export const MAX_SCHEDULES = 10_000
 export const MAX_WORKERS = 10_000
@@ -25,6 +26,8 @@ export interface JobSpec {
    * reject their own output. Only commands of level 2 tell.
    */
   readonly isCheckable?: boolean | undefined
+  /** `JobTrace.metadata` as a URL's query string. Only commands of level 2 carry it. */
+  readonly metadata?: string | undefined
 }
 
 /** A job in the replicated state. A change replaces the record, because snapshots may still refer to the old one. */

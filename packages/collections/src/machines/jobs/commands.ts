@@ -7,6 +7,7 @@ import {
   JOB_STATES,
   MAX_CONCURRENCY,
   MAX_JOB_NAME,
+  MAX_METADATA,
   type QueueEntry,
   type ReturnReason,
 } from '../../logic/jobs/job.ts'
@@ -35,6 +36,7 @@ type Reply = boolean | typeof FULL
 // The id of a schedule's job is longer than the schedule's name, so it may exceed the limit for ids that callers give.
 const ID = textArgument('id', 2 * MAX_JOB_NAME)
 const NAME = textArgument('name', MAX_JOB_NAME)
+const METADATA = nullable(textArgument('metadata', MAX_METADATA))
 /** The sender's wall-clock time. */
 const WALL: Argument<number | undefined> = countArgument('wall') as Argument<number | undefined>
 /** The limits that the sender's definition names. From level 2 on, they take the place of a command's whole retention. */
@@ -101,9 +103,9 @@ function jobCommands(queue: JobQueue): Record<string, Method> {
       2,
     )
   const add = customMethod(
-    [ID, spec, countArgument('delay'), capacity, ...tail, flag('isCheckable'), nullable(countArgument('at'))],
-    (id, spec, delay, capacity, ...[limits, given, _wall, isCheckable, at]) =>
-      wrote(queue.add(id, { ...spec, isCheckable }, delay, capacity, at ?? undefined), limits, given),
+    [ID, spec, countArgument('delay'), capacity, ...tail, flag('isCheckable'), nullable(countArgument('at')), METADATA],
+    (id, spec, delay, capacity, ...[limits, given, _wall, isCheckable, at, metadata]) =>
+      wrote(queue.add(id, { ...spec, isCheckable, metadata: metadata ?? undefined }, delay, capacity, at ?? undefined), limits, given),
   )
   const schedule = customMethod(
     [NAME, timesArgument(), spec, capacity, ...tail, flag('isCheckable')],

@@ -133,6 +133,11 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
     if (this.#end(CALL_ABORTED, this.owner.context.clock.monotonic())) this.#sink.reject(reason)
   }
 
+  /** Cancels a streaming call whose further results the application does not want. That is not a failure. */
+  leave(): void {
+    if (this.#end(CALL_ABORTED, this.owner.context.clock.monotonic())) this.#sink.resolve(undefined)
+  }
+
   fail(code: string, message: string, detail?: { readonly value?: unknown; readonly cause?: unknown }): void {
     const peer = this.tried
     const error: CallError = new MosaikError(code as `ERR_${string}`, message, { ...detail, ...(peer !== undefined && { peer }) })

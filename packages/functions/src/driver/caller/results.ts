@@ -56,7 +56,7 @@ export class StreamedResults implements AsyncIterableIterator<unknown> {
 
   async return(): Promise<IteratorResult<unknown>> {
     this.#begin = undefined
-    this.#call?.abort(new MosaikError('ERR_CLOSED', 'the loop over the results of a streaming call was left'))
+    this.#call?.leave()
     this.#items.clear()
     this.#end = {}
     this.#wake()

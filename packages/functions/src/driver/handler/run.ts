@@ -160,7 +160,16 @@ export class CallRun implements DueCall, OutgoingValue {
   static #invoke(run: CallRun, input: unknown): unknown {
     if (!serveChannel.hasSubscribers) return run.#execute(input)
     const { metadata } = run.#call as RunContext
-    return serveChannel.tracePromise(async () => run.#execute(input), { name: run.owner.parts.name, metadata, peer: run.#peerId })
+    const execute = async (): Promise<unknown> => {
+      try {
+        return await run.#execute(input)
+      } catch (error) {
+        // A caller that leaves its loop aborts the implementation's signal, which usually makes it throw.
+        if (run.owner.parts.isStreaming && run.#stopped === CALL_ABORTED) return undefined
+        throw error
+      }
+    }
+    return serveChannel.tracePromise(execute, { name: run.owner.parts.name, metadata, peer: run.#peerId })
   }
 
   #execute(input: unknown): unknown {
