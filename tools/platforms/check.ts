@@ -1,25 +1,30 @@
 /** The platform check, which docs/reference/platforms.md describes. */
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { globSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import type { Project } from '../projects.ts'
 import type { Platform } from './platforms.ts'
 import { createProcesses, PATIENCE_MS, type Process, type Processes, until } from './processes.ts'
 
 const REPLICAS = [0, 1, 2]
-const ORDERS = 12
+const ORDERS = 8
 
 /** Runs the check once in a project that has `mosaik`. Resolves with the platform as a node reports it, and each step's time. */
 export async function checkPlatform(platform: Platform, project: Project): Promise<string> {
-  for (const file of globSync(join(import.meta.dirname, 'programs/*.ts'))) project.copyProgram(file)
+  // Stripping the types at each start would take an emulator several seconds.
+  for (const name of ['stream', 'threads', 'replica']) {
+    const source = readFileSync(join(import.meta.dirname, `programs/${name}.ts`), 'utf8')
+    writeFileSync(join(project.path, `${name}.js`), stripTypeScriptTypes(source).replace('@mosaik/node', 'mosaik'))
+  }
   await using processes = createProcesses(platform, project.path)
   const shop = new Shop(processes)
   let reported = ''
   const steps: Record<string, () => Promise<unknown>> = {
     stream: async () => (reported = await stream(processes, '127.0.0.1:0')),
     quic: () => stream(processes, '/ip4/127.0.0.1/udp/0/quic-v1'),
-    threads: async () => assert.match(await processes.start('threads.ts').exits(0), /^49$/m),
+    threads: async () => assert.match(await processes.start('threads.js').exits(0), /^49$/m),
     async database() {
       await shop.start(REPLICAS)
       await shop.order(0)
@@ -59,8 +64,8 @@ export async function checkPlatform(platform: Platform, project: Project): Promi
 }
 
 async function stream(processes: Processes, address: string): Promise<string> {
-  const producer = processes.start('stream.ts', 'produce', address)
-  const consumer = processes.start('stream.ts', 'consume', address)
+  const producer = processes.start('stream.js', 'produce', address)
+  const consumer = processes.start('stream.js', 'consume', address)
   await consumer.exits(0)
   await producer.kill('SIGKILL')
   return consumer.prints(/^\w+ \w+, \w+ [\d.]+$/m)
@@ -78,7 +83,7 @@ class Shop {
   }
 
   spawn(replica: number): Process {
-    return this.#processes.start('replica.ts', `data-${replica}`, this.#secret)
+    return this.#processes.start('replica.js', `data-${replica}`, this.#secret)
   }
 
   async start(replicas: readonly number[]): Promise<void> {

@@ -60,4 +60,5 @@ async function main(named: readonly string[]): Promise<number> {
   return failed.length > 0 || (named.length > 0 && omitted.length > 0) ? 1 : 0
 }
 
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
 process.exitCode = await main(process.argv.slice(2))

@@ -32,17 +32,21 @@ export async function until<T>(what: string, find: () => T | undefined | Promise
   throw new Error(`waited ${PATIENCE_MS} ms for ${what}`)
 }
 
-/** Runs scripts of the directory `cwd` on a platform. Disposing the result kills them. */
+/** Runs scripts of the directory `cwd` on a platform. They are killed when the result is disposed, or this process exits. */
 export function createProcesses({ command: [program, ...flags] }: Platform, cwd: string): Processes {
   const env = {
     PATH: process.env['PATH'],
     MOSAIK_ZERO_CONFIG: 'machine',
     MOSAIK_MACHINE_DIR: 'machine',
+    NODE_COMPILE_CACHE: 'compiled',
     NO_COLOR: '1',
     DENO_NO_UPDATE_CHECK: '1',
     DO_NOT_TRACK: '1',
   }
   const started: { readonly report: () => string; readonly kill: Process['kill'] }[] = []
+  const killAll = (): Promise<unknown> => Promise.all(started.map(({ kill }) => kill('SIGKILL')))
+  const onExit = (): void => void killAll()
+  process.once('exit', onExit)
   return {
     start(...args) {
       const title = args.join(' ')
@@ -71,6 +75,9 @@ export function createProcesses({ command: [program, ...flags] }: Platform, cwd:
       }
     },
     outputs: () => started.map(({ report }) => report()).join('\n'),
-    [Symbol.asyncDispose]: async () => void (await Promise.all(started.map(({ kill }) => kill('SIGKILL')))),
+    [Symbol.asyncDispose]: async () => {
+      process.off('exit', onExit)
+      await killAll()
+    },
   }
 }

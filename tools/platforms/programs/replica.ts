@@ -3,6 +3,8 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createNetwork, defineMap, defineWorkQueue } from '@mosaik/node'
 
+/** On a busy machine, emulated replicas may need longer than the default timeout to elect a leader. */
+const PATIENT = { timeout: '3m' } as const
 const [dataDir = '', secret = ''] = process.argv.slice(2)
 const network = await createNetwork('shop', {
   zeroConfig: 'machine',
@@ -20,7 +22,7 @@ mails.work(async (job) => {
   await db.transaction((tx) => {
     tx.in(counts).increment('mails', 1)
     tx.complete(job)
-  })
+  }, PATIENT)
 })
 await network.ready()
 
@@ -30,10 +32,10 @@ async function respond(path: string | undefined): Promise<unknown> {
     const { result: id } = await db.transaction((tx) => {
       tx.in(counts).increment('orders', 1)
       return tx.in(mails).add('thank you')
-    })
+    }, PATIENT)
     await mails.result(id)
   }
-  return (await db.transaction((tx) => [tx.in(counts).get('orders'), tx.in(counts).get('mails')])).result
+  return (await db.transaction((tx) => [tx.in(counts).get('orders'), tx.in(counts).get('mails')], PATIENT)).result
 }
 
 const server = createServer(({ url }, response) => {
