@@ -62,6 +62,7 @@ export function watchForShutdown(): Shutdown {
     requestStop('SIGHUP')
   }
   process.on('SIGINT', () => stop('SIGINT')).on('SIGTERM', () => stop('SIGTERM'))
+  process.on('SIGBREAK', () => stop('SIGINT')) // Ctrl+Break on Windows
   process.on('SIGHUP', hangUp)
   process.stdout.on('error', () => requestStop('output-closed'))
   // Ignore errors on stderr. Without this listener, such an error would crash the program before it has left the

@@ -7,7 +7,7 @@ import type { CloseOnSignalOptions, Network } from './types.ts'
 const DEFAULT_TIMEOUT_MS = 10_000
 
 /**
- * Closes a network when the process receives SIGTERM or SIGINT. Disposing this object stops listening for the signals.
+ * Closes a network when the process is asked to stop. Disposing this object stops listening for the signals.
  */
 export class SignalCloser {
   isDraining = false
@@ -29,7 +29,7 @@ export class SignalCloser {
     const timeout = this.#timeout
     const late = (): Error =>
       new MosaikError('ERR_TIMEOUT', `closeOnSignal.drain took longer than ${timeout} ms; raise closeOnSignal.timeout`)
-    this.#unregister = onStopSignal(async (willExit) => {
+    const close = async (willExit: boolean): Promise<void> => {
       this.isDraining = true
       this.willExit = willExit
       const beganAt = clock.monotonic()
@@ -45,7 +45,13 @@ export class SignalCloser {
         const left = timeout - (clock.monotonic() - beganAt)
         await network.close({ timeout: Math.max(left, Math.min(timeout, CLOSE_RESERVE_MS)) })
       }
-    })
+    }
+    this.#unregister = onStopSignal(close, (event) =>
+      logger.warn(
+        "the network has closed, but the process still runs: the exit is left to its own listener for '%s'; call process.exit() there, or move its work to closeOnSignal.drain",
+        event,
+      ),
+    )
   }
 
   [Symbol.dispose](): void {

@@ -10,7 +10,10 @@ export interface StopRequest {
   readonly at: number
 }
 
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+/** Windows sends `SIGBREAK` at Ctrl+Break. Elsewhere it is an event that never occurs. */
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGBREAK'] as const
+/** Time after the last task at which a process that still runs is reported, ms. */
+const LINGER_MS = 5_000
 const SAME_WITHIN_MS = 300
 
 /**
@@ -27,17 +30,19 @@ export function isRepeatedSignal(first: StopRequest, next: StopRequest): boolean
 }
 
 /**
- * The registered shutdown tasks. All nodes in a process share one signal handler, and the process exits after the last
- * task.
+ * The registered shutdown tasks, each with its `onLinger`. All nodes in a process share one signal handler, and the
+ * process exits after the last task.
  */
-const tasks = new Set<(willExit: boolean) => Promise<void>>()
+const tasks = new Map<(willExit: boolean) => Promise<void>, ((event: string) => void) | undefined>()
 let first: StopRequest | undefined
 
 /**
- * Runs the shutdown function `task` at the first SIGINT or SIGTERM. Returns a function that unregisters it.
+ * Runs the shutdown function `task` at the first SIGINT, SIGTERM or SIGBREAK, or at pm2's shutdown message. Returns a
+ * function that unregisters it.
  *
  * Normally, the process exits when all registered tasks have finished. If the program has its own listener for that
- * signal, the process keeps running instead, and the task's argument `willExit` is false.
+ * signal, the process keeps running instead, and the task's argument `willExit` is false. `onLinger` is called if it
+ * still runs 5 s after the tasks.
  *
  * A task that rejects sets the exit code to 1. A second signal exits immediately with code 1.
  *
@@ -45,24 +50,56 @@ let first: StopRequest | undefined
  *
  * @category Internal
  */
-export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
-  // Register `stop` ahead of all other listeners. `stop` checks whether the program has its own listeners for the
+export function onStopSignal(task: (willExit: boolean) => Promise<void>, onLinger?: (event: string) => void): () => void {
+  // Register `onSignal` ahead of all other listeners. It checks whether the program has its own listeners for the
   // signal. If it ran later, it would miss those added with `once`, which remove themselves when they run.
-  if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.prependListener(signal, stop)
-  tasks.add(task)
+  if (tasks.size === 0 && first === undefined) {
+    for (const signal of SIGNALS) process.prependListener(signal, onSignal)
+    // pm2 copies an app's settings into its environment. With this one, it sends a message instead of SIGINT.
+    if (process.env['shutdown_with_message'] === 'true') process.prependListener('message', onMessage)
+  }
+  tasks.set(task, onLinger)
   return () => {
     tasks.delete(task)
-    if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.off(signal, stop)
+    if (tasks.size > 0) return
+    process.off('message', onMessage) // This listener would keep the process alive.
+    if (first === undefined) for (const signal of SIGNALS) process.off(signal, onSignal)
   }
 }
 
-function stop(signal: NodeJS.Signals): void {
-  const request = { signal, at: performance.now() } as StopRequest
+function onSignal(signal: NodeJS.Signals): void {
+  stop(
+    signal,
+    process.listeners(signal).every((listener) => listener === onSignal || isExitHook(String(listener))),
+  )
+}
+
+function onMessage(message: unknown): void {
+  if (message !== 'shutdown') return
+  // pm2 adds listeners for its other messages, so only one that mentions this message counts as the program's own.
+  stop(
+    'message',
+    process.listeners('message').every((listener) => listener === onMessage || !/shutdown/i.test(String(listener))),
+  )
+}
+
+/**
+ * Recognizes an exit hook, such as that of `signal-exit`, by its source: it counts the listeners, and kills the process
+ * only if there are no others. It would thus never end this process. The usual way, to raise the signal again without
+ * Mosaik's listener, would look like a second signal to a program's own listener, and cut its shutdown short.
+ */
+function isExitHook(source: string): boolean {
+  return /\.listener(?:s|Count)\(/.test(source) && source.includes('.kill(')
+}
+
+function stop(event: NodeJS.Signals | 'message', willExit: boolean): void {
+  const request: StopRequest = { signal: event === 'SIGTERM' ? event : 'SIGINT', at: performance.now() }
   if (first !== undefined) return isRepeatedSignal(first, request) ? undefined : process.exit(1)
   first = request
-  const isOnlyListener = process.listenerCount(signal) === 1
-  void Promise.allSettled([...tasks].map((task) => task(isOnlyListener))).then((results) => {
+  const [onLinger] = tasks.values()
+  void Promise.allSettled([...tasks.keys()].map((task) => task(willExit))).then((results) => {
     if (results.some(({ status }) => status === 'rejected')) process.exitCode = 1
-    if (isOnlyListener) process.exit()
+    if (willExit) process.exit()
+    setTimeout(() => onLinger?.(event), LINGER_MS).unref()
   })
 }
