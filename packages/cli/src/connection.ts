@@ -1,5 +1,5 @@
 import { secretOfTexts } from '@mosaik/core'
-import { strayCharacters } from '@mosaik/core/internal'
+import { EXPOSURE_IS_KNOWN, strayCharacters } from '@mosaik/core/internal'
 import { createNetwork, type Logger, type Network, type NetworkOptions, randomId, secretKey } from '@mosaik/node'
 import type { ConnectionOptions } from './flags.ts'
 import { type HealthServer, serveHealth } from './health.ts'
@@ -63,6 +63,7 @@ export async function openConnection(
   const network = await createNetwork(options.networkId ?? randomId(), {
     logger,
     signal,
+    ...{ [EXPOSURE_IS_KNOWN]: true },
     ...flags,
     ...overrides,
     discovery: { ...flags.discovery, ...overrides.discovery },

@@ -78,7 +78,7 @@ export interface EndpointOptions {
    * - `'internet'`: also on the internet.
    *
    * The environment variable `MOSAIK_ZERO_CONFIG` limits how far the node may look. That limit overrides this option,
-   * `mdns` and the use of public DHTs.
+   * `mdns` and the use of public DHTs. Neither limits who can connect: `listen` and `secret` do.
    */
   zeroConfig?: ZeroConfig
   /**

@@ -1,6 +1,6 @@
 import { check, createMetrics, MosaikError, mustAwait, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
-import { withoutContext } from '@mosaik/core/internal'
+import { EXPOSURE_IS_KNOWN, withoutContext } from '@mosaik/core/internal'
 import { systemDisk, systemEnvironment, systemMemory } from '@mosaik/core/system'
 import { createEndpoint } from '@mosaik/libp2p'
 import type { EndpointOptions } from '@mosaik/libp2p'
@@ -55,6 +55,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
     for (const line of ignoredVariables(env ?? systemEnvironment(), env !== undefined, Boolean(options.secret)))
       endpoint.logger.warn('%s', line)
     for (const line of suspectSettings(name, options, systemEnvironment())) endpoint.logger.warn('%s', line)
+    if (isExposedUnawares(options)) endpoint.logger.warn(EXPOSED)
     const layers = {
       discovery,
       streams,
@@ -80,6 +81,16 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
     await data?.close()
     throw error
   }
+}
+
+const EXPOSED =
+  "this node listens on every interface, so anyone who reaches this machine and knows the network's name can join; " +
+  "zeroConfig: 'machine' limits only the search for peers. Set listen: ['127.0.0.1:0'], or a secret"
+
+/** Returns true if the options suggest a network on one machine, but other machines can join it. */
+function isExposedUnawares(options: NetworkOptions): boolean {
+  const { zeroConfig, listen, secret, bootstrap } = options
+  return zeroConfig === 'machine' && listen === undefined && !secret && !bootstrap?.length && !(EXPOSURE_IS_KNOWN in options)
 }
 
 function environmentOf({ env = false }: NetworkOptions): Environment | undefined {

@@ -37,12 +37,19 @@ export async function openDataDirectory(disk: Disk, path: string, given: SecretK
       throw error
     }
   } catch (cause) {
-    const advice = cause instanceof UnusableKey ? '' : '; give each process a writable directory of its own'
-    throw new MosaikError('ERR_STORAGE', `the data directory cannot be used: ${(cause as Error).message}${advice}`, { cause })
+    throw new MosaikError('ERR_STORAGE', `the data directory cannot be used: ${(cause as Error).message}${adviceFor(cause as Error)}`, {
+      cause,
+    })
   }
 }
 
 class UnusableKey extends Error {}
+
+function adviceFor(cause: Error & { readonly code?: string }): string {
+  if (cause.code === 'ERR_ACCESS_DENIED') return "; Node's permission model forbids fsync, so run without --permission or without dataDir"
+  // Deno's error names the flag that is missing.
+  return cause instanceof UnusableKey || cause.name === 'NotCapable' ? '' : '; give each process a writable directory of its own'
+}
 
 async function readKey(disk: Disk, directory: string): Promise<SecretKey | undefined> {
   const names = await disk.list(directory)

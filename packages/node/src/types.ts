@@ -61,11 +61,11 @@ export interface NetworkOptions {
    */
   env?: boolean | Environment
   /**
-   * Whether the node shuts down gracefully on SIGTERM or SIGINT. Default false.
+   * Whether the node shuts down gracefully on SIGTERM, SIGINT, SIGBREAK or pm2's `shutdown_with_message`. Default false.
    *
    * On such a signal, the node reports that it is not ready, and takes no new calls, jobs or topic entries. It runs the
    * `drain` callback of `CloseOnSignalOptions`, closes the network, and exits the process. If the program has its own
-   * listener for the signal, the node leaves the exit to the program.
+   * listener for the signal, the node leaves the exit to the program. An exit hook such as `signal-exit` does not count.
    *
    * A second signal ends the process at once.
    */
@@ -95,11 +95,14 @@ export interface NetworkOptions {
   /**
    * Where to look for peers using only the network's name:
    * - `'off'` or `false` (the default): nowhere.
-   * - `'machine'`: among the same user's processes on this machine, without any outside traffic.
+   * - `'machine'`: among the same user's processes on this machine.
    * - `'lan'`: also on the local network, by mDNS.
    * - `'internet'` or `true`: also in public DHTs.
    *
    * The environment variable `MOSAIK_ZERO_CONFIG` limits how far the search may reach.
+   *
+   * Neither limits who can connect: by default, a node listens on every interface. Set `secret`, or
+   * `listen: ['127.0.0.1:0']`. A node with `'machine'` and none of `secret`, `listen` and `bootstrap` logs a warning.
    */
   zeroConfig?: ZeroConfig
   /**

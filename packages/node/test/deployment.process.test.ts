@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempDisposableSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { silentLogger } from '@mosaik/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createNetwork, defineCell, defineMap, generateSecretKey, groupKey, healthHandler, memoryLog, peerIdOf } from '../src/index.ts'
 
@@ -77,6 +78,14 @@ describe('a data directory', () => {
     await expect(idOfRun()).rejects.toThrow("contains Raft logs, but the node's key file secret-key is missing")
   })
 
+  it("names Node's permission model as the reason that it cannot be used", () => {
+    using dataDir = temporary()
+    const program = `import { createNetwork } from '@mosaik/node'; await createNetwork('data', { listen: [], dataDir: process.argv[1] })`
+    const flags = ['--permission', '--allow-fs-read=*', '--allow-fs-write=*', '--conditions=@mosaik/source', '--input-type=module']
+    const { stderr } = spawnSync(process.execPath, [...flags, '--eval', program, dataDir.path], { cwd: import.meta.dirname })
+    expect(String(stderr)).toContain('run without --permission')
+  })
+
   it('does not write down a key that the program gives', async () => {
     using dataDir = temporary()
     const secretKey = generateSecretKey()
@@ -98,6 +107,19 @@ it('a node listens on the port of its bootstrap address, or on another one if th
   expect(second.discovery.catalog.value.has(first.local.id)).toBe(true)
 })
 
+it.each([
+  [{}, 1],
+  [{ env: {} }, 1],
+  [{ listen: ['127.0.0.1:0'] }, 0],
+  [{ env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 0],
+  [{ zeroConfig: false }, 0],
+])("a node with zeroConfig: 'machine' and %j warns %d times that other machines can join", async (options, count) => {
+  const warnings: unknown[] = []
+  const logger = { ...silentLogger, warn: (text: unknown) => void warnings.push(text) }
+  await using _ = await createNetwork('exposed', { zeroConfig: 'machine', logger, ...options })
+  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('every interface')))
+})
+
 it('the handler serves its paths from node:http, and passes others on', async () => {
   await using network = await createNetwork('health', { listen })
   const health = healthHandler(network)
@@ -115,7 +137,7 @@ it('the handler serves its paths from node:http, and passes others on', async ()
 
 describe('closeOnSignal', () => {
   /** Starts a process that would run for ever, sends it `signal`, and returns its exit code and output. */
-  async function signalled(signal: NodeJS.Signals, setup: string, again?: NodeJS.Signals) {
+  async function signalled(signal: NodeJS.Signals | 'shutdown', setup: string, again?: NodeJS.Signals) {
     const program = `
       import { setTimeout as delay } from 'node:timers/promises'
       import { createNetwork, defineMap, defineWorkQueue } from '@mosaik/node'
@@ -125,13 +147,16 @@ describe('closeOnSignal', () => {
       console.log('started')`
     const child = spawn(process.execPath, ['--conditions=@mosaik/source', '--input-type=module', '--eval', program], {
       cwd: import.meta.dirname,
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      env: { ...process.env, shutdown_with_message: String(signal === 'shutdown') },
     })
     onTestFinished(() => void child.kill('SIGKILL'))
     let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
+    for (const stream of [child.stdout, child.stderr]) stream!.on('data', (text) => (output += text))
     const closed = once(child, 'close')
     await expect.poll(() => output).toContain('started')
-    child.kill(signal)
+    if (signal === 'shutdown') child.send(signal)
+    else child.kill(signal)
     if (again !== undefined) {
       await expect.poll(() => output).toContain('draining')
       child.kill(again)
@@ -188,6 +213,33 @@ describe('closeOnSignal', () => {
       process.once('SIGTERM', async () => { await ended; await delay(300); console.log('mine'); process.exit(7) })
       const ended = (await start({ closeOnSignal: true })).discovery.catalog.until(() => false).catch(() => {})`
     expect(await signalled('SIGTERM', setup)).toEqual({ ended: 7, output: 'mine\n' })
+  })
+
+  it('warns if that listener never ends the process', async () => {
+    const setup = `
+      process.on('SIGTERM', () => console.log('mine'))
+      const warn = (...args) => { console.log(...args); process.exit(7) }
+      await start({ closeOnSignal: true, logger: { debug() {}, info() {}, warn, error: warn } })`
+    expect(await signalled('SIGTERM', setup)).toEqual({ ended: 7, output: expect.stringMatching(/^mine\n.*still runs.*SIGTERM/) })
+  })
+
+  const exitHook = `process.on('SIGTERM', function hook() {
+    if (process.listeners('SIGTERM').length === 1) process.off('SIGTERM', hook).kill(process.pid)
+  })`
+  it.each([
+    ['beside an exit hook', 'SIGTERM', exitHook],
+    ['at SIGBREAK', 'SIGHUP', `process.on('SIGHUP', () => process.emit('SIGBREAK', 'SIGBREAK'))`],
+    ["at pm2's message", 'shutdown', `process.on('message', () => {})`],
+  ] as const)('drains and exits %s', async (_, signal, listener) => {
+    const setup = `${listener}; await start({ closeOnSignal: { drain: () => console.log('drained') } })`
+    expect(await signalled(signal, setup)).toEqual({ ended: 0, output: 'drained\n' })
+  })
+
+  it("leaves the exit to a program that handles pm2's message", async () => {
+    const setup = `
+      process.on('message', (message) => message === 'shutdown' && network.ready().catch(() => process.exit(7)))
+      const network = await start({ closeOnSignal: true })`
+    expect(await signalled('shutdown', setup)).toEqual({ ended: 7, output: '' })
   })
 
   it('exits with 1 when the drain takes too long, and at a second signal', async () => {

@@ -123,3 +123,9 @@ function checkSecret(name: string, value: unknown): Uint8Array | false {
   const problem = bytes !== undefined ? 'empty' : value === undefined || value === null ? String(value) : `of type ${typeof value}`
   throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${problem}; it must be text or bytes (${GENERATE}), or false to admit everyone`)
 }
+
+/**
+ * Key in the options of `createNetwork` that omits the warning that other machines can join. Mosaik's programs set it,
+ * because `zeroConfig: 'machine'` is their default, and says nothing about the user's intent.
+ */
+export const EXPOSURE_IS_KNOWN: unique symbol = Symbol('exposure is known')
