@@ -22,7 +22,8 @@ export function serveAccounts(db: Database): (request: Request) => Promise<numbe
       for (let i = 0; i < BATCH; i++) tx.in(jobs).add(null)
       return true
     }, CALL)
-  setInterval(() => void addJobs().catch(() => {}), 500).unref() // a later call adds what a failed one has not
+  const addLater = (): void => void setTimeout(() => void addJobs().then(addLater, addLater), 500).unref()
+  addLater() // a later call adds what a failed one has not
 
   return async ({ kind, key, expected, value }) => {
     if (key === 'import') return importBesideLeases(db)
