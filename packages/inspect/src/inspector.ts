@@ -1,12 +1,13 @@
 import { check, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
+import { perProcess } from '@mosaik/core/internal'
 import { recordHistory } from './driver/recorder.ts'
 import { NodeReporter } from './driver/reporter.ts'
 import { ReportServer } from './driver/server.ts'
 import type { Inspected, InspectorOptions } from './types.ts'
 
 const INSPECTOR = optionNames<InspectorOptions>('createInspector', { serve: true, names: true, requireTicket: true })
-const reporters = new WeakMap<Endpoint, NodeReporter>()
+const reporters = perProcess('reporters', () => new WeakMap<Endpoint, NodeReporter>())
 
 /** Returns the reporter of the node that owns this endpoint, if the node has an inspector. */
 export function reporterOf(endpoint: Endpoint): NodeReporter | undefined {

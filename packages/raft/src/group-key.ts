@@ -1,5 +1,6 @@
 import { check, isBytes, MosaikError, otherCopyError, randomId, toBytes, uniqueId } from '@mosaik/core'
 import type { TicketValidator, UniqueId } from '@mosaik/core'
+import { perProcess } from '@mosaik/core/internal'
 
 /**
  * The secret that the members of a group share. It is never sent over the network. The object is opaque: printing or
@@ -9,7 +10,7 @@ export interface GroupKey {
   readonly '~groupKey': true
 }
 
-const secrets = new WeakMap<GroupKey, UniqueId>()
+const secrets = perProcess('group keys', () => new WeakMap<GroupKey, UniqueId>())
 
 /**
  * Derives a group key from a text or bytes. Everyone with the same secret gets the same key, so choose a secret that
@@ -52,10 +53,10 @@ export function groupKeyFrom(validator: TicketValidator): GroupKey {
 export function secretOf(key: GroupKey): Uint8Array {
   const secret = secrets.get(key)
   if (secret === undefined) {
-    // Give a specific error if the key was created by another installed copy of this library, of any release. Such a
+    // Give a specific error if the key was created by an installed copy of another release of this library. Such a
     // key has the `~groupKey` property and is frozen. The check for being frozen rules out a mere clone of a key, which
     // has the property too.
-    if (key?.['~groupKey'] && Object.isFrozen(key)) throw otherCopyError('the group key, or the collection definition that contains it,')
+    if (key?.['~groupKey'] && Object.isFrozen(key)) throw otherCopyError('the group key')
     throw new MosaikError('ERR_INVALID_OPTION', 'key must be made by groupKey(secret), randomGroupKey() or groupKeyFrom(validator)')
   }
   return toBytes(secret)

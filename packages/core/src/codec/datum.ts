@@ -1,11 +1,13 @@
 import { isBytes } from '../check/bytes.ts'
 import { MosaikError } from '../check/error.ts'
+import { perProcess } from '../per-process.ts'
 import { withBuffers } from './buffers.ts'
 import { cbor } from './cbor.ts'
 import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 import { createSlabAllocator } from './slab.ts'
 
 const SHOWN_ISSUES = 5
+const defaultCodecs = perProcess('default codecs', () => new WeakSet<object>()).add(cbor())
 /**
  * The codecs that `withoutCopies` has marked. `datumCodec` does not make defensive copies of their input and output
  * bytes.
@@ -27,7 +29,7 @@ const uncopied = new WeakSet<object>()
  * `error.datum`. It throws `ERR_INVALID_OPTION` on first use if the schema returns a Promise.
  */
 export function datumCodec<T>(datum?: Datum<T>, general: Codec<unknown> = cbor()): Codec<T> {
-  if (datum === undefined || datum === cbor()) return general as Codec<T>
+  if (datum === undefined || defaultCodecs.has(datum)) return general as Codec<T>
   // An arktype schema is a function, so check for the property instead of using `typeof`.
   if (isObject(datum) && '~standard' in datum) return schemaCodec(datum, general)
   if (isObject(datum) && isCodec(datum)) return guardedCodec(datum)
@@ -120,7 +122,7 @@ function rethrow(cause: unknown): never {
  * @category Internal
  */
 export function withoutCopies<T extends Datum<unknown> | undefined>(datum: T): T {
-  if (!isObject(datum) || (datum as unknown) === cbor() || '~standard' in datum || !isCodec(datum)) return datum
+  if (!isObject(datum) || defaultCodecs.has(datum) || '~standard' in datum || !isCodec(datum)) return datum
   const codec: Codec<unknown> = { encode: (value) => datum.encode(value), decode: (bytes) => datum.decode(bytes) }
   uncopied.add(codec)
   return codec as T

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
 import type { Clock, PeerId } from '@mosaik/core'
+import { perProcess } from '@mosaik/core/internal'
 import type { PeerView } from '@mosaik/discovery'
 import type { CallContext, CallTrace } from '../types.ts'
 
@@ -11,7 +12,7 @@ export type OpenCallTrace = CallTrace & { peer?: PeerId }
 export const callChannel: TracingChannel<CallTrace, CallTrace> = tracingChannel('mosaik.functions.call')
 export const serveChannel: TracingChannel<CallTrace, CallTrace> = tracingChannel('mosaik.functions.serve')
 
-export const runningCall: AsyncLocalStorage<CallContext | undefined> = new AsyncLocalStorage()
+export const runningCall: AsyncLocalStorage<CallContext | undefined> = perProcess('running call', () => new AsyncLocalStorage())
 const contextOfSignal = new WeakMap<AbortSignal, CallContext>()
 
 /**
