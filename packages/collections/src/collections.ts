@@ -133,7 +133,14 @@ class NodeCollections extends OpenHandles {
       if (this.#shared.get(group.id) === shared) this.#shared.delete(group.id)
       await replica.close()
     }
-    return { replica, types: shared.parts.types, release, saveTime: () => housekeeper?.saveTime(), dated: () => housekeeper?.dated() }
+    return {
+      replica,
+      types: shared.parts.types,
+      release,
+      saveTime: () => housekeeper?.saveTime(),
+      dated: () => housekeeper?.dated(),
+      now: () => housekeeper?.now ?? 0,
+    }
   }
 
   /**

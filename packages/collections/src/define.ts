@@ -1,5 +1,5 @@
-import type { Datum, DatumWithInput, ExtraInput } from '@mosaik/core'
-import { define } from './definition.ts'
+import { type Datum, type DatumWithInput, type ExtraInput, otherCopyError } from '@mosaik/core'
+import { type CollectionDefinitionParts, define, partsOf, THIS_COPY } from './definition.ts'
 import type { Definition } from './types/definition.ts'
 import { driveLocks, MAX_LOCK_LEASE_MS } from './driver/lock-gate.ts'
 import { driveQueue } from './driver/jobs/queue-driver.ts'
@@ -7,6 +7,7 @@ import { driveMap } from './driver/map/driver.ts'
 import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles/cell-and-once.ts'
 import { LocksReaderHandle, LocksWriterHandle } from './handles/locks.ts'
 import { MapReaderHandle, MapWriterHandle } from './handles/map.ts'
+import { givenLimits } from './handles/map-options.ts'
 import { PriorityQueueReaderHandle, PriorityQueueWriterHandle } from './handles/priority-queue.ts'
 import { SetReaderHandle, SetWriterHandle } from './handles/set.ts'
 import { driveTopic, TopicReaderHandle, TopicWriterHandle } from './handles/topic.ts'
@@ -19,12 +20,14 @@ import type { WorkQueueState } from './machines/jobs/state.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from './machines/index.ts'
 import { locksMachine } from './machines/locks.ts'
 import { topicMachine } from './machines/topic/machine.ts'
+import type { CollectionKind } from './machines/types.ts'
 import type {
   CellReader,
   CellWriter,
   CollectionOptions,
   LocksReader,
   LocksWriter,
+  MapOptions,
   MapReader,
   MapWriter,
   OnceReader,
@@ -61,15 +64,17 @@ import type {
 export function defineMap<K, V, KeyInput = never, ValueInput = never>(
   name: string,
   types?: { key?: DatumWithInput<K, KeyInput>; value?: DatumWithInput<V, ValueInput> },
-  options?: CollectionOptions,
+  options?: MapOptions,
 ): Definition<MapReader<K, V>, MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>> {
+  const limits = givenLimits(options)
   return define(name, options, {
     types: [types?.key, types?.value],
     named: types,
+    optionNames: ['maxEntries', 'maxBytes'],
     machine: (machine) => mapMachine<K, V>(machine, types),
     driver: driveMap,
     reader: (context): MapReader<K, V> => new MapReaderHandle(context),
-    writer: (context) => new MapWriterHandle(context) as MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>,
+    writer: (context) => new MapWriterHandle(context, limits) as MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>,
   })
 }
 
@@ -229,4 +234,27 @@ export function defineWorkQueue<T, R = void, Input = never>(
     reader: (context) => new WorkQueueReaderHandle(context),
     writer: (context) => new WorkQueueWriterHandle(context, settings) as WorkQueueWriter<T, R, ExtraInput<T, Input>>,
   })
+}
+
+const DEFINERS: Record<CollectionKind, (name: string, types: never, options: CollectionOptions) => Definition<unknown, unknown>> = {
+  map: defineMap,
+  vec: defineVec,
+  set: defineSet,
+  cell: defineCell,
+  once: defineOnce,
+  'priority-queue': definePriorityQueue,
+  locks: (name, _, options) => defineLocks(name, options),
+  topic: defineTopic,
+  'work-queue': defineWorkQueue,
+}
+
+/**
+ * Like `partsOf`, but the parts always use this copy's classes. A bundler may evaluate one release twice in a process,
+ * and a definition of the other evaluation is then made again. Throws for one of another release.
+ */
+export function ownPartsOf(definition: Definition<unknown, unknown>): CollectionDefinitionParts<unknown, unknown, unknown> {
+  const parts = partsOf(definition)
+  if (parts.copy === THIS_COPY) return parts
+  if (parts.copy?.release !== THIS_COPY.release) throw otherCopyError(`the definition of ${definition.name}`)
+  return partsOf(DEFINERS[parts.kind](definition.name, (parts.named ?? parts.types[0]) as never, parts.options))
 }

@@ -1,5 +1,6 @@
 import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
 import type { Duration, StoreId } from '@mosaik/core'
+import { MOSAIK_VERSION } from '@mosaik/core/internal'
 import { groupKey } from '@mosaik/raft'
 import type { GroupKey, JoinOptions, ReplicaOptions } from '@mosaik/raft'
 import type { CollectionReplica } from './driver/replica.ts'
@@ -14,6 +15,8 @@ import type { CollectionOptions } from './types/index.ts'
  */
 const PARTS: unique symbol = Symbol.for('mosaik.collection') as never
 const MAX_NAME = 1_024
+/** Identifies this evaluation of the package. */
+export const THIS_COPY: { readonly release: string } = { release: MOSAIK_VERSION }
 
 /** Creates the state machine and the handles of one kind of collection. */
 export interface KindFactory<State, Reader, Writer> {
@@ -42,6 +45,8 @@ export interface KindFactory<State, Reader, Writer> {
 /** The factories and options of a definition. */
 export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFactory<State, Reader, Writer> {
   readonly kind: CollectionKind
+  /** Missing before release 0.6. */
+  readonly copy?: typeof THIS_COPY
   /** The options as the caller passed them. */
   readonly options: CollectionOptions
   readonly joining: Pick<JoinOptions, keyof ReplicaOptions | 'consensus' | 'requireTicket' | 'storage' | 'sync'> & {
@@ -70,6 +75,7 @@ export function define<State, Reader, Writer>(
   const parts: CollectionDefinitionParts<State, Reader, Writer> = {
     ...kind,
     kind: kind.machine({ id }).kind, // this throwaway machine makes invalid types throw now and not at first use
+    copy: THIS_COPY,
     options: checked,
     joining: {
       key: groupKeyOf(id, secret),

@@ -46,7 +46,7 @@ export type { Retention, TopicConsumeOptions, TopicEntry, TopicOptions, TopicRea
 export type {
   ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, JobTrace, Repeat, RetryOptions, RunningJob, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
 } from './types/index.ts' // prettier-ignore
-export type { KeyRange, Lifetime, MapEvent, MapTransaction } from './types/index.ts'
+export type { KeyRange, Lifetime, MapEvent, MapOptions, MapTransaction } from './types/index.ts'
 
 // Internals that releases have exported. They keep working, but programs should not use them.
 export type { /** @deprecated */ CollectionDescription } from './types/collections.ts'

@@ -1,6 +1,7 @@
 import { check, createClosing, type Endpoint, MosaikError, optionNames, type OptionNames, warnUnknownOptions } from '@mosaik/core'
 import { allPending, withoutContext } from '@mosaik/core/internal'
-import { type CollectionDefinitionParts, partsOf } from './definition.ts'
+import { ownPartsOf } from './define.ts'
+import type { CollectionDefinitionParts } from './definition.ts'
 import { replicaLoggerOf } from './driver/group-replica.ts'
 import { CollectionHandle, type HandleContext, WORK_LOOP_CLOSE_MS } from './handles/collection.ts'
 import type { CollectionDescription, Collections, OpenOptions } from './types/collections.ts'
@@ -21,7 +22,7 @@ export type HandleParts = CollectionDefinitionParts<unknown, unknown, unknown>
 type Closable = CollectionHandle<never, never, never>
 
 /** One handle's claim on a replica. */
-export interface Attachment extends Pick<HandleContext<unknown>, 'replica' | 'release' | 'saveTime' | 'dated'> {
+export interface Attachment extends Pick<HandleContext<unknown>, 'replica' | 'release' | 'saveTime' | 'dated' | 'now'> {
   /** The schemas or codecs with which the first handle was opened. Later handles of the collection use them too. */
   readonly types: readonly unknown[]
 }
@@ -43,6 +44,10 @@ export abstract class OpenHandles implements Collections {
   constructor(endpoint: Endpoint, closedText: string) {
     this.#endpoint = endpoint
     this.#closedText = closedText
+  }
+
+  get endpoint(): Endpoint {
+    return this.#endpoint
   }
 
   abstract describe(): readonly CollectionDescription[]
@@ -122,7 +127,7 @@ export abstract class OpenHandles implements Collections {
   }
 
   #open(definition: Definition<unknown, unknown>, role: 'reader' | 'writer', options: OpenOptions | undefined): unknown {
-    const parts = partsOf(definition)
+    const parts = ownPartsOf(definition)
     const { id, name } = definition
     const isWriter = role === 'writer'
     this.assertOpen()
@@ -185,7 +190,9 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
 const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
   'an object of types',
   { priority: true, key: true, value: true },
-  Object.fromEntries(Array.from(DEFINITION.names.keys(), (name) => [name, `it in the third argument: (name, {}, { ${name}: … })`])),
+  Object.fromEntries(
+    [...DEFINITION.names.keys(), 'maxEntries', 'maxBytes'].map((name) => [name, `it in the third argument: (name, {}, { ${name}: … })`]),
+  ),
 )
 
 /** Returns `common` with the names that only one kind has. With `isInstead`, they replace the common names. */

@@ -18,15 +18,21 @@ it('names the second copy as the cause for a secret key and a watch', async () =
   expect(() => peerIdOf('secret' as never)).toThrow('not a secret key; create one with secretKey(text)')
 })
 
-it('names the second copy as the cause for a group key and a collection definition', async () => {
+it('accepts the group keys and definitions of the same release, and names any other as the cause', async () => {
   await using world = simWorld({ seed: 1 })
-  const { groups, collections } = await world.node('my-app')
+  const node = await world.node('my-app')
+  const { groups, collections } = node
   const key = (await secondCopy<typeof Raft>('../../raft/src/group-key.ts')).groupKey('secret')
-  expect(() => groups.join({ key })).toThrow(CAUSE)
+  expect(groups.join({ key }).id).toBe(groups.join({ key: groupKey('secret') }).id)
+  expect(() => groups.join({ key: Object.freeze({ ...key }) })).toThrow(CAUSE)
   expect(() => groups.join({ key: structuredClone(groupKey('secret')) })).toThrow('key must be made by groupKey(secret)')
 
-  const own = defineMap('prices')
+  const own = defineMap('prices', {}, { maxEntries: 1 })
   const parts = Symbol.for('mosaik.collection')
-  const foreign = { ...own, [parts]: { ...(Reflect.get(own, parts) as object), joining: { key } } }
-  expect(() => collections.writer(foreign)).toThrow(CAUSE)
+  const from = (copy) => ({ ...own, [parts]: { ...own[parts], copy, machine: undefined, writer: undefined } })
+  for (const store of [collections, node.database('shop')]) {
+    for (const copy of [undefined, { release: '99.0.0' }]) expect(() => store.writer(from(copy))).toThrow(CAUSE)
+    await world.run(store.writer(from({ ...own[parts].copy })).extend(Object.entries({ a: 1, b: 2 })))
+    expect([...store.reader(own)]).toEqual([['b', 2]])
+  }
 })

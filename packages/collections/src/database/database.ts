@@ -178,6 +178,7 @@ export class NodeDatabase extends OpenHandles implements Database {
       types: (hosted.parts ?? parts).types,
       release: () => Promise.resolve(this.#hosting.release(hosted)),
       saveTime: () => undefined,
+      now: () => this.#housekeeper.now,
       dated: () => (slot.machine.time?.isTimed === true ? this.#housekeeper.dated() : undefined),
     }
   }

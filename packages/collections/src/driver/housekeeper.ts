@@ -102,6 +102,11 @@ export class Housekeeper {
     }
   }
 
+  /** This member's estimate of the replicated time, ms. */
+  get now(): number {
+    return this.#time.now + (this.#time.tickId === this.#tickId ? this.#replica.clock.monotonic() - this.#tickAt : 0)
+  }
+
   /** Sends a tick if this member leads and a timer is set, so that a restart loses no time. Never rejects. */
   saveTime(): Promise<void> | undefined {
     if (!this.#replica.isLeading || !this.#awaitsTime()) return undefined

@@ -1,7 +1,8 @@
 import { check, type Duration, MosaikError, optionNames, type OptionNames, type WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { CheckedLifetime } from '../driver/map/draft.ts'
-import type { KeyRange, Lifetime, Version } from '../types/index.ts'
+import type { GivenLimits } from '../driver/map/limit-keeper.ts'
+import type { KeyRange, Lifetime, MapOptions, Version } from '../types/index.ts'
 
 const TTL = { min: 1, max: '36500d' } as const
 const BOUNDS = { prefix: true, from: true, to: true, fromExclusive: true, toInclusive: true } as const
@@ -24,6 +25,12 @@ export const WRITE: OptionNames = optionNames<CallOptions & Lifetime>('a write t
 })
 export const TRANSACTION: OptionNames = optionNames<CallOptions>('transaction', { signal: true, timeout: true })
 export const LIFETIME: OptionNames = optionNames<Lifetime>('tx.insert', { ttl: true, lease: true })
+
+export function givenLimits(options: MapOptions | undefined): GivenLimits {
+  const limitOf = (name: 'maxEntries' | 'maxBytes', min: number): number | null =>
+    options?.[name] === Infinity ? Infinity : (check.integer(name, options?.[name], { min, default: undefined }) ?? null)
+  return [limitOf('maxEntries', 1), limitOf('maxBytes', 512)]
+}
 
 export function hasLifetime(options: Lifetime | undefined): options is Lifetime {
   return options?.ttl !== undefined || options?.lease !== undefined

@@ -33,6 +33,8 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #initial: { readonly tree: RecordTree<Stored<V>>; readonly version: Version } | undefined
   /** The changes that the reader has not taken yet. Undefined after a gap, when the next event must be a `reset`. */
   #queue: ChangeQueue<Stored<V>> | undefined
+  /** A write whose evictions have just been yielded. */
+  #evicting: MapEvent<K, V> | undefined
 
   constructor(init: WatchInit<K, V>) {
     const { replica, since, signal, closed } = init
@@ -92,7 +94,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
 
   readonly #hasEvent = (): boolean => {
     this.#resume()
-    return this.#since === undefined && (this.#initial !== undefined || this.#queue?.writes !== 0)
+    return this.#since === undefined && ((this.#initial ?? this.#evicting) !== undefined || this.#queue?.writes !== 0)
   }
 
   /** Takes the changes after `since` from the history, as soon as the replica can tell whether it has them. */
@@ -114,19 +116,30 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #take(): MapEvent<K, V> {
     const { replica, interval } = this.#init
     const entries = this.#entries
-    if (this.#initial === undefined && this.#queue !== undefined) {
-      const changes: EntryChange<Stored<V>>[] = []
-      const index = this.#queue.shift(changes)
-      return {
-        type: changes.some(({ cause }) => cause === 'write') ? 'write' : 'expire',
-        version: { lineage: replica.version.lineage, index },
-        entries: netOf(changes).map(({ text, value, previous }) => entries.copyOf(text, value, previous)),
-      }
-    }
+    const evicting = this.#evicting
+    this.#evicting = undefined
+    if (evicting !== undefined) return evicting
+    if (this.#initial === undefined && this.#queue !== undefined) return this.#takeWrite(this.#queue)
     const { tree, version } = this.#initial ?? { tree: entries.tree, version: replica.version }
     if (this.#initial === undefined) this.#queue = new ChangeQueue()
     this.#initial = undefined
     return { type: 'reset', version, entries: Array.from(within(tree, interval), ([text, value]) => entries.copyOf(text, value)) }
+  }
+
+  #takeWrite(queue: ChangeQueue<Stored<V>>): MapEvent<K, V> {
+    const changes: EntryChange<Stored<V>>[] = []
+    const index = queue.shift(changes)
+    const { evicted, others = [] } = Object.groupBy(netOf(changes), ({ cause }) => (cause === 'limit' ? 'evicted' : 'others'))
+    const eventOf = (type: 'write' | 'expire', at: number, net: typeof others): MapEvent<K, V> => ({
+      type,
+      version: { lineage: this.#init.replica.version.lineage, index: at },
+      entries: net.map(({ text, value, previous }) => this.#entries.copyOf(text, value, previous)),
+    })
+    const event = eventOf(changes.some(({ cause }) => cause === 'write') ? 'write' : 'expire', index, others)
+    if (evicted === undefined) return event
+    if (others.length === 0) return eventOf('expire', index, evicted)
+    this.#evicting = event
+    return eventOf('expire', index - 1, evicted) // a reader that continues from this version still gets the write
   }
 
   readonly #end = (): void => {
@@ -143,9 +156,12 @@ function detachedChange<V>({ index, cause, text, value, previous, bytes }: Entry
 }
 
 /** Returns the net effect of one write on each key. A write may change a key twice, as `extend` does with equal keys. */
-function netOf<V>(changes: readonly EntryChange<V>[]): readonly Pick<EntryChange<V>, 'text' | 'value' | 'previous'>[] {
+function netOf<V>(changes: readonly EntryChange<V>[]): readonly Pick<EntryChange<V>, 'text' | 'cause' | 'value' | 'previous'>[] {
   if (changes.length === 1) return changes
   const byKey = Map.groupBy(changes, ({ text }) => text)
-  const net = Array.from(byKey, ([text, all]) => ({ text, value: all.at(-1)?.value, previous: all[0]?.previous }))
+  const net = Array.from(byKey, ([text, all]) => {
+    const { cause, value } = all.at(-1) as EntryChange<V>
+    return { text, cause, value, previous: all[0]?.previous }
+  })
   return net.filter(({ value, previous }) => value !== undefined || previous !== undefined)
 }

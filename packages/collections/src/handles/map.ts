@@ -2,6 +2,7 @@ import { callSite, check, type Duration, MosaikError, type OptionNames, type Wai
 import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../driver/replica.ts'
 import { LeasedEntries } from '../driver/map/leased-entries.ts'
+import { type GivenLimits, LimitKeeper } from '../driver/map/limit-keeper.ts'
 import { driversOf } from '../driver/map/driver.ts'
 import type { TransactionCall } from '../driver/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from '../logic/keys/key-range.ts'
@@ -14,7 +15,7 @@ import { type MapEntries, NEVER } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
 import type { CollectionCommand } from '../machines/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../types/index.ts'
-import { attachInput, checkVersion, CollectionHandle, ofWrite } from './collection.ts'
+import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from './collection.ts'
 import {
   callOptionsOf,
   checkLifetime,
@@ -60,6 +61,13 @@ export class MapReaderHandle<K, V>
   }
   forEach(each: (value: V, key: K, map: ReadonlyMap<K, V>) => void, thisArg?: unknown): void {
     for (const [key, value] of this.state.entries()) each.call(thisArg, value, key, this)
+  }
+
+  ttlOf(key: K): number | undefined {
+    const { key: element, tree, time } = this.state
+    const text = findKeyText(element, key, tree)
+    const timer = text === undefined ? undefined : time.timers.get(text)
+    return timer && Math.max(0, Math.min(timer.ms, Math.ceil((timer.due ?? Infinity) - this.now)))
   }
 
   range(range?: KeyRange<K> & { reverse?: boolean; limit?: number }): Iterable<[K, V]> {
@@ -126,6 +134,12 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   readonly #writer: DraftWriter = {
     withLease: (isNeeded, options, send) => this.#withLease(isNeeded, options, send),
     removing: (commit, isRemoved) => this.#leased?.removing(commit, () => isRemoved, true),
+  }
+  readonly #limits: LimitKeeper<K, V>
+
+  constructor(context: HandleContext<MapEntries<K, V>>, limits: GivenLimits) {
+    super(context)
+    this.#limits = new LimitKeeper(context.replica, limits)
   }
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
@@ -210,12 +224,17 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     })
   }
 
+  protected override beforeWrite(): void {
+    this.#limits.beforeWrite()
+  }
+
   protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
     return this.#drivers.contention.execute(command, options, this.#drivers.transactions.isInBody)
   }
 
   protected override writable(drafts: Drafts): MapDraft<K, V> {
     const draft = drafts.ofMap(this.replica, this.#drivers.contention)
+    this.beforeWrite()
     draft.writer ??= this.#writer
     return draft
   }

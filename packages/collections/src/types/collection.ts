@@ -1,5 +1,5 @@
 import type { Lagged, StoreId, TicketValidator, WaitOptions } from '@mosaik/core'
-import type { ConsensusOptions, Group, Index, LineageId, LogStore, ReplicaOptions, SyncOptions } from '@mosaik/raft'
+import type { CallOptions, ConsensusOptions, Group, Index, LineageId, LogStore, ReplicaOptions, SyncOptions } from '@mosaik/raft'
 
 /** The options of a collection's definition. All members need the same ones, except for `storage` and the inherited ones. */
 export interface CollectionOptions extends ReplicaOptions {
@@ -52,13 +52,18 @@ export type CollectionGroup = Omit<
 >
 
 /**
- * Methods that wait until a collection meets a condition. All except `updated` resolve at once if the condition already
- * holds. If the collection ends first, they reject with `ERR_CLOSED` or with the error that ended it.
+ * Methods that wait until a collection meets a condition. All except `current` and `updated` resolve at once if the
+ * condition already holds. If the collection ends first, they reject with `ERR_CLOSED` or with the error that ended it.
  */
 export interface CollectionConditions {
   /** Resolves when writes can reach a leader and this replica has caught up with all earlier writes. */
   online(options?: WaitOptions): Promise<void>
   offline(options?: WaitOptions): Promise<void>
+  /**
+   * Resolves when this replica has every write that was acknowledged before the call, so the reads that follow are
+   * linearizable. It takes a round trip to a majority, and rejects with `ERR_OFFLINE` after `timeout` (default 15 s).
+   */
+  current(options?: CallOptions): Promise<void>
   /** Resolves when `version` next changes. */
   updated(options?: WaitOptions): Promise<void>
   /**

@@ -1,4 +1,4 @@
-import type { Duration, GroupId, StoreId } from '@mosaik/core'
+import type { Duration, Endpoint, GroupId, StoreId } from '@mosaik/core'
 import type { JoinOptions, LogStore, Preference, ReplicaOptions } from '@mosaik/raft'
 import type { Definition } from './definition.ts'
 import type { DisplacedSummary } from '../driver/displaced-values.ts'
@@ -87,6 +87,8 @@ export interface Collections extends AsyncDisposable {
   writer<R, W>(definition: Definition<R, W>, options?: OpenOptions): W
   /** Describes every collection that this node has open. */
   describe(): readonly CollectionDescription[]
+  /** @internal */
+  readonly endpoint?: Endpoint
   /** @internal */
   describeDatabases?(): readonly DatabaseDescription[]
   /** @internal */

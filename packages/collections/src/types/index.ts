@@ -4,7 +4,7 @@ export type {
 } from './collection.ts' // prettier-ignore
 export type { CollectionDetails } from './details.ts'
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from './locks.ts'
-export type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter } from './map.ts'
+export type { KeyRange, Lifetime, MapChange, MapEvent, MapOptions, MapReader, MapTransaction, MapWriter } from './map.ts'
 export type {
   Priority, PriorityEntry, PriorityQueueChange, PriorityQueueReader, PriorityQueueWriter, PriorityRange,
 } from './priority-queue.ts' // prettier-ignore

@@ -1,6 +1,21 @@
 import type { Duration, WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { Collection, DisplacingReset, Lagged, Version, Write, Wrote } from './collection.ts'
+import type { Collection, CollectionOptions, DisplacingReset, Lagged, Version, Write, Wrote } from './collection.ts'
+
+/**
+ * The options of a Map's definition. Beyond `maxEntries` or `maxBytes`, every member evicts the entries whose last write is
+ * the oldest. The limits are not part of the id: those of the latest writer apply. A limit that a definition omits stays
+ * as it is, and `Infinity` lifts it. A new Map has none.
+ */
+export interface MapOptions extends CollectionOptions {
+  /** Maximum number of entries, at least 1. */
+  maxEntries?: number
+  /**
+   * Maximum memory of the entries, at least 512. An entry counts as its encoded key and value plus about 200 bytes, or 450
+   * with a `ttl`. An entry that exceeds the limit alone is evicted at once, and evicts no other.
+   */
+  maxBytes?: number
+}
 
 /**
  * Selects keys that are text or numbers. Text is ordered by its UTF-8 bytes. A key must satisfy every bound that is
@@ -47,7 +62,8 @@ export interface MapTransaction<K, V, KeyInput = never, ValueInput = never> {
 export interface MapEvent<K, V> {
   /**
    * - `write`: the entries that one write has stored or removed.
-   * - `expire`: entries that were removed because their `ttl` or lease has ended.
+   * - `expire`: entries that were removed because their `ttl` or lease has ended, or that were evicted. Evictions come
+   *   just before the write that has caused them.
    * - `reset`: all entries of the range. The reader must discard the entries that it had.
    */
   readonly type: 'write' | 'expire' | 'reset'
@@ -61,6 +77,11 @@ export interface MapEvent<K, V> {
  * A replicated Map. Keys of any type are compared by value. An iteration sees one state, regardless of later writes.
  */
 export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange<K, V>>, ReadonlyMap<K, V> {
+  /**
+   * Returns the time in ms until an entry expires, as this node estimates it. It is 0 while the removal is overdue, and
+   * undefined if the key is missing or has no `ttl`.
+   */
+  ttlOf(key: K): number | undefined
   /**
    * Returns the entries of a range as this node has them at the call, in ascending order of their keys, or in descending
    * order with `reverse`. `limit` keeps only the first entries of that order. Throws `ERR_INVALID_OPTION`.

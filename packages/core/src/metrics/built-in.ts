@@ -165,6 +165,7 @@ const COUNTERS = {
   'collections.leases.lost': 'Leases that handles on this node lost while they needed them.',
   'collections.topic.missed': 'Entries that retention removed before a reader or consumer on this node got them.',
   'collections.topic.skipped': 'Entries that a consumer on this node skipped after their last attempt.',
+  'collections.map.evicted': 'Entries of a Map that writes have evicted because of its maxEntries or maxBytes.',
   'collections.map.expired': 'Entries of a Map that were removed because their ttl or lease ended.',
   'collections.map.conflicts': 'Attempts of transactions on this node that failed because a value had changed.',
   'collections.misfits': "Received collection values that are not valid for this node's schemas.",

@@ -15,7 +15,8 @@ const drivers = new WeakMap<object, unknown>()
 export function driveMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>): void {
   const { state } = replica.machine
   const expired = replica.metrics.counter('map.expired')
-  state.onExpired = () => expired.add()
+  const evicted = replica.metrics.counter('map.evicted')
+  state.onExpired = (cause) => (cause === 'limit' ? evicted : expired).add()
   // The machine of a database's Map may be older than its replica, and may outlive it.
   state.history.reached(replica.version.index || replica.group.position.value.index)
   replica.signal.addEventListener('abort', () => (state.onExpired = state.onTransaction = undefined))

@@ -6,8 +6,8 @@ const MAX_BYTES = 8 * 1024 * 1024
 /** Memory that one `EntryChange` takes, without its key and values. */
 const CHANGE_BYTES = 80
 
-/** Why an entry has changed: by a write, because its `ttl` was over, or because its lease ended. */
-export type Cause = 'write' | 'ttl' | 'lease'
+/** Why an entry has changed: by a write, because its `ttl` or lease has ended, or because the Map has exceeded a limit. */
+export type Cause = 'write' | 'ttl' | 'lease' | 'limit'
 
 /**
  * What the log entry at `index` did to one key. It refers to the stored values, which are never modified, so recording

@@ -1,5 +1,6 @@
 import { invalidDatum } from '../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../logic/keys/key-text.ts'
+import { CHARGED_BYTES, chargedBytes, MapBounds, type MapLimits, UNLIMITED } from '../../logic/map/bounds.ts'
 import { type Cause, EntryChange, MapHistory } from '../../logic/map/history.ts'
 import { LeasedKeys } from '../../logic/map/leased-keys.ts'
 import { Renewals } from '../../logic/map/renewals.ts'
@@ -8,6 +9,7 @@ import { type MapCounter, MAX_SHARES, stampsOf } from '../../logic/stamps/counte
 import { CONTENT_SESSION, NO_STAMP } from '../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
+import { RecordSlab } from '../../logic/structures/record-slab.ts'
 import { RecordTree } from '../../logic/structures/record-tree.ts'
 import { type Element, keyElementOf } from '../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../logic/values/lookup.ts'
@@ -23,6 +25,9 @@ import { TreeMap } from './tree-map.ts'
 /** A lifetime as commands carry it: the `ttl` in ms or 0, and the id of a lease or null. */
 export type EntryEnding = readonly [ttl: number, lease: string | null]
 export const NEVER: EntryEnding = [0, null]
+
+/** Number of entries that one command evicts beyond the room for its own writes, as it must after a limit was lowered. */
+const EVICTION_STEP = 4_096
 
 /** Tells conflicting nodes who retries next, so that none starves. It has no effect on the state. */
 export interface Contender {
@@ -42,6 +47,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** For the numbers that were incremented, which session has added what. Empty while the state has no stamps. */
   counters: KeyTree<MapCounter> = createKeyTree()
   leased: LeasedKeys = new LeasedKeys()
+  /** Undefined while the Map has no limit. */
+  bounds: MapBounds | undefined
   readonly history: MapHistory<Stored<V>>
   readonly renewals: Renewals
   readonly stamper: Stamper = new Stamper()
@@ -56,8 +63,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   readonly keyToPut: Element<K>
   readonly keyToFind: Element<K>
   readonly value: StoredElement<V>
-  /** Called on this member for each entry whose lifetime has ended. */
-  onExpired: (() => void) | undefined
+  /** Called on this member for each entry that has expired or was evicted. */
+  onExpired: ((cause: Cause) => void) | undefined
   /** Called on this member for each transaction in the log. */
   onTransaction: ((contender: Contender, isCommitted: boolean, index: number) => void) | undefined
   /** Called on this member with the keys that a merge has kept, although this member has applied their removal. */
@@ -68,6 +75,9 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   #cause: Cause | undefined
   /** A lease that the current command has used, although it has already ended. */
   #endedLease: string | undefined
+  /** Upper bounds of what the current command has added to a Map with a limit. */
+  #addedEntries = 0
+  #addedBytes = 0
 
   constructor(types: MapTypes<K, V>, shared?: SharedState) {
     const [key, value] = [keyElementOf(types.key), storedElementOf(types.value)]
@@ -95,6 +105,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     const previous = this.stamper.set(this.tree, text, value, isPlain)
     this.#dropCounter(text)
     if (ending !== null) this.#setEnding(text, ending)
+    this.#wrote(text, value)
     this.#record(text, value, previous)
     return previous
   }
@@ -106,6 +117,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     if (previous === undefined) return undefined
     this.#dropCounter(text)
     this.#setEnding(text, NEVER)
+    this.bounds?.removed(text)
     this.#record(text, undefined, previous)
     return previous
   }
@@ -120,6 +132,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     this.counters = createKeyTree()
     this.leased = new LeasedKeys()
     this.time.timers.clearAll()
+    this.bounds?.clear()
     for (const [text, value] of tree.entries()) {
       if (!history.needs(this.scope.context.index)) break
       this.#record(text, undefined, value)
@@ -134,6 +147,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     const value = this.value.receive(sum)
     this.#count(text, value, by)
     if (previous === undefined) this.#setEnding(text, ending)
+    this.#wrote(text, value)
     this.#record(text, value, previous)
     return sum
   }
@@ -149,19 +163,36 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     const { write, table } = this.stamper
     if (write !== undefined) this.renewals.renewed(text, table.unpack(this.tree.droppedStamp), write, this.tree)
     this.#setEnding(text, [ttl, this.leased.leaseOf(text) ?? null])
+    this.#wrote(text, value)
     for (const listener of this.history.listeners) listener.retimed?.(text)
     this.#publish(text, value, value)
     return true
   }
 
+  /** Sets the limits that are not null. */
+  limit(entries: number | null, bytes: number | null): void {
+    const limits: MapLimits = [entries ?? this.limits[0], bytes ?? this.limits[1]]
+    this.bounds = limits.every((limit) => limit === Infinity) ? undefined : Object.assign(this.bounds ?? new MapBounds(), { limits })
+  }
+
+  get limits(): MapLimits {
+    return this.bounds?.limits ?? UNLIMITED
+  }
+
+  /** The key that must be evicted next, if any. */
+  get excess(): string | undefined {
+    return this.bounds?.excess(this.tree, this.time.timers.size)
+  }
+
   /**
    * Ends the entries that the command has stored under a lease that had already ended. Refusing such a write instead
-   * would reorder it, since its sender would have to repeat it behind later calls.
+   * would reorder it, since its sender would have to repeat it behind later calls. Then evicts the excess.
    */
   afterCommand(): void {
     const id = this.#endedLease
     this.#endedLease = undefined
     if (id !== undefined) this.#endLease(id)
+    if (this.bounds !== undefined) this.perKey('limit', () => this.#evict())
   }
 
   /** Whether this member knows that the entry has outlasted a merge only because of `expire`. */
@@ -178,6 +209,21 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   copyOf(text: string, value: Stored<V> | undefined, previous?: Stored<V>): MapEvent<K, V>['entries'][number] {
     const copy = (stored: Stored<V> | undefined): V | undefined => (stored === undefined ? undefined : this.value.copy(stored))
     return { key: this.key.valueOf(keyOfText(text)), value: copy(value), previous: copy(previous) }
+  }
+
+  #wrote(text: string, value: Stored<V>): void {
+    if (this.bounds === undefined) return
+    const bytes = RecordSlab.roomFor(text, value)
+    this.bounds.wrote(text, bytes, this.time.timers.byKey.has(text))
+    this.#addedEntries++
+    this.#addedBytes += bytes + CHARGED_BYTES.entry + CHARGED_BYTES.ttl
+  }
+
+  #evict(): void {
+    const bytes = (): number => chargedBytes(this.tree, this.time.timers.size)
+    const [minSize, bytesBefore] = [this.size - this.#addedEntries - EVICTION_STEP, bytes() - this.#addedBytes]
+    this.#addedEntries = this.#addedBytes = 0
+    for (let text = this.excess; text !== undefined && (this.size > minSize || bytes() > bytesBefore); text = this.excess) this.remove(text)
   }
 
   /** Stores a number, and adds `by` to the share of the current command's session. */
@@ -237,7 +283,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     change.bytes += Math.max(storedSizeOf(value), storedSizeOf(previous))
     this.history.add(change)
     if (cause === undefined) return
-    if (cause !== 'write') this.onExpired?.()
+    if (cause !== 'write') this.onExpired?.(cause)
     if (this.scope.hasReaders) this.#publish(text, value, previous)
     else this.scope.touch()
   }

@@ -1,9 +1,9 @@
 import { keyText } from '../../logic/keys/key-text.ts'
-import { type Argument, countArgument, many, one, optionalOne, textArgument, tuples } from '../../logic/values/argument.ts'
+import { type Argument, checkedArgument, countArgument, many, one, optionalOne, textArgument, tuples } from '../../logic/values/argument.ts'
 import { appliesCodec } from '../../logic/values/element.ts'
 import { expectedOrNone, keyToExchange } from '../../logic/values/lookup.ts'
 import { isSameStored, type Stored, StoredBytes, type StoredElement, storedSizeOf } from '../../logic/values/stored.ts'
-import { creating, customMethod, method, type Method } from '../method.ts'
+import { atLevel, creating, customMethod, housekeepingMethod, method, type Method } from '../method.ts'
 import type { CollectionCommand, PreparedPart } from '../types.ts'
 import {
   addendArgument,
@@ -69,7 +69,22 @@ export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, Meth
     expire: perKey([one('key', found), countArgument('ttl')], (k, ttl) => entries.setTtl(text(k), ttl)),
     increment: perKey([one('key', put), addendArgument(value.typing), lifetime], (k, by, ending) => entries.increment(text(k), by, ending)),
     ...conditionalMethods(entries),
+    limit: creating(
+      true,
+      atLevel(
+        2,
+        housekeepingMethod([limitArgument('entries'), limitArgument('bytes')], (...limits) => entries.limit(...limits)),
+      ),
+    ),
   }
+}
+
+function limitArgument(name: string): Argument<number | null> {
+  return checkedArgument<number | null>(
+    name,
+    'a positive number or null',
+    (limit) => limit === null || (typeof limit === 'number' && limit >= 1),
+  )
 }
 
 /** Returns by how many bytes a decoded command would grow the keys and values, if it succeeded. */

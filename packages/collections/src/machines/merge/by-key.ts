@@ -33,6 +33,8 @@ export interface Draft<V> {
   delete(text: string): void
   /** Returns the next key to evict, or undefined if the entries do not exceed the capacity. */
   excess?(): string | undefined
+  /** Called before a key is evicted. A kind with this method does not report the value as displaced. */
+  evicting?(text: string, merge: MergeContext): void
   /**
    * Merges the entries of one key by the kind's own rules. `theirs` is undefined if the incoming state lacks the key.
    * Returns whether the draft has changed, or undefined to leave the key to the usual rules.
@@ -206,7 +208,8 @@ class KeyedMerge<V> {
     const [stamp, stampBefore] = [tree.stampOf(key), this.#before.stampOf(key)]
     if (stampBefore === NO_STAMP) this.#changes--
     else if (stampBefore === stamp) this.#changes++
-    this.#displace(key, undefined, tree.get(key) as V)
+    if (this.#draft.evicting === undefined) this.#displace(key, undefined, tree.get(key) as V)
+    else this.#draft.evicting(key, this.#merge)
     this.#merge.drop(this.#merge.table.unpack(stamp))
     this.#draft.delete(key)
     this.#merge.budget.countEdit()

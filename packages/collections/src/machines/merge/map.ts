@@ -1,10 +1,12 @@
 import { Encoded, isScalarHead } from '@mosaik/core/internal'
 import { keyOfText } from '../../logic/keys/key-text.ts'
+import type { MapBounds } from '../../logic/map/bounds.ts'
 import type { LeasedKeys } from '../../logic/map/leased-keys.ts'
 import type { RenewalReview } from '../../logic/map/renewals.ts'
 import { type MapCounter, stampsOf, unite } from '../../logic/stamps/counter.ts'
 import { type EntryStamp, isSameWrite, NO_STAMP, type PackedStamp, type WriteId } from '../../logic/stamps/stamp-table.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
+import { RecordSlab } from '../../logic/structures/record-slab.ts'
 import type { RecordTree } from '../../logic/structures/record-tree.ts'
 import { decodeElement, encodeElement, receiveElement, type ReportMisfit } from '../../logic/values/element.ts'
 import { isSameStored, type Stored } from '../../logic/values/stored.ts'
@@ -45,6 +47,7 @@ export function mergeableMap<K, V>(entries: MapEntries<K, V>): Mergeable<Stored<
   return {
     ...keyed,
     view: () => viewOf(entries),
+    lower: (entry) => entry, // only the limits need level 2, and records do not carry them
     *restamp() {
       yield* keyed.restamp()
       entries.counters = createKeyTree()
@@ -106,6 +109,7 @@ class MapDraft<K, V> implements Draft<Stored<V>> {
   readonly tree: RecordTree<Stored<V>>
   readonly #entries: MapEntries<K, V>
   readonly #noted: Noted
+  readonly #bounds: MapBounds | undefined
   /** The keys whose values differ from those of the current state. */
   readonly #changed: string[] = []
   #review: RenewalReview | undefined
@@ -114,16 +118,29 @@ class MapDraft<K, V> implements Draft<Stored<V>> {
     this.#entries = entries
     this.tree = entries.tree.clone()
     this.#noted = cloneNoted(entries)
+    this.#bounds = entries.bounds?.clone()
   }
 
   set(text: string, value: Stored<V>, stamp: PackedStamp): void {
     const previous = this.tree.set(text, value, stamp)
+    this.#bounds?.wrote(text, RecordSlab.roomFor(text, value), this.#noted.timers.byKey.has(text))
     if (previous === undefined || !isSameStored(previous, value)) this.#changed.push(text)
   }
 
   delete(text: string): void {
     this.tree.delete(text)
+    this.#bounds?.removed(text)
     this.#changed.push(text)
+  }
+
+  excess(): string | undefined {
+    return this.#bounds?.excess(this.tree, this.#noted.timers.size)
+  }
+
+  evicting(text: string, merge: MergeContext): void {
+    const counter = this.#noted.counters.get(text)
+    if (counter !== undefined) for (const stamp of stampsOf(counter)) merge.drop(stamp)
+    this.#setNote(text, NO_NOTE)
   }
 
   resolve(text: string, incoming: RecordEntry | undefined, merge: MergeContext): boolean | undefined {
@@ -148,7 +165,7 @@ class MapDraft<K, V> implements Draft<Stored<V>> {
 
   commit(): void {
     const { counters, timers, leased } = this.#noted
-    Object.assign(this.#entries, { tree: this.tree, counters, leased })
+    Object.assign(this.#entries, { tree: this.tree, counters, leased, bounds: this.#bounds })
     this.#entries.time.timers = timers
     if (this.#changed.length > 0) this.#entries.history.replace(this.#changed)
     const undone = this.#review?.commit() ?? []
@@ -188,8 +205,8 @@ class MapDraft<K, V> implements Draft<Stored<V>> {
     if (own !== undefined && isOursNew === isTheirsNew && !isSameStored(own, value))
       merge.displaced.push(() => (isAdopted ? displacedOf(entries, text, value, own) : displacedOf(entries, text, own, value)))
     if (!isAdopted) return false
-    this.set(text, value, merge.table.pack(stamp.session, stamp.number, 0, stamp.isPlain))
     this.#setNote(text, theirs.note)
+    this.set(text, value, merge.table.pack(stamp.session, stamp.number, 0, stamp.isPlain))
     return true
   }
 

@@ -260,7 +260,7 @@ export class Contributor {
     for (let staged = 0; !merger.isMerged(id) && merger.piecesOf(id) >= staged;) {
       staged = merger.piecesOf(id)
       for (; (window.pieces[0]?.number ?? staged) < staged; window.sent = Math.max(0, window.sent - 1)) window.pieces.shift()
-      if (level > gate.level && env.host.merging?.lower === undefined) gate.request('merge', level)
+      if (level > gate.level && (level === 1 || env.host.merging?.lower === undefined)) gate.request('merge', level)
       else if (this.#maySend()) this.#flush(window)
       const hasRoom = window.pieces.reduce((bytes, { record }) => bytes + record.length, 0) < WINDOW_BYTES
       const piece = hasRoom && merger.hasStamps ? pieces.next().value : undefined
