@@ -31,7 +31,8 @@ import { decodeStatement, encodeStatement } from './wire/statement.ts'
  * `ERR_ALREADY_EXISTS` if the endpoint already has a discovery.
  */
 export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery> {
-  const node = new DiscoveryNode(endpoint, readOptions(options))
+  const config = readOptions(options)
+  const node = new DiscoveryNode(endpoint, config)
   warnUnknownOptions(endpoint.logger, DISCOVERY, options)
   try {
     await withoutContext(() => node.start())
@@ -39,7 +40,7 @@ export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOpt
     await node.close()
     throw error
   }
-  return new DiscoveryHandle(endpoint, node)
+  return new DiscoveryHandle(endpoint, node, config.bootstrap.length > 0 || config.dht !== undefined)
 }
 
 class DiscoveryHandle implements Discovery {
@@ -47,8 +48,10 @@ class DiscoveryHandle implements Discovery {
   readonly #node: DiscoveryNode
   readonly #state: CatalogState
   #closed = false
+  #hasDialled: boolean
 
-  constructor(endpoint: Endpoint, node: DiscoveryNode) {
+  constructor(endpoint: Endpoint, node: DiscoveryNode, hasDialled: boolean) {
+    this.#hasDialled = hasDialled
     this.endpoint = endpoint
     this.#node = node
     this.#state = node.state
@@ -66,6 +69,11 @@ class DiscoveryHandle implements Discovery {
     return this.#node.connector.isBootstrapping
   }
 
+  get isIsolated(): boolean {
+    const { isUnreachable, connections } = this.endpoint
+    return isUnreachable === true && !this.#hasDialled && connections.value.size + this.catalog.value.size === 0
+  }
+
   get me(): PeerEntry {
     return this.#state.own.entry
   }
@@ -76,6 +84,7 @@ class DiscoveryHandle implements Discovery {
 
   dial(...addresses: string[]): void {
     this.#assertOpen('dial')
+    this.#hasDialled = true
     const checked = addresses.map((address, i) => checkDialTarget(`addresses[${i}]`, address))
     for (const address of checked)
       if (splitAddress(address).peerId !== this.endpoint.id) withoutContext(() => this.#node.connector.dial(address))
@@ -83,6 +92,7 @@ class DiscoveryHandle implements Discovery {
 
   async syncWith(address: string, options: WaitOptions = {}): Promise<void> {
     this.#assertOpen('syncWith')
+    this.#hasDialled = true
     warnUnknownOptions(this.endpoint.logger, waitNames, options)
     const { signal } = options
     const to = checkDialTarget('address', address)
@@ -171,6 +181,10 @@ class DiscoveryHandle implements Discovery {
 
   advertiseFunction(id: FunctionId): () => void {
     return this.advertise({ function: id })
+  }
+
+  advertiseConsumer(id: UniqueId): () => void {
+    return this.advertise({ consumed: id })
   }
 
   advertise(what: Advertised): () => void {

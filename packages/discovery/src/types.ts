@@ -125,6 +125,8 @@ export interface PeerEntry {
   readonly hints?: ReadonlyMap<GroupId, string>
   /** The functions that the node serves. Missing if it serves none. */
   readonly functions?: ReadonlySet<FunctionId>
+  /** @internal The streams that the node consumes. Missing if there are none, and before release 0.6. */
+  readonly consumed?: ReadonlySet<StreamId>
   readonly tickets: readonly Ticket[]
   /**
    * Human-readable information about the node: its label, its software versions, and the names of its streams and
@@ -248,6 +250,8 @@ export interface Discovery extends AsyncDisposable {
    * A DNS name may have several addresses. Once one of them has answered, the node waits at most 2 s for the others.
    */
   readonly isBootstrapping?: boolean
+  /** @internal True if nobody can dial this node, and it has nobody to dial. */
+  readonly isIsolated?: boolean
   /**
    * This node's current entry. Each change creates a new object with a later version; otherwise the object stays the
    * same.
@@ -334,6 +338,8 @@ export interface Discovery extends AsyncDisposable {
   advertise(what: Advertisement): () => void
   /** Like `advertise`, for a function that this node serves. An entry lists at most 4 096 functions. */
   advertiseFunction?(id: FunctionId): () => void
+  /** @internal Like `advertise`, for a stream that this node consumes. */
+  advertiseConsumer?(id: StreamId): () => void
   /**
    * Resolves to the round-trip time to a peer, in ms. If no measurement exists yet, it probes the peer now, and
    * resolves to undefined if there is no reply within 1 s. At most one probe per peer is in flight.

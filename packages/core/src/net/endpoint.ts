@@ -119,6 +119,8 @@ export interface Endpoint extends AsyncDisposable {
   readonly online: Watch<boolean>
   /** The program that the endpoint runs in. Absent if there is none, as in a simulation. */
   readonly program?: ProgramInfo
+  /** @internal True if the endpoint neither listens nor looks for peers by itself. */
+  readonly isUnreachable?: boolean
   /** Detects the exit of peers on the same machine. Undefined if the system cannot prove that a process has exited. */
   readonly processes?: LocalProcesses | undefined
   /** Returns the warnings and errors that the endpoint's logger wrote in the last hour, newest first. */

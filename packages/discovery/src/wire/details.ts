@@ -33,6 +33,8 @@ const DOMAIN = uniqueId('mosaik/discovery/details/1')
  * nodes refuse entries with new fields, but accept any ticket.
  */
 const FUNCTIONS = uniqueId('mosaik/functions')
+/** The class of the ticket that lists the streams that a node consumes. */
+const CONSUMED = uniqueId('mosaik/consumed')
 const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
@@ -47,7 +49,10 @@ const NO_HINT = '0'.repeat(2 * HINT_BYTES)
  */
 export function encodeDetails(details: Details): EncodedDetails {
   const functions = details.functions === undefined ? [] : [createTicket(FUNCTIONS, joinIds(details.functions))]
-  const tickets = [...details.tickets, ...functions, ...aboutIfItFits(details)].sort(byId)
+  const about = ifItFits(details, details.about && aboutTicket(details.about, details))
+  const ids = details.consumed && joinIds(details.consumed.values().take(MAX_ENTRY_STREAMS))
+  const consumed = ifItFits({ ...details, tickets: [...details.tickets, ...about] }, ids && createTicket(CONSUMED, ids))
+  const tickets = [...details.tickets, ...functions, ...about, ...consumed].sort(byId)
   const hints = details.hints.size === 0 ? [] : [joinHints(details)]
   const bytes = canonical([
     [...details.addresses],
@@ -78,8 +83,9 @@ export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails
     streams: streamIds,
     groups: groupIds,
     hints: hints === undefined ? [] : splitHints(asFixed(hints, 'hints', groupIds.length * HINT_BYTES), groupIds),
-    functions: readFunctions(all),
-    tickets: all.filter((ticket) => ticket.class !== ABOUT && ticket.class !== FUNCTIONS),
+    functions: readIds(all, FUNCTIONS),
+    consumed: readIds(all, CONSUMED),
+    tickets: all.filter((ticket) => ![ABOUT, FUNCTIONS, CONSUMED].includes(ticket.class)),
     about: about && readAbout(about.data, { streams: new Set(streamIds), groups: new Set(groupIds) }),
   })
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })
@@ -97,16 +103,9 @@ export function checkLimits(details: Details): void {
   checkCount('bytes', sizeOf(details), MAX_DETAILS_BYTES)
 }
 
-/**
- * Packs `about` (the node's label and names) into an extra ticket, which is how a catalog entry carries that
- * information. Returns a list with that one ticket.
- *
- * Returns an empty list if the ticket would not fit into the entry. Leaving it out is harmless, because `about` is only
- * for display.
- */
-function aboutIfItFits(details: Details): Ticket[] {
-  if (details.about === undefined || ticketCount(details) >= MAX_TICKETS) return []
-  const ticket = aboutTicket(details.about, details)
+/** Returns a list with a ticket that peers can do without, or an empty list if the entry has no room for it. */
+function ifItFits(details: Details, ticket: Ticket | undefined): Ticket[] {
+  if (ticket === undefined || ticketCount(details) >= MAX_TICKETS) return []
   return sizeOf({ ...details, tickets: [...details.tickets, ticket] }) > MAX_DETAILS_BYTES ? [] : [ticket]
 }
 
@@ -121,13 +120,13 @@ export function showsUnsupportedRelease(details: Details): boolean {
 }
 
 /**
- * Returns the ids in the ticket that lists a node's functions. Malformed data lists none, and leaves the entry valid:
+ * Returns the ids in the ticket of a class. Malformed data lists none, and leaves the entry valid:
  * the previous release accepts such an entry, and all catalogs must agree.
  */
-function readFunctions(tickets: readonly Ticket[]): ReadonlySet<UniqueId> {
-  const data = tickets.find((ticket) => ticket.class === FUNCTIONS)?.data
+function readIds(tickets: readonly Ticket[], cls: UniqueId): ReadonlySet<UniqueId> {
+  const data = tickets.find((ticket) => ticket.class === cls)?.data
   try {
-    return new Set(data && splitIds(data, 'functions'))
+    return new Set(data && splitIds(data, 'ids'))
   } catch {
     return new Set()
   }

@@ -50,6 +50,8 @@ export interface MemberEnvironment {
   readonly processes: LocalProcesses | undefined
   /** Returns true while the node is still making its first attempt to reach a bootstrap node. */
   readonly isBootstrapping: () => boolean
+  /** Returns true if nobody can dial the node, and it has nobody to dial. */
+  readonly isIsolated: () => boolean
   readonly catalog: Discovery['catalog']
   /** The node's groups that are ready. Each member keeps its own entry. */
   readonly ready: Map<GroupId, Readonly<State>>

@@ -145,7 +145,7 @@ class RunningIncarnation implements Incarnation {
     this.membership = this.#bond()
     this.#tickedAt = clock.monotonic()
     this.#gatherUntil = this.#tickedAt + GATHER_MS
-    this.#cancelGather = clock.after(GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
+    this.#cancelGather = clock.after(context.env.isIsolated() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
   }
 
   async stop(reason?: CloseReason): Promise<void> {
@@ -264,11 +264,13 @@ class RunningIncarnation implements Incarnation {
    *   which may be long before it joined this group.
    *
    * The time required is normally `bootstrapDelay`. If `minMembers` is above 1, `GATHER_MS` is enough, because the user
-   * has then stated how many members start together.
+   * has then stated how many members start together. An isolated node, as in a unit test, waits for nobody.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
-    if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
+    if (lineage !== undefined || options.preference === 'observer') return
+    if (this.#context.env.isIsolated()) return this.runner.submit({ type: 'all-met' })
+    if (now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
     // Only a tick updates `isContactPending`, and an outdated value would block the bootstrap.
     if (bootstrap.isContactPending) this.#passNow()

@@ -46,7 +46,18 @@ async function follower() {
   const clock = { turn: (task: () => void) => void turns.push(task), monotonic: () => 0, after: () => () => {} } as unknown as Clock
   const key = groupKey('forwards')
   const settings = groupSettings({ key }, false)
-  const env = { host: {}, me, key, settings, clock, prng: seededPrng('forwards'), bonds, isBootstrapping: () => false, store }
+  const env = {
+    host: {},
+    me,
+    key,
+    settings,
+    clock,
+    prng: seededPrng('forwards'),
+    bonds,
+    isBootstrapping: () => false,
+    isIsolated: () => false,
+    store,
+  }
   const parts = {
     onStep: () => {},
     compareQuorum: () => {},

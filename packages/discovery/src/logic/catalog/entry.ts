@@ -16,7 +16,7 @@ interface EntryParts {
  * too.
  */
 export function createEntry(parts: EntryParts, details: Details): PeerEntry {
-  const { addresses, tags, streams, groups, hints, functions, tickets, about } = details
+  const { addresses, tags, streams, groups, hints, functions, consumed, tickets, about } = details
   return Object.freeze({
     peerId: parts.peerId,
     networkId: parts.networkId,
@@ -26,6 +26,7 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
     groups,
     ...(hints.size > 0 && { hints }),
     ...(functions !== undefined && { functions }),
+    ...(consumed !== undefined && { consumed }),
     tickets,
     ...(about !== undefined && { about }),
     startedAt: parts.startedAt,
@@ -56,6 +57,7 @@ export function freezeDetails(parts: {
   readonly groups: Iterable<UniqueId>
   readonly hints?: Iterable<readonly [UniqueId, string]>
   readonly functions?: ReadonlySet<UniqueId>
+  readonly consumed?: ReadonlySet<UniqueId>
   readonly tickets: Iterable<Details['tickets'][number]>
   readonly about?: About | undefined
 }): Details {
@@ -66,6 +68,7 @@ export function freezeDetails(parts: {
     groups: new Set(parts.groups),
     hints: new Map(parts.hints),
     ...(parts.functions !== undefined && parts.functions.size > 0 && { functions: parts.functions }),
+    ...(parts.consumed !== undefined && parts.consumed.size > 0 && { consumed: parts.consumed }),
     tickets: Object.freeze([...parts.tickets]),
     ...(parts.about !== undefined && { about: parts.about }),
   })

@@ -19,6 +19,8 @@ export interface Details {
   readonly hints: ReadonlyMap<GroupId, string>
   /** The functions that the node serves. Missing if there are none. */
   readonly functions?: ReadonlySet<FunctionId>
+  /** The streams that the node consumes. Missing if there are none. */
+  readonly consumed?: ReadonlySet<StreamId>
   readonly tickets: readonly Ticket[]
   readonly about?: About
 }
