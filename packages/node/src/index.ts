@@ -66,6 +66,7 @@ export type {
   KeyRange,
   Lifetime,
   MapEvent,
+  MapOptions,
   MapReader,
   MapTransaction,
   MapWriter,
@@ -178,7 +179,7 @@ export type {
   MemberStatus,
   StateMachine,
 } from '@mosaik/raft'
-export { defineStream } from '@mosaik/streams'
+export { definePubSub, defineStream } from '@mosaik/streams'
 export type {
   ChannelInfo,
   Consumer,
@@ -188,6 +189,8 @@ export type {
   PeerView,
   Producer,
   ProducerOptions,
+  PubSub,
+  PubSubDef,
   StreamDef,
   Streams,
   StreamsOptions,

@@ -11,7 +11,7 @@ import { createStreams } from '@mosaik/streams'
 import { reportHealth } from './health-metrics.ts'
 import { memoryLimitOf } from './memory-limit.ts'
 import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
-import { unreadyReasons, untilReady } from './readiness.ts'
+import { createReadiness, untilReady } from './readiness.ts'
 import { type Layers, shutDown } from './shutdown.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
@@ -65,8 +65,7 @@ export async function buildNetwork(
       return shutDown(layers, timeoutMs, () => (warnsOnRead = true), lifecycle?.onClosed)
     })
   }
-  const reasons = (): readonly string[] =>
-    ended.signal.aborted || lifecycle?.isDraining() === true ? ['the node is stopping'] : unreadyReasons({ discovery, groups, collections })
+  const { reasons, awaited } = createReadiness(layers, () => ended.signal.aborted || lifecycle?.isDraining() === true)
   const wait = async (waitOptions: WaitOptions, until: (signal: AbortSignal) => Promise<unknown>, missing: () => string): Promise<void> => {
     warnUnknownOptions(endpoint.logger, waitNames, waitOptions)
     const { signal } = waitOptions
@@ -109,8 +108,8 @@ export async function buildNetwork(
     ready: (given = {}) =>
       wait(
         given,
-        (signal) => untilReady(groups, reasons, signal),
-        () => reasons().join('; '),
+        (signal) => untilReady(groups, awaited, signal),
+        () => awaited().join('; '),
       ).catch((error: unknown) => rejectUnlessExiting(error, lifecycle)),
     whyNotReady: reasons,
     close,

@@ -4,12 +4,28 @@ import type { Network } from './types.ts'
 
 const POLL_MS = 20
 
-/** Returns the reasons why a running node is not ready. */
-export function unreadyReasons({
-  discovery,
-  groups,
-  collections,
-}: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
+/**
+ * Returns two functions that say why a node is not ready. `awaited` is for `ready()`, and always counts streams that are
+ * connecting. `reasons` is for probes, and counts them only until the node has once been ready, so that a new peer or
+ * producer takes no node out of service.
+ */
+export function createReadiness(
+  layers: Pick<Network, 'discovery' | 'streams' | 'groups' | 'collections'>,
+  isStopping: () => boolean,
+): Record<'reasons' | 'awaited', () => readonly string[]> {
+  let wasReady = false
+  const list = (withStreams: boolean): readonly string[] => {
+    if (isStopping()) return ['the node is stopping']
+    const reasons = unreadyReasons(layers)
+    if (reasons.length > 0 || !withStreams) return reasons
+    const connecting = layers.streams.unready?.() ?? []
+    wasReady ||= connecting.length === 0
+    return connecting
+  }
+  return { reasons: () => list(!wasReady), awaited: () => list(true) }
+}
+
+function unreadyReasons({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
   const unready = groups.unready()
   const behind = (noun: string, all: readonly Omit<ReturnType<typeof collections.describe>[number], 'kind'>[] = []): string[] =>
     all

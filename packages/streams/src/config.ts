@@ -6,7 +6,14 @@ import type { BackoffOptions, ConsumerOptions, Datum, Lagging, ProducerOptions, 
 import { resolveWhere, type EncodedCriteria } from './wire/criteria.ts'
 import { MAX_CREDIT_ITEMS } from './wire/protocol.ts'
 
+/** Given to the two ends of a `PubSub`. Its producer never waits for a queue, and its consumer leaves losses to it. */
+export interface PubSubHooks {
+  /** Called when a channel may have connected or ended. */
+  onPeers(): void
+}
+
 export interface ProducerSettings {
+  readonly pubSub?: PubSubHooks | undefined
   readonly rules: PeerRequirements
   readonly onlineWhen: Condition
   readonly bufferSize: number
@@ -16,6 +23,7 @@ export interface ProducerSettings {
 }
 
 export interface ConsumerSettings {
+  readonly pubSub?: PubSubHooks | undefined
   readonly rules: PeerRequirements
   readonly onlineWhen: Condition
   readonly bufferSize: number

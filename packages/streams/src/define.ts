@@ -2,7 +2,7 @@ import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
 import type { DatumWithInput, ExtraInput } from '@mosaik/core'
 import { resolveDefinition } from './config.ts'
 import type { StreamDefinitionParts } from './config.ts'
-import type { StreamDef, StreamDefaults } from './types.ts'
+import type { PubSubDef, StreamDef, StreamDefaults } from './types.ts'
 
 /**
  * The hidden property in which a definition keeps its codec and defaults. It is a registered symbol, so all copies of
@@ -36,6 +36,14 @@ export function defineStream<T, Input = never>(
   const definition = { id: version === undefined ? id : deriveId(id, `v${version}`), name }
   Object.defineProperty(definition, PARTS, { value: resolveDefinition(type, defaults) })
   return Object.freeze(definition)
+}
+
+/**
+ * Defines a channel for `publish` and `subscribe`, with any number of subjects. The arguments work as in `defineStream`,
+ * and the stream has the name `pubsub:<name>`. Throws `ERR_INVALID_OPTION`.
+ */
+export function definePubSub<T, Input = never>(name: string, type?: DatumWithInput<T, Input>): PubSubDef<T, ExtraInput<T, Input>> {
+  return Object.freeze({ name, stream: defineStream(`pubsub:${check.text<string>('name', name, { max: 1_000 })}`, type) })
 }
 
 /** Returns the codec and defaults of a definition. Throws `ERR_INVALID_OPTION` unless `defineStream` created it. */

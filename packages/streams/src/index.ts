@@ -18,7 +18,7 @@
  *
  * @module
  */
-export { defineStream } from './define.ts'
+export { definePubSub, defineStream } from './define.ts'
 export { createStreams } from './streams.ts'
 export { StreamCloseReasons } from './wire/protocol.ts'
 export type {
@@ -33,6 +33,8 @@ export type {
   PeerView,
   Producer,
   ProducerOptions,
+  PubSub,
+  PubSubDef,
   Received,
   Rule,
   Sent,

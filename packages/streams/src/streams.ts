@@ -3,16 +3,19 @@ import type { ByteStream, OptionNames, PeerId, StreamId } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { createPeerRoster, sameContent } from '@mosaik/discovery'
 import type { Discovery, PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
-import { consumerSettings, producerSettings, resolveBackoff } from './config.ts'
+import { consumerSettings, producerSettings, type PubSubHooks, resolveBackoff } from './config.ts'
 import { StreamConsumer } from './driver/consumer/consumer.ts'
-import { streamPartsOf } from './define.ts'
+import { defineStream, streamPartsOf } from './define.ts'
+import { AwaitedPeers } from './driver/awaited-peers.ts'
+import { ENVELOPE, StreamPubSub } from './driver/pub-sub.ts'
 import { SubscriptionAcceptor } from './driver/producer/acceptor.ts'
 import { StreamsContext } from './driver/context.ts'
 import { SubscriptionPool } from './driver/consumer/subscription-pool.ts'
 import { CONSUMER, DEFAULTS, PRODUCER, STREAMS_OPTIONS } from './option-names.ts'
 import { StreamProducer } from './driver/producer/producer.ts'
 import type {
-  BackoffOptions, Consumer, ConsumerOptions, Producer, ProducerOptions, StreamDef, StreamDescription, Streams, StreamsOptions,
+  BackoffOptions, Consumer, ConsumerOptions, Producer, ProducerOptions, PubSub, PubSubDef, StreamDef, StreamDescription, Streams,
+  StreamsOptions,
 } from './types.ts' // prettier-ignore
 import type { Subscribe } from './wire/messages.ts'
 import { STREAMS_PROTOCOL } from './wire/protocol.ts'
@@ -30,6 +33,8 @@ class NodeStreams implements Streams, PeerFollower {
   readonly #backoff: BackoffOptions
   readonly #producers = new Map<StreamId, StreamProducer>()
   readonly #consumers = new Set<StreamConsumer>()
+  readonly #pubSubs = new Map<StreamId, StreamPubSub>()
+  readonly #awaited: AwaitedPeers
   /** Producers that are closing: they are no longer advertised, but still deliver queued items. */
   readonly #leaving = new Map<StreamProducer, Promise<void>>()
   readonly #acceptor: SubscriptionAcceptor
@@ -41,6 +46,7 @@ class NodeStreams implements Streams, PeerFollower {
   constructor(discovery: Discovery, options: StreamsOptions) {
     this.#backoff = resolveBackoff('backoff', check.options('options', options).backoff)
     this.#context = new StreamsContext(discovery)
+    this.#awaited = new AwaitedPeers(this.#context)
     this.#warnUnknown(STREAMS_OPTIONS, options)
     this.#acceptor = new SubscriptionAcceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
     this.#subscriptions = new SubscriptionPool(this.#context, (stream) => this.#acceptor.accept(stream))
@@ -53,7 +59,7 @@ class NodeStreams implements Streams, PeerFollower {
     })
   }
 
-  produce<T, Input>(definition: StreamDef<T, Input>, options: ProducerOptions<T> = {}): Producer<T, Input> {
+  produce<T, Input>(definition: StreamDef<T, Input>, options: ProducerOptions<T> = {}, pubSub?: PubSubHooks): Producer<T, Input> {
     this.#assertOpen('produce')
     const parts = streamPartsOf(definition)
     const settings = producerSettings(parts.defaults, options as ProducerOptions<unknown>)
@@ -73,7 +79,7 @@ class NodeStreams implements Streams, PeerFollower {
       context: this.#context,
       definition,
       parts,
-      settings,
+      settings: { ...settings, pubSub },
       onClose: (done) => {
         this.#producers.delete(definition.id)
         this.#leaving.set(producer, done)
@@ -89,7 +95,7 @@ class NodeStreams implements Streams, PeerFollower {
     return this.#producers.get(definition.id) as Producer<T, Input> | undefined
   }
 
-  consume<T>(definition: StreamDef<T>, options: ConsumerOptions<T> = {}): Consumer<T> {
+  consume<T>(definition: StreamDef<T>, options: ConsumerOptions<T> = {}, pubSub?: PubSubHooks): Consumer<T> {
     this.#assertOpen('consume')
     if (this.#context.discovery.isHidden === true)
       throw new MosaikError(
@@ -100,13 +106,17 @@ class NodeStreams implements Streams, PeerFollower {
     const settings = consumerSettings(parts.defaults, options as ConsumerOptions<unknown>, this.#backoff)
     this.#warnUnknown(DEFAULTS, parts.defaults)
     this.#warnUnknown(CONSUMER, options)
+    const withdraw = this.#context.discovery.advertiseConsumer?.(definition.id)
     const consumer: StreamConsumer = new StreamConsumer({
       context: this.#context,
       definition,
       parts,
-      settings,
+      settings: { ...settings, pubSub },
       subscriptions: this.#subscriptions,
-      onClose: () => this.#consumers.delete(consumer),
+      onClose: () => {
+        this.#consumers.delete(consumer)
+        if (!this.#closing.hasBegun) withdraw?.()
+      },
     })
     withoutContext(() => {
       this.#roster.refresh()
@@ -114,6 +124,32 @@ class NodeStreams implements Streams, PeerFollower {
       for (const entry of [...this.#roster.entries, this.#context.discovery.me]) consumer.onEntry(entry.peerId, entry)
     })
     return consumer as Consumer<T>
+  }
+
+  pubSub<T, Input>(definition: PubSubDef<T, Input>): PubSub<T, Input> {
+    this.#assertOpen('publish or subscribe')
+    if (definition?.stream === undefined)
+      throw new MosaikError('ERR_INVALID_OPTION', 'the argument of pubSub must be a result of definePubSub(name)')
+    const { codec } = streamPartsOf(definition.stream)
+    const { id, name } = definition.stream
+    const open = (): StreamPubSub => {
+      const envelopes = defineStream(name, ENVELOPE) as StreamDef<unknown>
+      return new StreamPubSub({
+        context: this.#context,
+        name,
+        codec,
+        produce: (options, hooks) => this.produce(envelopes, options, hooks),
+        consume: (options, hooks) => this.consume(envelopes, options, hooks),
+        onClose: () => this.#pubSubs.delete(id),
+      })
+    }
+    if (!this.#pubSubs.has(id)) this.#pubSubs.set(id, withoutContext(open))
+    return this.#pubSubs.get(id) as PubSub<T, Input>
+  }
+
+  unready(): readonly string[] {
+    const ends = [...this.#producers.values(), ...this.#consumers.values().filter(({ settings }) => settings.pubSub !== undefined)]
+    return [...new Set(ends.flatMap((end) => this.#awaited.reasons(end)))]
   }
 
   describe(): readonly StreamDescription[] {
@@ -162,7 +198,7 @@ class NodeStreams implements Streams, PeerFollower {
     this.#following.abort(new MosaikError('ERR_CLOSED', 'the streams of this node are closed'))
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
-    for (const producer of this.#producers.values()) void producer.close()
+    for (const end of [...this.#producers.values(), ...this.#pubSubs.values()]) void end.close()
     // If discovery closes, end the subscriptions of the closing producers at once. That happens when the node's
     // shutdown times out while they are still delivering their queued items.
     //

@@ -213,8 +213,8 @@ export interface ChannelInfo {
  */
 export interface When {
   /**
-   * Resolves when `onlineWhen` holds. A consumer without that option is always online; use `subscribed` to wait for a
-   * producer.
+   * Resolves when `onlineWhen` holds. A consumer without that option is online, unless its node has more than 64
+   * filters on the stream; use `subscribed` to wait for a producer.
    */
   online(options?: WaitOptions): Promise<void>
   /** Resolves when `onlineWhen` does not hold, or on `close`. */
@@ -337,6 +337,45 @@ export interface StreamDescription {
   readonly peers: readonly ChannelDescription[]
 }
 
+/** The name and the type of the values of a `PubSub`. Created by `definePubSub`. */
+export interface PubSubDef<T, Input = never> {
+  readonly name: string
+  /** The stream that carries the messages, with the type of their values. */
+  readonly stream: StreamDef<T, Input>
+}
+
+/**
+ * Publishes messages to all nodes that have opened the same definition, this one included. Delivery is at most once, in
+ * the order of each publisher. A *subject* is text with parts between dots, such as `orders.eu.new`, of at most 4 096
+ * characters.
+ */
+export interface PubSub<T, Input = never> extends AsyncDisposable {
+  /**
+   * Sends a value, and never waits. A node misses it if it is not connected, or if 262 144 messages or 32 MiB already wait
+   * for it. Throws `ERR_INVALID_OPTION`, `ERR_INVALID_DATUM`, `ERR_TOO_LARGE` from about 16 MiB, or `ERR_CLOSED`.
+   */
+  publish(subject: string, value: T | Input): void
+  /**
+   * Calls `listener` for each message that matches, until the result is disposed of. In a pattern, `*` matches one part,
+   * and a final `>` one or more. A node's listeners share the value. They are not awaited, and their errors are logged.
+   */
+  subscribe(pattern: string, listener: (value: T, subject: string) => unknown): Disposable
+  /** The other nodes that hear this one, and that it hears. */
+  readonly peers: Watch<ReadonlySet<PeerId>>
+  readonly stats: {
+    readonly published: number
+    readonly received: number
+    /** Number of this node's messages that found a full queue, counted once for each node that has missed them. */
+    readonly dropped: number
+    /** Number of messages that this node has missed, because it was too slow or lost a connection. */
+    readonly missed: number
+    /** Number of messages that were skipped, because they did not fit this node's type. */
+    readonly invalid: number
+  }
+  /** Ends all subscriptions of this node, and sends the queued messages for at most 2 s. Idempotent. */
+  close(): Promise<void>
+}
+
 /** The streams of one node. */
 export interface Streams extends AsyncDisposable {
   /**
@@ -353,6 +392,10 @@ export interface Streams extends AsyncDisposable {
    * `ERR_CLOSED`.
    */
   consume<T>(definition: StreamDef<T>, options?: ConsumerOptions<T>): Consumer<T>
+  /** Returns this node's one `PubSub` of a definition. `network.ready()` waits until it is connected. Throws like `produce`. */
+  pubSub<T, Input = never>(definition: PubSubDef<T, Input>): PubSub<T, Input>
+  /** @internal Says which subscriptions are still being set up. */
+  unready?(): readonly string[]
   /** Describes every producer and consumer of this node. */
   describe(): readonly StreamDescription[]
   /**

@@ -20,6 +20,8 @@ export interface ConnectedPeersOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly channels: () => Iterable<Countable>
+  /** Returns true while the end must be offline, whatever `onlineWhen` says. */
+  readonly isRefused?: () => boolean
 }
 
 /**
@@ -75,7 +77,7 @@ export class ConnectedPeers {
    * was added or removed, or after the catalog entry of a subscription's peer changed.
    */
   update(): void {
-    const online = !this.#leaving && this.#isMet(this.#options.onlineWhen)
+    const online = !this.#leaving && this.#options.isRefused?.() !== true && this.#isMet(this.#options.onlineWhen)
     if (online !== this.#online.value) this.#onlineSince = online ? this.#options.clock.monotonic() : undefined
     this.#online.set(online)
     this.#changes.set(this.#changes.value + 1)

@@ -38,6 +38,8 @@ export const PENDING_HANDSHAKES: InboundLimits = { total: 1024, perPeer: 64 }
  * with `TooManyRequests`.
  */
 export const MAX_SUBSCRIPTIONS_PER_PEER = 64
+/** The detail of that refusal. */
+export const TOO_MANY_FILTERS = 'the peer already has the maximum number of subscriptions to this stream'
 
 /** The reasons for refusing or ending a subscription, in addition to those that all protocols share. */
 export const StreamCloseReasons: Readonly<Record<'NotAllowed' | 'StreamNotFound' | 'NotKept' | 'TooSlow' | 'NoCapacity', CloseReason>> =

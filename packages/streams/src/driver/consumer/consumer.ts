@@ -14,10 +14,11 @@ import {
   warnUnknownOptions,
   type Watch,
 } from '@mosaik/core'
+import { warnOnce } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { ConsumerSettings, StreamDefinitionParts } from '../../config.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
-import { StreamCloseReasons } from '../../wire/protocol.ts'
+import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
 import { ConnectedPeers } from '../connected-peers.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ConsumerMetrics, BatchedCounter } from '../metrics.ts'
@@ -77,6 +78,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   readonly #cancelLateWarning: () => void
   /** Describes the most recent refusal by a producer. It is included in the warning that no producer has been found. */
   #refusal = ''
+  #wasCrowdedOut = false
   readonly #closing = createClosing()
 
   constructor({ context, definition, parts, settings, subscriptions, onClose }: ConsumerParts) {
@@ -104,6 +106,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
       logger: context.logger,
       onlineWhen: settings.onlineWhen,
       channels: () => this.#channels(),
+      isRefused: () => this.#wasCrowdedOut && this.#upstreams.values().some(({ isCrowdedOut }) => isCrowdedOut),
     })
     this.when = this.#connectedPeers.when
     this.#cancelLateWarning = context.warnIfLate(
@@ -127,6 +130,17 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
 
   get producers(): readonly ChannelInfo[] {
     return Array.from(this.#channels(), (channel) => channel.info)
+  }
+
+  get name(): string {
+    return this.#name
+  }
+
+  /** Returns the producers to which a subscription is still connecting. */
+  missingPeers(): PeerId[] {
+    return [...this.#channels()]
+      .filter(({ connected, entry }) => !connected && entry.unreachableSince === undefined)
+      .map(({ peerId }) => peerId)
   }
 
   describe(): StreamDescription {
@@ -230,7 +244,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
 
   onDropped(count: number, peerId: PeerId): void {
     this.#dropped += count
-    if (this.#dropped < this.#nextWarning) return
+    if (this.#dropped < this.#nextWarning || this.settings.pubSub !== undefined) return
     while (this.#nextWarning <= this.#dropped) this.#nextWarning *= 10
     this.context.logger.warn(
       'the consumer of %s has missed %d items so far, the last ones from %s: it reads slower than they are sent; %s',
@@ -243,6 +257,13 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
 
   onFault({ code, detail, name }: CloseReason, peerId: PeerId): void {
     this.#refusal = `, and ${peerId} has refused its subscription (${detail ?? name})`
+    if (detail === TOO_MANY_FILTERS) {
+      this.#wasCrowdedOut = true
+      warnOnce(
+        this.context.logger,
+        `this node consumes ${this.#name} with more than ${MAX_SUBSCRIPTIONS_PER_PEER} different where filters, so the further consumers are offline; use streams.pubSub, which takes any number of subjects`,
+      )
+    }
     const isSlow = code === StreamCloseReasons.TooSlow.code
     if ((!isSlow && code !== CloseReasons.ProtocolViolation.code) || this.#faults.has(code)) return
     this.#faults.add(code) // each kind of fault is logged only once
@@ -266,6 +287,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   onChannel(connected: -1 | 0 | 1): void {
     if (connected !== 0) this.#metrics.producers.add(connected)
     if (connected > 0) this.#cancelLateWarning()
+    if (connected !== 0) this.settings.pubSub?.onPeers()
     if (!this.#closing.hasBegun) this.#connectedPeers.update()
   }
 

@@ -5,7 +5,7 @@ import type { ConsumerSettings } from '../../config.ts'
 import type { RetrySchedule } from '../../logic/retry.ts'
 import type { Capacity } from '../../logic/credit-window.ts'
 import type { Lagging } from '../../types.ts'
-import { StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
+import { StreamCloseReasons, TOO_MANY_FILTERS, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import type { Subscriber, Subscription } from './subscription.ts'
@@ -61,6 +61,8 @@ export class Upstream implements Subscriber {
   readonly peerId: PeerId
   readonly bufferSize: number
   channel: Channel | undefined
+  /** Whether the producer has refused the last attempt, because this node has too many filters on the stream. */
+  isCrowdedOut = false
   readonly #host: UpstreamHost
   readonly #retry: RetrySchedule
   #phase: Phase = 'idle'
@@ -175,6 +177,7 @@ export class Upstream implements Subscriber {
     if (this.#host.isClosed) return // another subscriber's callback may have closed the consumer
     this.#synced = false
     this.#lost = false
+    this.isCrowdedOut = false
     this.channel?.connect()
     this.#host.onChannel(1)
   }
@@ -232,6 +235,7 @@ export class Upstream implements Subscriber {
   async stop(reason: CloseReason): Promise<void> {
     this.#cancelRetry()
     this.#cancelExpiry()
+    this.isCrowdedOut = false
     const subscription = this.#subscription
     const channel = this.channel
     this.#subscription = undefined
@@ -326,6 +330,7 @@ export class Upstream implements Subscriber {
     this.#phase = 'idle'
     this.#slow = reason.code === StreamCloseReasons.TooSlow.code
     this.#wasCutOff ||= this.#slow
+    this.isCrowdedOut = reason.detail === TOO_MANY_FILTERS
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
@@ -345,7 +350,7 @@ export class Upstream implements Subscriber {
     const { context } = this.#host
     // Never stop retrying a producer that has reached `maxConsumers`, because a producer does not announce when it can
     // accept consumers again.
-    const mayGiveUp = !this.#hasCaughtUp && reason.code !== StreamCloseReasons.NoCapacity.code
+    const mayGiveUp = !this.#hasCaughtUp && !this.isCrowdedOut && reason.code !== StreamCloseReasons.NoCapacity.code
     const delay = this.#retry.failed(context.clock.monotonic(), connectedAt, mayGiveUp)
     if (delay === undefined) {
       this.#phase = 'dormant'

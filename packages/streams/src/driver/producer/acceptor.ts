@@ -12,7 +12,7 @@ import {
 import type { PeerRequirements, PeerEntry } from '@mosaik/discovery'
 import { readWhere } from '../../wire/criteria.ts'
 import { decodeSubscribe, type Subscribe } from '../../wire/messages.ts'
-import { MAX_SUBSCRIBE_BYTES, PENDING_HANDSHAKES, StreamCloseReasons } from '../../wire/protocol.ts'
+import { MAX_SUBSCRIBE_BYTES, PENDING_HANDSHAKES, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'
 import { type StreamProducer, subscriptionKey } from './producer.ts'
 
@@ -107,7 +107,7 @@ export class SubscriptionAcceptor {
         producer,
       )
     if (capacity === 'yes') return producer
-    throw new Refusal(CloseReasons.TooManyRequests, 'the peer already has the maximum number of subscriptions to this stream', producer)
+    throw new Refusal(CloseReasons.TooManyRequests, TOO_MANY_FILTERS, producer)
   }
 
   /**

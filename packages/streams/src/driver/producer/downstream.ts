@@ -51,6 +51,7 @@ export interface DownstreamOptions {
   readonly matches: Matcher | undefined
   readonly credit: Capacity
   readonly bufferSize: number
+  readonly bufferBytes: number
   readonly lagging: Lagging
   /** Number of items that this consumer has missed since it was disconnected for being slow. */
   readonly missed: number
@@ -82,6 +83,7 @@ export class Downstream implements Countable {
   readonly #context: StreamsContext
   readonly #lagging: Lagging
   readonly #bufferSize: number
+  readonly #bufferBytes: number
   readonly #backlog: Backlog
   /** The link to the consumer node. Undefined while the subscription is suspended. */
   #link: Link | undefined
@@ -110,6 +112,7 @@ export class Downstream implements Countable {
     this.#lagging = options.lagging
     this.#backlog = new Backlog(options.lagging === 'wait', options.lagging === 'wait' && options.matches === undefined)
     this.#bufferSize = options.bufferSize
+    this.#bufferBytes = options.bufferBytes
     this.key = options.key
     this.matches = options.matches
     this.seenRtt = context.rttOf(entry.peerId)
@@ -141,7 +144,10 @@ export class Downstream implements Countable {
    */
   get hasRoom(): boolean {
     const { waiting, bytes } = this.#backlog
-    return waiting < this.#bufferSize || (this.#link === undefined && waiting < SUSPENDED_ITEMS && bytes < WINDOW_BYTES)
+    return (
+      (waiting < this.#bufferSize && bytes < this.#bufferBytes) ||
+      (this.#link === undefined && waiting < SUSPENDED_ITEMS && bytes < WINDOW_BYTES)
+    )
   }
 
   /**

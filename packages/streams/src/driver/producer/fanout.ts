@@ -19,6 +19,8 @@ export interface FanoutOptions {
   readonly what: string
   readonly codec: Codec<unknown>
   readonly lagging: Lagging
+  /** Whether a datum is accepted even if all queues are full. */
+  readonly neverWaits: boolean
   readonly clock: Clock
   readonly isOnline: () => boolean
   /** Called with each datum that matched no consumer. Must not throw. */
@@ -151,8 +153,10 @@ export class Fanout {
   #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
     const downstreams = this.#downstreams
     const matching = this.#selective ? downstreams.filter((downstream) => downstream.matches?.(datum) ?? true) : downstreams
-    if (!mayTake(this.#options.lagging, matching)) return false
-    if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
+    if (!this.#options.neverWaits) {
+      if (!mayTake(this.#options.lagging, matching)) return false
+      if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
+    }
     if (matching.length === 0) {
       this.missedItems.count(datum)
       this.#options.undelivered(datum)

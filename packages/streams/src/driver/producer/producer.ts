@@ -11,7 +11,7 @@ import type { Matcher } from '../../logic/criteria.ts'
 import type { ChannelInfo, PeerCondition, Producer, Sent, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
 import { ConnectedPeers } from '../connected-peers.ts'
 import type { Subscribe } from '../../wire/messages.ts'
-import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons } from '../../wire/protocol.ts'
+import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
 
 /** Maximum time in ms that `close` waits for queued items to be sent. */
 export const DRAIN_MS = 2_000
@@ -68,7 +68,6 @@ export class StreamProducer implements Producer<unknown> {
     this.id = definition.id
     this.#name = definition.name
     this.settings = settings
-    this.#name = definition.name
     this.#context = context
     this.#onClose = onClose
     this.#metrics = context.metrics.producer(this.id, definition.name)
@@ -78,6 +77,7 @@ export class StreamProducer implements Producer<unknown> {
       what,
       codec: parts.directCodec,
       lagging: settings.lagging,
+      neverWaits: settings.pubSub !== undefined,
       clock,
       isOnline: () => this.#connectedPeers.isOnline,
       undelivered: (datum) => this.#undelivered(datum),
@@ -106,6 +106,23 @@ export class StreamProducer implements Producer<unknown> {
 
   get consumers(): readonly ChannelInfo[] {
     return this.#fanout.downstreams.map((downstream) => downstream.channel.info)
+  }
+
+  get name(): string {
+    return this.#name
+  }
+
+  /** Returns the peers that consume this stream and may subscribe, but have not yet. */
+  missingPeers(): PeerId[] {
+    const { downstreams } = this.#fanout
+    if (downstreams.length >= this.settings.maxConsumers) return []
+    const served = new Set(downstreams.map(({ channel }) => channel.peerId))
+    const isMissing = (entry: PeerEntry): boolean =>
+      entry.consumed?.has(this.id) === true &&
+      entry.unreachableSince === undefined &&
+      !served.has(entry.peerId) &&
+      this.#context.allows(this.settings.rules, entry)
+    return [...this.#context.discovery.catalog.value].filter(isMissing).map(({ peerId }) => peerId)
   }
 
   describe(): StreamDescription {
@@ -205,6 +222,7 @@ export class StreamProducer implements Producer<unknown> {
       matches,
       credit: subscribe.credit,
       bufferSize: this.settings.bufferSize,
+      bufferBytes: this.settings.pubSub === undefined ? Infinity : WINDOW_BYTES,
       lagging: this.settings.lagging,
       missed: this.#fanout.missedItems.end(key),
       host: {
@@ -311,6 +329,7 @@ export class StreamProducer implements Producer<unknown> {
   #changed(): void {
     if (this.#closing.hasBegun) return
     this.#connectedPeers.update()
+    this.settings.pubSub?.onPeers()
     if (this.isOnline) this.#stopLateWarning()
     this.#fanout.settle()
   }
