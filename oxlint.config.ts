@@ -13,6 +13,7 @@ const layers: Record<string, readonly string[]> = {
   raft: ['core', 'discovery'],
   collections: ['core', 'discovery', 'raft'],
   inspect: ['core', 'discovery', 'streams', 'functions', 'raft', 'collections'],
+  adapters: ['core', 'streams', 'collections'],
   tee: ['core'],
   'tee-image': ['core', 'tee'],
   node: ['core', 'libp2p', 'discovery', 'streams', 'functions', 'raft', 'collections', 'inspect', 'tee'],
@@ -182,7 +183,7 @@ export default defineConfig({
   plugins: ['typescript', 'unicorn', 'oxc', 'import', 'vitest'],
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   categories: { correctness: 'error' },
-  ignorePatterns: ['**/dist/**'],
+  ignorePatterns: ['**/dist/**', 'examples/{next,nest}/**'], // only the campaign installs these frameworks
   rules: rules as never,
   overrides: overrides as never,
 })

@@ -7,6 +7,10 @@ allowBuilds:
   msgpackr-extract: false # comes with the benchmarks' BullMQ; its binary is an optional dependency, which needs no script
   protobufjs: false # comes with the benchmarks' gRPC; its script only prints advice on versions
 overrides:
+  # Keyv's test suite imports none of these, and sqlite3 would download a binary.
+  '@keyv/test-suite>sqlite3': '-'
+  '@keyv/test-suite>vitest': '-'
+  '@keyv/test-suite>@vitest/coverage-v8': '-'
   typedoc>typescript: 6.0.3 # TypeDoc needs the compiler's JavaScript API, which TypeScript 7 does not have
 # npm reads the root's package.json when it installs from git, and does not support catalogs. So `tools` declares the
 # programs that the root's scripts use, and hoisting makes them available there.
@@ -25,7 +29,12 @@ catalog:
   '@chainsafe/libp2p-quic-win32-x64-msvc': 2.1.6
   '@chainsafe/libp2p-yamux': 8.0.1
   '@dagrejs/dagre': 3.1.5
+  '@fastify/cookie': 11.1.6
+  '@fastify/rate-limit': 11.3.0
+  '@fastify/session': 11.2.2
   '@grpc/grpc-js': 1.14.7
+  '@keyv/redis': 6.2.0
+  '@keyv/test-suite': 2.1.2
   '@libp2p/circuit-relay-v2': 4.2.13
   '@libp2p/crypto': 5.1.23
   '@libp2p/gossipsub': 17.1.1
@@ -47,23 +56,33 @@ catalog:
   '@opentelemetry/context-async-hooks': 3.1.2
   '@opentelemetry/core': 3.1.2
   '@opentelemetry/sdk-trace': 3.1.2
+  '@socket.io/redis-adapter': 8.3.0
   '@standard-schema/spec': 1.1.0
   '@types/dns-packet': 5.6.5
+  '@types/express': 5.0.6
+  '@types/express-session': 1.19.0
   '@types/node': 26.6.6
   bittorrent-dht: 11.0.12
   bullmq: 6.7.6
   cbor-x: 1.6.8
   cborg: 6.1.5
   commander: 15.1.0
+  connect-redis: 11.0.0
   croner: 11.2.0
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   dns-packet: 5.6.1
+  express: 5.3.0
+  express-rate-limit: 8.7.6
+  express-session: 1.19.0
   fast-check: 4.10.2
   fastify: 5.12.10
+  graphql-subscriptions: 3.1.0
   hono: 5.0.5
   immutable: 5.2.1
   ioredis: 6.1.0
+  keyv: 6.2.0
+  keyv-5: npm:keyv@5.6.0
   libp2p: 3.3.11
   modern-tar: 0.8.7
   multiformats: 14.0.5
@@ -77,9 +96,15 @@ catalog:
   preact: 11.3.0
   publint: 0.3.25
   race-signal: 2.0.0
+  rate-limit-redis: 6.0.1
+  rate-limiter-flexible: 11.7.1
+  redis: 6.4.0
   rolldown: 1.3.2
   rolldown-plugin-dts: 0.30.5
   rollup-plugin-license: 3.7.2
+  socket.io: 4.8.4
+  socket.io-adapter: 2.5.9
+  socket.io-client: 4.8.4
   sorted-btree: 2.1.0
   string-width: 9.0.0
   turbo: 2.11.11
@@ -87,6 +112,7 @@ catalog:
   typedoc-plugin-markdown: 4.14.1
   typescript: 7.0.2
   uint8arraylist: 3.0.2
+  unstorage: 1.17.6
   uplot: 1.6.32
   vitepress: 1.6.4
   vitest: 5.1.1

@@ -12,13 +12,13 @@ const tarball = join(directory, 'package.tgz')
 try {
   run('pnpm', 'pack', '--out', tarball)
   const files = run('tar', '-tzf', tarball).split('\n')
-  for (const file of ['package/package.json', 'package/README.md', 'package/LICENSE', 'package/dist/index.js', 'package/dist/index.d.ts']) {
+  for (const file of ['package/package.json', 'package/README.md', 'package/LICENSE']) {
     if (!files.includes(file)) throw new Error(`${file} is missing from the tarball`)
   }
   const manifest = run('tar', '-xzOf', tarball, 'package/package.json')
   const leftover = /"(?:workspace|catalog|link|file):[^"]*"/.exec(manifest)
   if (leftover !== null) throw new Error(`package.json in the tarball still contains ${leftover[0]}`)
-  run('publint', '--strict', tarball)
+  run('publint', '--strict', tarball) // it also finds an entry point whose files are missing
   run('attw', tarball, '--profile', 'esm-only', '--no-emoji', '--no-color')
 } catch (error) {
   process.stderr.write(`${process.cwd()}: ${error instanceof Error ? error.message : String(error)}\n`)

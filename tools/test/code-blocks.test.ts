@@ -11,10 +11,13 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   ts: 'a whole program that ends by itself, or one of `examples`: run by programs.process.test.ts, unless a test in `examples` or a command of a page does',
   output: 'the exact output of the program above it; `…` matches any text within a line',
   sh: 'commands, each of which is in commands.ts: run by commands.process.test.ts',
+  diff: 'lines to change: each added line is in a file of ADDED, which is compiled',
   csv: 'data: a test of DATA reads it',
   json: 'data: a test of DATA reads it',
   text: 'a picture or a layout: nothing that could be executed. The bytes in docs/protocol are compared by a test of PROTOCOL_PAGES',
 }
+
+const ADDED = ['packages/adapters/test/types.test-d.ts', 'examples/express/stores.ts']
 
 /** The tests that read the data in pages. */
 const DATA: Readonly<Record<string, string>> = { 'apps/orderbook/README.md': 'apps/orderbook/test/readme.test.ts' }
@@ -35,6 +38,12 @@ describe('every block of every page is executed', () => {
   it.each(blocks.map((block) => [block.at, block] as const))('%s', (_, { page, language, code }) => {
     const known = Object.entries(LANGUAGES).map(([name, means]) => `\n  ${name}: ${means}`)
     expect(Object.keys(LANGUAGES), `a block of the language "${language}". There are${known.join('')}`).toContain(language)
+    if (language === 'diff') {
+      const known = ADDED.map(read)
+        .join('')
+        .replaceAll(/\.\.\/src\/(.*)\.ts'/g, "mosaik/adapters/$1'")
+      for (const [line] of code.matchAll(/(?<=^\+).*/gm)) expect(known.split('\n')).toContain(line)
+    }
     if (language === 'csv' || language === 'json')
       expect(tests(DATA[page]), `${page} has no test in DATA`).toContain(page.split('/').at(-1))
     if (page.startsWith('docs/protocol/') && /\b[0-9a-f]{8,}\b/.test(code)) {
@@ -66,7 +75,7 @@ describe('programs', () => {
 
   it('in examples are all shown unchanged in a page', () => {
     const shown = new Set(programs.map(exampleOf))
-    expect([...examples.keys()].filter((path) => !shown.has(path))).toEqual([])
+    expect([...examples.keys()].filter((path) => !shown.has(path) && !path.startsWith('examples/express/'))).toEqual([])
   })
 })
 

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { cpSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
@@ -49,6 +49,24 @@ it('the packed package runs jobs in threads', async () => {
     console.log(String(await jobs.result((await jobs.add(21)).id)))`
   writeFileSync(join(fromArchive.path, 'threads.mjs'), program)
   expect(await fromArchive.run('node', 'threads.mjs')).toBe('42\n')
+})
+
+it('each adapter loads with only its own library, by import and by require', async () => {
+  const project = projects.create('adapters')
+  cpSync(join(fromArchive.path, 'node_modules/mosaik'), join(project.path, 'node_modules/mosaik'), { recursive: true })
+  const libraries = {
+    'socket.io': 'socket.io-adapter',
+    'rate-limiter-flexible': 'rate-limiter-flexible',
+    'graphql-subscriptions': 'graphql-subscriptions',
+  }
+  for (const entry of ['session', 'keyv', 'unstorage', 'rate-limit', ...Object.keys(libraries)]) {
+    const library = `node_modules/${libraries[entry]}`
+    if (entry in libraries) symlinkSync(realpathSync(join(root, library)), join(project.path, library))
+    const load = `const entry = 'mosaik/adapters/${entry}', required = require(entry)
+      import(entry).then((imported) => console.log(imported === required && typeof Object.values(imported)[0]))`
+    expect(await project.run('node', '--input-type=commonjs', '--eval', load), entry).toBe('function\n')
+    rmSync(join(project.path, library), { force: true })
+  }
 })
 
 it.each(['functions', 'coordination'])('a program that uses every declaration of %s compiles against the packed package', async (name) => {

@@ -46,14 +46,14 @@ describe.each(packages)('%s', (folder) => {
 
   it('depends on what its sources import, and on nothing else', () => {
     const needed = [...imported(files(`${folder}/src/**/*.ts`))].filter((name) => name !== about.name && !bundled[about.name]?.test(name))
-    expect(Object.keys(about.dependencies ?? {}).toSorted()).toEqual(needed.toSorted())
+    expect(Object.keys({ ...about.dependencies, ...about.peerDependencies }).toSorted()).toEqual(needed.toSorted())
   })
 
   it('declares the packages that its tests import', () => {
     const known = [about.name, ...Object.keys({ ...about.dependencies, ...about.devDependencies, ...manifest('tools').devDependencies })]
     expect([...imported(files(`${folder}/{src,test}/**/*.ts`))].filter((name) => !known.includes(name))).toEqual([])
     const used = imported(files(`${folder}/{src,test}/**/*.ts`, `${folder}/*.ts`))
-    expect(Object.keys(about.devDependencies ?? {}).filter((name) => !used.has(name))).toEqual([])
+    expect(Object.keys(about.devDependencies ?? {}).filter((name) => !used.has(name.replace('@types/', '')))).toEqual([])
   })
 
   it('is ready to be published', () => {
@@ -95,6 +95,12 @@ describe('the package mosaik', () => {
     )
     expect(Object.fromEntries(sources)).toEqual(Object.fromEntries(entryPoints))
     expect(about.version).toBe(manifest('packages/core').version)
+  })
+
+  it('has types for compilers that ignore `exports`, and the peers of the adapters', () => {
+    const types = Object.entries(about.exports).flatMap(([path, to]) => (path !== '.' && to.types ? [[path.slice(2), [to.types]]] : []))
+    expect(about.typesVersions).toEqual({ '*': Object.fromEntries(types) })
+    expect(about.peerDependencies).toEqual(manifest('packages/adapters').peerDependencies)
   })
 
   it('reports the version in its manifest to other nodes', () => {
@@ -146,7 +152,7 @@ describe('the whole repository', () => {
     })
     expect(loose).toEqual([])
     const catalog = read('pnpm-workspace.yaml').split(/^catalog:$/m)[1] ?? ''
-    expect(catalog.split('\n').filter((line) => line.includes(':') && !/: \d+\.\d+\.\d+$/.test(line))).toEqual([])
+    expect(catalog.split('\n').filter((line) => line.includes(':') && !/: (?:npm:\w+@)?\d+\.\d+\.\d+$/.test(line))).toEqual([])
   })
 })
 

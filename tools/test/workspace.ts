@@ -27,6 +27,8 @@ export interface Manifest {
   readonly exports?: Readonly<Record<string, Readonly<Record<string, string>> | string>>
   readonly dependencies?: Readonly<Record<string, string>>
   readonly devDependencies?: Readonly<Record<string, string>>
+  readonly peerDependencies?: Readonly<Record<string, string>>
+  readonly typesVersions?: object
   readonly optionalDependencies?: Readonly<Record<string, string>>
 }
 

@@ -1,0 +1,161 @@
+/**
+ * A session store for express-session and @fastify/session.
+ *
+ * ```ts
+ * import { sessionStore } from '@mosaik/adapters/session'
+ *
+ * app.use(session({ secret, store: sessionStore(db) }))
+ * ```
+ *
+ * @module
+ */
+import { EventEmitter } from 'node:events'
+import { check, type Duration } from '@mosaik/core'
+import { lasting, openStoreMap, type StoreMap, type AdapterOptions, type StoreSource } from './shared/store-map.ts'
+
+export type { AdapterOptions, StoreSource }
+
+/** The default `name` is `sessions`. */
+export interface SessionStoreOptions extends AdapterOptions {
+  /** Lifetime of a session whose cookie has no expiry. Default 1 day. */
+  ttl?: Duration
+  /** Time for which express-session renews an unchanged session only once. It may then end that much early. Default 0. */
+  touchAfter?: Duration
+}
+
+// oxlint-disable-next-line typescript/no-explicit-any -- a program has the types of only one of the two libraries
+type LibraryValue = any
+type Done<T = void> = (error: unknown, value?: T) => void
+
+/** The store of both libraries. A method that gets no callback reports through its promise. */
+export interface SessionStore extends EventEmitter {
+  get(id: string, done?: Done<LibraryValue>): Promise<LibraryValue>
+  set(id: string, session: object, done?: Done): Promise<void>
+  touch(id: string, session: object, done?: Done): Promise<void>
+  destroy(id: string, done?: Done): Promise<void>
+  clear(done?: Done): Promise<void>
+  length(done?: Done<number>): Promise<number>
+  ids(done?: Done<string[]>): Promise<string[]>
+  all(done?: Done<LibraryValue[]>): Promise<LibraryValue[]>
+  /** For @fastify/session. Fails with the code `ENOENT` if the session was destroyed or regenerated. */
+  compareAndSet(id: string, generation: string, session: object, done?: Done): Promise<void>
+  /** These three are those of express-session's `Store`. */
+  regenerate(request: LibraryValue, done: Done): void
+  load(id: string, done: Done<LibraryValue>): void
+  createSession(request: LibraryValue, session: object): LibraryValue
+}
+
+/** Creates a store that sees every replica's logins and logouts at once. Throws `ERR_INVALID_OPTION`. */
+export function sessionStore(source: StoreSource, options?: SessionStoreOptions): SessionStore {
+  return new MosaikSessionStore(source, options)
+}
+
+/** The prototype of express-session's `Store`. It loads on demand, because a Fastify app does not have that package. */
+let expressStore: SessionStore | undefined
+
+async function loadExpressStore(): Promise<SessionStore> {
+  try {
+    return (expressStore ??= (await import('express-session')).default.Store.prototype as SessionStore)
+  } catch (cause) {
+    // Bundlers accept a missing package only inside `try`.
+    throw new Error('the session store cannot load express-session; install it beside mosaik', { cause })
+  }
+}
+
+/** Sessions are stored as JSON, because a cookie has its expiry only in its `toJSON`. */
+class MosaikSessionStore extends EventEmitter implements SessionStore {
+  /** express-session adds this method. */
+  declare generate?: (request: unknown) => void
+  readonly #opened: Promise<StoreMap<string>>
+  readonly #ttl: number
+  readonly #touchAfter: number
+
+  constructor(source: StoreSource, options: SessionStoreOptions | undefined) {
+    super()
+    this.#ttl = check.duration('ttl', options?.ttl, { min: 1, default: 86_400_000 })
+    this.#touchAfter = check.duration('touchAfter', options?.touchAfter, { default: 0 })
+    this.#opened = openStoreMap(
+      source,
+      { factory: 'sessionStore', name: 'sessions', isUnbounded: true, optionNames: ['ttl', 'touchAfter'] },
+      options,
+    )
+  }
+
+  get(id: string, done?: Done<unknown>): Promise<unknown> {
+    return this.#run(done, async (store) => {
+      if (this.generate !== undefined && expressStore === undefined) await loadExpressStore()
+      return JSON.parse((await store.current()).get(id) ?? 'null') as unknown
+    })
+  }
+
+  set(id: string, session: object, done?: Done): Promise<void> {
+    return this.#run(done, (store) => store.set(id, JSON.stringify(session), this.#ttlOf(store, session)))
+  }
+
+  touch(id: string, session: object, done?: Done): Promise<void> {
+    return this.#run(done, async (store) => {
+      const [ttl, left = Infinity] = [this.#ttlOf(store, session), store.ttlOf(id)]
+      // A session that is shorter than `touchAfter` must still be renewed.
+      if (Math.abs(ttl - left) >= Math.min(this.#touchAfter, ttl / 2)) await store.expire(id, ttl)
+    })
+  }
+
+  compareAndSet(id: string, generation: string, session: object, done?: Done): Promise<void> {
+    return this.#run(done, async (store) => {
+      const [text, ttl] = [JSON.stringify(session), this.#ttlOf(store, session)]
+      await store.map.transaction((tx) => {
+        const stored = JSON.parse(tx.get(id) ?? 'null') as { __fastifySessionMetadata?: { generation?: string } } | null
+        if (stored === null || (stored.__fastifySessionMetadata?.generation ?? id) !== generation)
+          throw Object.assign(new Error('the session was destroyed or regenerated, so it is not saved'), { code: 'ENOENT' })
+        if (ttl <= 0) tx.remove(id)
+        else tx.insert(id, text, lasting(ttl))
+      }, store.call)
+    })
+  }
+
+  destroy(id: string, done?: Done): Promise<void> {
+    return this.#run(done, async (store) => void (await store.remove(id)))
+  }
+
+  clear(done?: Done): Promise<void> {
+    return this.#run(done, (store) => store.clear())
+  }
+
+  length(done?: Done<number>): Promise<number> {
+    return this.#run(done, async (store) => (await store.current()).map.size)
+  }
+
+  ids(done?: Done<string[]>): Promise<string[]> {
+    return this.#run(done, async (store) => [...(await store.current()).map.keys()])
+  }
+
+  all(done?: Done<object[]>): Promise<object[]> {
+    return this.#run(done, async (store) =>
+      Array.from((await store.current()).map, ([id, text]) => ({ ...(JSON.parse(text) as object), id })),
+    )
+  }
+
+  regenerate(request: unknown, done: Done): void {
+    loadExpressStore().then((base) => base.regenerate.call(this, request, done), done)
+  }
+
+  load(id: string, done: Done<unknown>): void {
+    loadExpressStore().then((base) => base.load.call(this, id, done), done)
+  }
+
+  /** It is called with a result of `get`, which has loaded the library. */
+  createSession(request: unknown, session: object): unknown {
+    return (expressStore as SessionStore).createSession.call(this, request, session)
+  }
+
+  #ttlOf({ endpoint }: StoreMap<string>, { cookie }: { cookie?: { expires?: string | number } }): number {
+    // oxlint-disable-next-line no-restricted-globals -- it only parses
+    return cookie?.expires ? new Date(cookie.expires).getTime() - endpoint.clock.now() : this.#ttl
+  }
+
+  #run<T>(done: Done<T> | undefined, work: (store: StoreMap<string>) => Promise<T>): Promise<T> {
+    const result = this.#opened.then(work)
+    if (done !== undefined) result.then((value) => done(null, value), done)
+    return result
+  }
+}

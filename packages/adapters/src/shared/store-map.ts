@@ -1,0 +1,148 @@
+import { type Collections, defineMap, type MapOptions, type MapWriter } from '@mosaik/collections'
+import { check, type Duration, type Endpoint, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+
+/** A database, `network.collections`, or a promise of either. */
+export type StoreSource = Collections | PromiseLike<Collections>
+
+/** The options that all stores have. */
+export interface AdapterOptions {
+  /** Name of the store's Map. Stores with the same name share their data, and need the same limits. */
+  name?: string
+  /** How long a call waits for a majority of the replicas. Default 1.5 s, and 5 s until they have first met. */
+  timeout?: Duration
+  /** Number of entries beyond which the oldest writes are evicted. Default: no limit. */
+  maxEntries?: number
+  /** Memory beyond which the oldest writes are evicted. Default 32 MiB; for sessions, no limit. */
+  maxBytes?: number
+}
+
+/** The options of a cache. */
+export interface CacheOptions extends AdapterOptions {
+  /** A `local` read (the default) may miss another replica's latest write. A `strong` one asks a majority. */
+  reads?: 'local' | 'strong'
+}
+
+/** What distinguishes the Maps of the adapters. `optionNames` are those besides `AdapterOptions`. */
+interface StoreKind {
+  readonly factory: string
+  readonly name: string
+  readonly isUnbounded?: true
+  readonly optionNames: readonly string[]
+}
+
+const MAX_BYTES = 32 * 2 ** 20
+/** A new group waits 3 s for further members. */
+const FIRST_TIMEOUT_MS = 5_000
+/** The longest `ttl` of a Map. */
+const MAX_TTL_MS = 36_500 * 86_400_000
+
+/** Checks the options now, and opens the Map as soon as its source exists. */
+export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: AdapterOptions | undefined): Promise<StoreMap<V>> {
+  const { name = kind.name, timeout, maxEntries, maxBytes = kind.isUnbounded ? undefined : MAX_BYTES } = check.options('options', options)
+  const definition = defineMap<string, V>(name, undefined, { maxEntries, maxBytes } as MapOptions)
+  const ms = check.duration('timeout', timeout, { min: 1, default: undefined })
+  const open = (collections: Collections | undefined): StoreMap<V> => {
+    if (collections?.endpoint === undefined || typeof collections.writer !== 'function')
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        `${kind.factory} needs network.database(name), network.collections, or a promise of either`,
+      )
+    const names = ['name', 'timeout', 'maxEntries', 'maxBytes', ...kind.optionNames].map((each) => [each, true])
+    warnUnknownOptions(collections.endpoint.logger, optionNames(kind.factory, Object.fromEntries(names)), options)
+    return new StoreMap(collections.writer(definition), collections.endpoint, ms)
+  }
+  // Without a promise, the Map opens before the caller can await `network.ready()`.
+  const opened = isThenable(source) ? Promise.resolve(source).then(open) : Promise.resolve(open(source))
+  opened.catch(() => {}) // every call reports it
+  return opened
+}
+
+export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function'
+}
+
+/** Returns a function that resolves to the Map once it may be read. */
+export function cacheReader<V>(opened: Promise<StoreMap<V>>, options: CacheOptions | undefined): () => Promise<StoreMap<V>> {
+  const reads = check.oneOf('reads', options?.reads, ['local', 'strong'] as const, { default: 'local' })
+  return reads === 'local' ? () => opened : async () => await (await opened).current()
+}
+
+/** Returns the option for a write that lasts `ms`, which must be positive. */
+export function lasting(ms: number | undefined): { ttl?: number } {
+  return ms === undefined ? {} : { ttl: Math.min(Math.ceil(ms), MAX_TTL_MS) }
+}
+
+/**
+ * A Map that behaves as the libraries expect of Redis: an entry is gone when its time is over, even on a replica that is
+ * cut off, and a key may be any text.
+ */
+export class StoreMap<V> {
+  readonly map: MapWriter<string, V>
+  readonly endpoint: Endpoint
+  readonly #timeout: number | undefined
+
+  constructor(map: MapWriter<string, V>, endpoint: Endpoint, timeout: number | undefined) {
+    this.map = map
+    this.endpoint = endpoint
+    this.#timeout = timeout
+  }
+
+  /** The options of a call. */
+  get call(): { timeout: number } {
+    return { timeout: this.#timeout ?? (this.map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) }
+  }
+
+  async current(): Promise<this> {
+    await this.map.when.current(this.call)
+    return this
+  }
+
+  ttlOf(key: string): number | undefined {
+    return this.map.ttlOf(key.toWellFormed())
+  }
+
+  get(key: string): V | undefined {
+    return this.ttlOf(key) === 0 ? undefined : this.map.get(key.toWellFormed())
+  }
+
+  has(key: string): boolean {
+    return this.ttlOf(key) !== 0 && this.map.has(key.toWellFormed())
+  }
+
+  /** Decodes no value. */
+  keys(prefix: string = ''): IteratorObject<string> {
+    return this.map.keys().filter((key) => key.startsWith(prefix) && this.ttlOf(key) !== 0)
+  }
+
+  /** A `ttl` of 0 or less removes the entry. */
+  async set(key: string, value: V, ttl: number | undefined): Promise<void> {
+    if (ttl !== undefined && ttl <= 0) await this.remove(key)
+    else
+      await this.map.insert(key.toWellFormed(), typeof value === 'string' ? (value.toWellFormed() as V) : value, {
+        ...lasting(ttl),
+        ...this.call,
+      })
+  }
+
+  async expire(key: string, ttl: number): Promise<void> {
+    await (ttl <= 0 ? this.remove(key) : this.map.expire(key.toWellFormed(), lasting(ttl).ttl as number, this.call))
+  }
+
+  async remove(key: string): Promise<boolean> {
+    return (await this.map.removeMany([key.toWellFormed()], this.call)).result > 0
+  }
+
+  async clear(prefix: string = ''): Promise<void> {
+    await (prefix === '' ? this.map.clear(this.call) : this.map.removeRange({ prefix }, this.call))
+  }
+}
+
+/** Number of writes of one bulk call that are in flight, so that each meets its timeout. */
+const BULK = 512
+
+/** Runs `write` for each item, in order. */
+export async function writeAll<T, R>(items: readonly T[], write: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = []
+  for (let at = 0; at < items.length; at += BULK) results.push(...(await Promise.all(items.slice(at, at + BULK).map(write))))
+  return results
+}

@@ -1,0 +1,85 @@
+/**
+ * A driver for unstorage, and so for the storage and the cache of Nitro and Nuxt.
+ *
+ * ```ts
+ * import { unstorageDriver } from '@mosaik/adapters/unstorage'
+ *
+ * const storage = createStorage({ driver: unstorageDriver(db) })
+ * ```
+ *
+ * @module
+ */
+import { check } from '@mosaik/core'
+import { callUser } from '@mosaik/core/internal'
+import type { Driver, WatchCallback } from 'unstorage'
+import { type CacheOptions, cacheReader, openStoreMap, type StoreMap, type StoreSource, writeAll } from './shared/store-map.ts'
+
+/** The default `name` is `unstorage`. */
+export interface UnstorageOptions extends CacheOptions {
+  /** Default lifetime of an item, in seconds as everywhere in unstorage. Default: none. */
+  ttl?: number
+}
+
+/** Creates a driver for a bounded cache that every replica holds. Throws `ERR_INVALID_OPTION`. */
+export function unstorageDriver(source: StoreSource, options?: UnstorageOptions): Driver {
+  const defaultTtl = check.number<number>('ttl', options?.ttl, { min: 0, default: 0 })
+  const opened = openStoreMap<unknown>(source, { factory: 'unstorageDriver', name: 'unstorage', optionNames: ['reads', 'ttl'] }, options)
+  const read = cacheReader(opened, options)
+  const watches = new Set<AbortController>()
+  const set = async (key: string, value: unknown, given?: { ttl?: number }): Promise<void> =>
+    await (await opened).set(key, value, 1_000 * (given?.ttl ?? defaultTtl) || undefined)
+  return {
+    name: 'mosaik',
+    options,
+    flags: { ttl: true },
+    hasItem: async (key) => (await read()).has(key),
+    getItem: async (key) => itemOf((await read()).get(key)),
+    getItems: (items) => read().then((store) => items.map(({ key }) => ({ key, value: itemOf(store.get(key)) }))),
+    getItemRaw: async (key) => rawItemOf((await read()).get(key)),
+    getMeta: async (key) => {
+      const ms = (await read()).ttlOf(key)
+      return ms === undefined ? {} : { ttl: Math.ceil(ms / 1_000) }
+    },
+    getKeys: async (base) => [...(await read()).keys(base)],
+    setItem: set,
+    setItemRaw: set,
+    setItems: async (items, common) => void (await writeAll(items, (item) => set(item.key, item.value, { ...common, ...item.options }))),
+    removeItem: async (key) => void (await (await opened).remove(key)),
+    clear: async (base) => await (await opened).clear(base),
+    watch: async (report) => {
+      const [store, watch] = [await opened, new AbortController()]
+      watches.add(watch)
+      callUser('the watch of unstorage', () => follow(store, report, watch.signal).finally(() => watches.delete(watch)))
+      return () => watch.abort()
+    },
+    dispose: () => watches.forEach((watch) => watch.abort()),
+  }
+}
+
+function rawItemOf(value: unknown): unknown {
+  return value instanceof Uint8Array ? Buffer.from(value.buffer, value.byteOffset, value.length) : (value ?? null)
+}
+
+function itemOf(value: unknown): string | null {
+  return value instanceof Uint8Array ? String(rawItemOf(value)) : ((value ?? null) as string | null)
+}
+
+/** Reports the changes of all replicas. After a gap, it reports every key that may have changed. */
+async function follow({ map }: StoreMap<unknown>, report: WatchCallback, signal: AbortSignal): Promise<void> {
+  const known = new Set(map.keys())
+  const changed = (key: string, exists: boolean): void => {
+    if (exists) known.add(key)
+    else known.delete(key)
+    callUser('a watcher of unstorage', () => report(exists ? 'update' : 'remove', key))
+  }
+  // The Map's own version may be older than the changes that a replica keeps.
+  const { lineage = map.version.lineage, position } = map.group
+  try {
+    for await (const { type, entries } of map.watch({ since: { lineage, index: position.value.index }, signal })) {
+      if (type === 'reset') for (const key of known.difference(new Set(entries.map((entry) => entry.key)))) changed(key, false)
+      for (const { key, value } of entries) changed(key, value !== undefined)
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error
+  }
+}
