@@ -33,6 +33,10 @@ export const COMMANDS: readonly Command[] = [
     'NODE_OPTIONS=--experimental-vm-modules npx jest',
   ].map((command) => ({ command, elsewhere: 'tools/test/install.process.test.ts' })),
   { command: 'npx -y pnpm@12 demo', elsewhere: 'apps/orderbook/test/demo.smoke.test.ts' },
+  ...[3001, 3002, 3003].map((port) => ({
+    command: `MOSAIK_REPLICAS=3 PORT=${port} npx -y pnpm@12 start examples/express/server.ts`,
+    elsewhere: 'examples/express.process.test.ts',
+  })),
   { command: 'npx -y pnpm@12 test', elsewhere: 'it runs this' },
   { command: 'npx -y pnpm@12 start examples/shop.ts', elsewhere: 'examples/readme.smoke.test.ts' },
   { command: 'npx -y pnpm@12 bootstrap --network-id my-app --listen 127.0.0.1:0', prints: /^address +\/ip4\//m },

@@ -1,0 +1,46 @@
+import { CacheInterceptor, CacheModule } from '@nestjs/cache-manager'
+import { Controller, Get, Inject, Module, UseInterceptors } from '@nestjs/common'
+import { NestFactory } from '@nestjs/core'
+import { Keyv } from 'keyv'
+import { createNetwork, defineMap, type MapWriter } from 'mosaik'
+import { keyvStore } from 'mosaik/adapters/keyv'
+
+const network = createNetwork('shop', { env: true })
+const db = network.then((node) => node.database('shop'))
+
+@Controller()
+class VisitsController {
+  constructor(@Inject('visits') private readonly visits: MapWriter<string, number>) {}
+
+  @Get('visits')
+  async count() {
+    return { visits: (await this.visits.increment('home')).result }
+  }
+
+  @Get('report')
+  @UseInterceptors(CacheInterceptor)
+  report() {
+    return { computedAt: Date.now() }
+  }
+}
+
+@Module({
+  imports: [CacheModule.register({ stores: [new Keyv({ store: keyvStore(db) })], ttl: 600_000 })],
+  providers: [{ provide: 'visits', useFactory: async () => (await db).writer(defineMap('visits')) }],
+  controllers: [VisitsController],
+})
+class AppModule {
+  async onApplicationBootstrap() {
+    await (await network).ready()
+  }
+
+  // Nest calls this after the last request has been answered.
+  async onApplicationShutdown() {
+    await (await network).close()
+  }
+}
+
+void NestFactory.create(AppModule).then(async (app) => {
+  await app.enableShutdownHooks().listen(process.env.PORT ?? 3000, process.env.HOST ?? '127.0.0.1')
+  console.log(`listening on ${await app.getUrl()}`)
+})
