@@ -31,6 +31,7 @@ import { largeState } from './rows/large-state.ts'
 import { original } from './rows/original.ts'
 import { orderBook } from './rows/orderbook.ts'
 import { scale } from './rows/scale.ts'
+import { adapters } from './rows/adapters.ts'
 import { asDeployed } from './rows/service.ts'
 import { syncing } from './rows/sync.ts'
 import { withResults } from './readme.ts'
@@ -50,10 +51,10 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases']
+const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases', 'adapters']
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(
-    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large or databases',
+    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large, databases or adapters',
   )
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
@@ -71,6 +72,7 @@ const allBenches: readonly Bench[] = [
   coordination,
   scale,
   asDeployed,
+  adapters,
   largeState,
   databases,
   starting,
