@@ -2,7 +2,7 @@ import { createNetwork, defineMap, memoryLog } from 'mosaik'
 
 await using network = await createNetwork('tutorial', { listen: [] })
 const db = network.database('limits', { storage: memoryLog() }) // these counts need no disk
-const requests = db.writer(defineMap<string, number>('requests'))
+const requests = db.writer(defineMap<string, number>('requests', undefined, { maxEntries: 50_000 }))
 await network.ready()
 
 const LIMIT = 2

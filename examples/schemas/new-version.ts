@@ -19,6 +19,6 @@ await deposit('ada', 5, { move: false }) // release 1
 await deposit('bob', 7, { move: false })
 await deposit('ada', 1, { move: true }) // release 2
 
-await inEuros.transaction(() => {})
+await inEuros.when.current()
 for (const name of inEuros.keys()) await deposit(name, 0, { move: true }) // moves the rest
 console.log(Object.fromEntries(inCents))

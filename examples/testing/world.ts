@@ -7,9 +7,9 @@ for (const seed of [1, 2, 3]) {
   test(`each seat is sold once, seed ${seed}`, async () => {
     await using world = simWorld({ seed, loss: 0.02 })
     await world.run(async () => {
-      const first = await world.node('my-app')
-      const bootstrap = first.local.addresses
-      const nodes = [first, await world.node('my-app', { bootstrap }), await world.node('my-app', { bootstrap })]
+      const first = await world.node('my-app', { replicas: 3 })
+      const options = { replicas: 3, bootstrap: first.local.addresses }
+      const nodes = [first, await world.node('my-app', options), await world.node('my-app', options)]
       const offices = nodes.map(openBoxOffice)
       assert.equal(await offices[0]!.reserve('7A'), true)
 

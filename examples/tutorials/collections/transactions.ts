@@ -10,7 +10,7 @@ const there = two.database('shop').writer(Stock)
 await here.insert('tea', 10)
 console.log('here:', here.get('tea'))
 
-await there.transaction(() => {}) // waits for the writes of other replicas
+await there.when.current() // waits for the writes of other replicas
 console.log('there:', there.get('tea'))
 
 // Both replicas sell at the same moment, and neither sale is lost.
