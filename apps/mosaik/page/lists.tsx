@@ -36,7 +36,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
       <List
         title="Collections"
         kind="collection"
-        rows={collections.filter(({ name, kind, database }) => fits(name, kind, database?.name))}
+        rows={collections.filter(({ name, kind, database }) => fits(name, kind, database?.name)).toSorted(byDatabase)}
         columns={COLLECTION_COLUMNS}
         idOf={referenceOf}
         selection={selection}
@@ -82,6 +82,10 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
       />
     </>
   )
+}
+
+function byDatabase(a: CollectionState, b: CollectionState): number {
+  return (a.database?.name ?? '').localeCompare(b.database?.name ?? '')
 }
 
 function byNeed(a: PageNode, b: PageNode): number {
@@ -149,7 +153,7 @@ const DATABASE_COLUMNS: readonly ListColumn<CollectionState>[] = [
 
 const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
   { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + displayName(each) },
-  { title: 'Kind', cell: ({ kind }) => kind },
+  { title: 'Kind', isExtra: true, cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
   ...USAGE_COLUMNS,
   { title: 'Activity', isExtra: true, cell: (collection) => activityOf(collection) || '–' },

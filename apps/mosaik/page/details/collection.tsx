@@ -81,6 +81,6 @@ function Contents({ collection, page }: CollectionProps): VNode {
         <button onClick={() => setWanted(true)}>Read {formatCount(size)}</button>
       </p>
     )
-  if (jobs === undefined) return <Entries group={group} kind={kind} canWrite={page.canWrite} />
+  if (jobs === undefined) return <Entries group={group} kind={kind} canWrite={page.canWrite} now={page.now} />
   return <Jobs group={group} page={page} first={FIRST_STATES.find((state) => jobs[state] > 0) ?? 'waiting'} />
 }

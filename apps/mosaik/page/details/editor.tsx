@@ -81,6 +81,12 @@ export function Editor({ group, kind, entry, isFixed = false, onDone }: EditorPr
           </label>
         )
       })}
+      {kind === 'map' && (
+        <label>
+          ttl
+          <input name="ttl" autocomplete="off" placeholder={old === undefined ? 'never, or a time like 10m' : 'unchanged; or a time like 10m, or never'} />
+        </label>
+      )}
       {problem !== '' && (
         <p class="bad" role="alert">
           {problem}

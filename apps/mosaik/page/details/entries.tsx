@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Rows } from '../../src/ui/types.ts'
-import { formatCount } from '../../src/terminal/units.ts'
+import { formatCount, formatDuration } from '../../src/terminal/units.ts'
 import { inlineText } from '../json.ts'
 import { useDebounced, useLive } from '../live.ts'
 import { Editor, remove } from './editor.tsx'
@@ -11,6 +11,7 @@ interface EntriesProps {
   readonly group: string
   readonly kind: string
   readonly canWrite: boolean
+  readonly now: number
 }
 
 /** The rows, with the keys of those that changed since the previous update. */
@@ -33,7 +34,7 @@ function seen(before: Seen | undefined, rows: Rows): Seen {
 }
 
 /** Shows a collection's entries live. The user can search and expand them, and edit them if writing is allowed. */
-export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
+export function Entries({ group, kind, canWrite, now }: EntriesProps): VNode {
   const [find, setFind] = useState('')
   const [limit, setLimit] = useState(PAGE)
   const [opened, open] = useState<string>()
@@ -42,7 +43,8 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
   const [problem, setProblem] = useState('')
   const query = new URLSearchParams({ group, find: useDebounced(find), limit: String(limit) })
   const { value, contact, message } = useLive<Seen, Rows>(`api/rows?${query}`, 'rows', seen)
-  const { fields = [], rows = [], found = 0, changed = new Set(), isOnline = true } = value ?? {}
+  const { fields = [], rows = [], expiresAt = [], found = 0, changed = new Set(), isOnline = true } = value ?? {}
+  const hasTtl = expiresAt.some((at) => at !== null)
   const entryOf = (row: readonly string[]): EntryFields => Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
   const toggle = (key: string, row: readonly string[]): void =>
     choose((before) => new Map(before.has(key) ? [...before].filter(([each]) => each !== key) : [...before, [key, entryOf(row)]]))
@@ -87,10 +89,12 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
                   {field}
                 </th>
               ))}
+{hasTtl && <th scope="col" class="number">ttl</th>}
             </tr>
           </thead>
           <tbody>
-            {rows.map((row) => {
+            {rows.map((row, place) => {
+const at = expiresAt[place] ?? null
               const key = rowKeyOf(fields, row)
               const isOpen = opened === key
               return [
@@ -116,10 +120,11 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
                       )}
                     </td>
                   ))}
+{hasTtl && <td class="number ttl">{at === null ? '–' : formatDuration(at - now)}</td>}
                 </tr>,
                 isOpen && (
                   <tr key={`${key} open`} class="opened">
-                    <td colSpan={fields.length + Number(canWrite)}>
+                    <td colSpan={fields.length + Number(canWrite) + Number(hasTtl)}>
                       <Editor group={group} kind={kind} entry={entryOf(row)} isFixed={!canWrite} onDone={() => open(undefined)} />
                     </td>
                   </tr>

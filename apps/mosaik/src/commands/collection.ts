@@ -1,25 +1,28 @@
 import { Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { type CellWriter, type Collection, MosaikError } from '@mosaik/node'
+import { type CellWriter, type Collection, type MapWriter, MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
+import { type CollectionEntry, type CollectionKindName, keyIn, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
-import { displayText, possibleKeys, toJson } from '../data/values.ts'
+import { displayText, parseLifetime, possibleKeys, toJson } from '../data/values.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
-import { plural } from '../terminal/units.ts'
+import { formatDuration, plural } from '../terminal/units.ts'
 import { checkWords, databaseFlag, groupFlag, operandsOf, reportLeaderless, secretFlag } from './actions.ts'
 import { checkTransferFlags, exportStale, exportTo, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
 const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'clear'] as const
-type Action = (typeof ACTIONS)[number]
+const MAP_ACTIONS = [...ACTIONS, 'ttl', 'expire'] as const
+type Action = (typeof MAP_ACTIONS)[number]
+type AnyMap = MapWriter<unknown, unknown>
 
 interface Flags extends TransferFlags {
   readonly name: string
   readonly action: Action
   readonly collectionSecret?: string
+  readonly ttl?: string
   readonly group?: string
   readonly database?: string
 }
@@ -47,7 +50,7 @@ export const collectionCommands: readonly ProgramCommand<Flags>[] = Object.keys(
 )
 
 function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
-  const actions = ACTIONS.filter((action) => action !== 'clear' || kind !== 'once')
+  const actions = kind === 'map' ? MAP_ACTIONS : ACTIONS.filter((action) => action !== 'clear' || kind !== 'once')
   const takes = actions.map((action) => `${action} ${usageOf(kind, action)}`.trim())
   return {
     name: commandNameOf(kind),
@@ -56,6 +59,7 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
     operands: operandsOf(actions),
     flags: [
       secretFlag(),
+      ...(kind === 'map' ? [new Option('--ttl <time>', 'time after which the entry of set is removed, like 10m; default: never')] : []),
       new Option('--format <format>', "format of an export; default: from the file's extension, or jsonl").choices(FORMATS),
       new Option('--key <column>', 'column or field that holds the keys of an import').default('key'),
       new Option('--text', 'import all CSV cells as text, even numbers'),
@@ -69,11 +73,14 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
       const { name, action, words, collectionSecret: secret, group, database } = run.options
       checkWords(action, usageOf(kind, action), words)
       checkTransferFlags(action, run.options)
+      if (run.options.ttl !== undefined && action !== 'set')
+        throw new MosaikError('ERR_INVALID_OPTION', `--ttl is for set, not for ${action}`)
       const read = action === 'import' ? await readFor(run, kind) : undefined
       using client = await connectToNetwork(run, 'acting')
       const found = await locateCollection(client, { name, kind, secret, group, database }, run.signal)
       if (run.options.stale === true) return await exportStale(run, client, found, secret)
-      const keys = ['get', 'set', 'delete', 'clear'].includes(action)
+      // A copy of single keys has no timers, so `ttl` needs the whole collection.
+      const keys = ['get', 'set', 'delete', 'clear', 'expire'].includes(action)
         ? (action === 'set' ? words.slice(0, 1) : words).flatMap(possibleKeys)
         : undefined
       const handle = await openFound(client, found, { secret, signal: run.signal, isLive: action === 'watch', keys })
@@ -100,9 +107,23 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
   },
   async set({ run: { options, output, signal }, handle, adapter }) {
     signal.throwIfAborted()
-    const { version, result } = await adapter.set(handle, options.words)
+    const { version, result } = await adapter.set(handle, options.words, parseLifetime(options.ttl ?? 'never'))
     output.value({ version: version.index, result: toJson(result) })
     createScreen(output, options).line(`written as version ${version.index}`)
+  },
+  async ttl({ run, handle, adapter }) {
+    const map = handle as AnyMap
+    const key = keyIn(map, run.options.words[0] ?? '')
+    if (!map.has(key)) throw missing(run.options, adapter, handle)
+    printTtl(run, map.ttlOf(key))
+  },
+  async expire({ run, handle, adapter }) {
+    const map = handle as AnyMap
+    const [word = '', time = ''] = run.options.words
+    const { ttl } = parseLifetime(time)
+    const { result: exists } = await map.expire(keyIn(map, word), ttl ?? 'never', { signal: run.signal })
+    if (!exists) throw missing(run.options, adapter, handle)
+    printTtl(run, ttl)
   },
   async delete({ run: { options, output }, handle, adapter }) {
     const deleted = await adapter.delete(handle, options.words)
@@ -127,8 +148,11 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
     }
     const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
     createScreen(output, options).table(
-      columns,
-      entries.map((entry) => adapter.fields.map((field) => sanitize(displayText(entry[field])))),
+      [...columns, { title: 'TTL', align: 'right' }],
+      entries.map((entry) => {
+        const ttl = adapter.ttlOf?.(handle, entry)
+        return [...adapter.fields.map((field) => displayText(entry[field])), ttl === undefined ? '' : formatDuration(ttl)]
+      }),
     )
   },
   async watch({ run: { options, output, signal }, handle }) {
@@ -151,6 +175,11 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
   },
 }
 
+function printTtl({ options, output }: Run<Flags>, ttl: number | undefined): void {
+  output.value({ ttl: ttl ?? null })
+  createScreen(output, options).line(ttl === undefined ? 'never expires' : `expires in ${formatDuration(ttl)}`)
+}
+
 function plain(entry: CollectionEntry): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(entry).map(([name, value]) => [name, toJson(value)]))
 }
@@ -169,5 +198,6 @@ function missing({ words, name }: Flags, { entries, fields }: KindAdapter<Collec
 }
 
 function usageOf(kind: CollectionKindName, action: Action): string {
-  return { ...KIND_ADAPTERS[kind].usage, ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '' }[action]
+  const shared = { ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '', ttl: 'KEY', expire: 'KEY TIME' }
+  return { ...KIND_ADAPTERS[kind].usage, ...shared }[action]
 }

@@ -1,3 +1,4 @@
+import { check, type Duration } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { sanitize } from '../terminal/text.ts'
 import { safeJson } from './files/cells.ts'
@@ -187,5 +188,15 @@ function jsonOr(word: string): unknown {
     // a number that would lose digits. Treat anything else as plain text, for example 12:30 or 10.0.0.1.
     if (/^\s*[[{"]/.test(word) || (error as MosaikError).cause instanceof LineError) throw error
     return word
+  }
+}
+
+/** Parses a typed time to live, such as `10m` or `never`. Throws `ERR_INVALID_OPTION`. */
+export function parseLifetime(text: string): { readonly ttl?: number } {
+  if (text === 'never') return {}
+  try {
+    return { ttl: check.duration('ttl', text as Duration, { min: 1 }) }
+  } catch (cause) {
+    throw new MosaikError('ERR_INVALID_OPTION', `ttl is ${jsonText(text)}; give a time with its unit, like 30s, 10m or 12h, or never`, { cause })
   }
 }

@@ -9,7 +9,7 @@ import {
   type VecWriter,
 } from '@mosaik/node'
 import type { CollectionKindName } from '../data/collections/kinds.ts'
-import { parseJson, toJson, valueOf } from '../data/values.ts'
+import { parseJson, parseLifetime, toJson, valueOf } from '../data/values.ts'
 import type { OpenCollection } from './collection-cache.ts'
 
 /** An entry as the page displays it: the JSON text of each field. */
@@ -19,7 +19,7 @@ export type DisplayedEntry = Readonly<Record<string, string>>
 export interface CollectionEdit {
   /** The entries to remove, or the one entry that `put` replaces. */
   readonly old: readonly DisplayedEntry[]
-  /** The user's input for each field, as JSON or plain text. */
+  /** The user's input for each field, as JSON or plain text. A Map also takes `ttl`; if it is blank, the entry keeps its own. */
   readonly put?: Readonly<Record<string, string>>
 }
 
@@ -74,7 +74,7 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
     return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
   if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, but "old" has ${shown.length}`)
   const samples = [...first(adapter.entries(handle), SAMPLE)]
-  const typed = mapped(put, (text, field) => valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
+  const typed = mapped(put, (text, field) => field === 'ttl' ? text.trim() : valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
   if (replaced === undefined) return changes.add(handle, complete(typed, changes.typed))
   return changes.replace(handle, replaced, complete(typed, changes.typed.filter((field) => field !== 'key'))) // prettier-ignore
 }
@@ -84,17 +84,23 @@ const SAMPLE = 100
 
 const map: Changes<MapWriter<unknown, unknown>> = {
   typed: ['key', 'value'],
-  add: async (handle, { key, value }) => {
-    const written = await handle.compareExchange(key, undefined, value)
+  add: async (handle, { key, value, ttl }) => {
+    const written = await handle.compareExchange(key, undefined, value, parseLifetime((ttl as string) || 'never'))
     return written.result ? written : exists(key)
   },
-  replace: async (handle, { key, value }, typed) => checked(await handle.compareExchange(key, value, typed['value'])),
+  replace: async (handle, { key, value }, { value: next, ttl }) => checked(await handle.compareExchange(key, value, next, ttl ? parseLifetime(ttl as string) : remaining(handle, key))),
   remove: (handle, old) =>
     removeEach(
       old,
-      ({ key, value }, next) => handle.compareExchange(key, value, next),
+      ({ key, value }, next) => handle.compareExchange(key, value, next, next === undefined ? {} : remaining(handle, key)),
       ({ key, value }) => isEqual(handle.get(key), value),
     ),
+}
+
+/** Returns the option that keeps an entry's time to live. A write without it makes the entry permanent. */
+function remaining(handle: MapWriter<unknown, unknown>, key: unknown): { readonly ttl?: number } {
+  const ttl = handle.ttlOf(key)
+  return ttl === undefined ? {} : { ttl: Math.max(1, ttl) }
 }
 
 const set: Changes<SetWriter<unknown>> = {

@@ -70,19 +70,24 @@ function nextChange({ when, isOnline }: OpenCollection['handle'], { signal }: Wa
 async function find({ handle, adapter }: OpenCollection, { words, limit }: RowQuery, clock: Clock, waiting: WaitOptions) {
   const { fields } = adapter
   const rows: (readonly string[])[] = []
+  const expiresAt: (number | null)[] = []
   let [found, looked, paused] = [0, 0, clock.monotonic()]
   for (const entry of adapter.entries(handle)) {
-    if (words.length === 0 && rows.length === limit) return { fields, rows, found: sizeOf(handle) ?? found }
+    if (words.length === 0 && rows.length === limit) return { fields, rows, expiresAt, found: sizeOf(handle) ?? found }
     const texts = fields.map((field) => JSON.stringify(toJson(entry[field])))
     if (words.length === 0 || texts.some((text) => words.some((word) => text.toLowerCase().includes(word)))) {
       found++
-      if (rows.length < limit) rows.push(texts.map(truncated))
+      if (rows.length < limit) {
+const ttl = adapter.ttlOf?.(handle, entry)
+rows.push(texts.map(truncated))
+expiresAt.push(ttl === undefined ? null : clock.now() + ttl)
+}
     }
     if (++looked % ENTRIES_PER_CLOCK_CHECK !== 0 || clock.monotonic() - paused < SLICE_MS) continue
     await sleep(clock, 0, waiting)
     paused = clock.monotonic()
   }
-  return { fields, rows, found }
+  return { fields, rows, expiresAt, found }
 }
 
 /**

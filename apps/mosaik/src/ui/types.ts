@@ -70,6 +70,8 @@ export interface Rows {
    * One row per entry, with each field as JSON. A field longer than `MAX_TEXT` is truncated and ends with an ellipsis.
    */
   readonly rows: readonly (readonly string[])[]
+  /** For each row, the server's time at which the entry expires, or null. */
+  readonly expiresAt: readonly (number | null)[]
   /** Number of entries that match the search, including those left out of `rows` because of the row limit. */
   readonly found: number
   readonly version: number

@@ -84,6 +84,25 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
   ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([command, sample]) => Object.entries(collectionCases(command, sample)))),
   ...COORDINATION,
 
+  async 'map ttl'({ node, mosaik }, world) {
+    await (await node('ann')).collections.writer(Stock).insert('123e4567', 1)
+    await mosaik('map stock set nuts 2 --ttl 1m')
+    await sleep(world.clock, 20_000)
+    expect(await mosaik('map stock ttl nuts')).toEqual([{ ttl: expect.closeTo(40_000, -4) }])
+    expect(await mosaik('map stock ttl 123e4567')).toEqual([{ ttl: null }])
+    await expect(mosaik('map stock ttl nut')).rejects.toThrow('did you mean "nuts"')
+  },
+  async 'map expire'({ node, mosaik }) {
+    const stock = (await node('ann')).collections.writer(Stock)
+    await stock.insert('bolts', 1)
+    await mosaik('map stock expire bolts 1m')
+    expect(stock.ttlOf('bolts')).toBeCloseTo(60_000, -4)
+    await mosaik('map stock expire bolts never')
+    expect([stock.get('bolts'), stock.ttlOf('bolts')]).toEqual([1, undefined])
+    await expect(mosaik('map stock expire bolts 60')).rejects.toThrow('with its unit')
+    await expect(mosaik('map stock expire nuts 1m')).rejects.toMatchObject({ code: 'ERR_NOT_FOUND' })
+  },
+
   async 'ls nodes'({ node, mosaik }) {
     const [ann, bob] = [await node('ann'), await node('bob')]
     expect(await mosaik('ls')).toMatchObject([

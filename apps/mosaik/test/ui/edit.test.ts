@@ -56,6 +56,17 @@ it('removes several entries of a map, and none when one has changed', () =>
     expect([...jobs]).toEqual([['b', 'restarted']])
   }))
 
+it('sets a ttl, and keeps it through an edit or a refused removal', () =>
+  withPage('map', Jobs, async (jobs, edit, world) => {
+    await edit({ old: [], put: { key: 'a', value: 'new', ttl: '1m' } })
+    await sleep(world.clock, 20_000)
+    await edit({ old: [shown({ key: 'a', value: 'new' })], put: { value: 'done', ttl: '' } })
+    await expect(edit({ old: [done('a'), done('b')] })).rejects.toMatchObject(SUPERSEDED)
+    expect(jobs.ttlOf('a')).toBeCloseTo(40_000, -4)
+    await edit({ old: [done('a')], put: { value: 'done', ttl: 'never' } })
+    expect(jobs.ttlOf('a')).toBeUndefined()
+  }))
+
 it('keeps and names an entry that changes while several are removed', () =>
   withPage('map', Jobs, async (jobs, edit, world) => {
     await jobs.extend(['a', 'b'].map((key) => [key, 'done']))

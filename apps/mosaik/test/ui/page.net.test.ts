@@ -106,8 +106,10 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await expect.poll(() => page.locator('.entries tbody tr').count(), EVENTUALLY).toBe(2)
     await page.getByRole('button', { name: 'ETH' }).click()
     await page.locator('textarea').fill('3300')
+    await page.getByLabel('ttl').fill('60h')
     await page.getByRole('button', { name: 'Save' }).click()
     await expect.poll(() => prices.get('ETH'), EVENTUALLY).toBe(3_300)
+    await page.locator('td.ttl', { hasText: '2 d' }).waitFor()
   })
 
   it('does not overwrite what somebody else has changed meanwhile', async () => {

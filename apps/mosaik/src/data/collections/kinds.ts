@@ -41,7 +41,10 @@ export interface KindAdapter<Handle> {
   entries(handle: Handle): Iterable<CollectionEntry>
   /** Returns the value that the command-line arguments (`words`) identify, or undefined if there is none. */
   get(handle: Handle, words: readonly string[]): { readonly value: unknown } | undefined
-  set(handle: Handle, words: readonly string[]): Written
+  /** Only a Map takes a `lifetime`. */
+  set(handle: Handle, words: readonly string[], lifetime?: { readonly ttl?: number }): Written
+  /** Returns the time in ms until an entry expires, if it does. */
+  ttlOf?(handle: Handle, entry: CollectionEntry): number | undefined
   /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
@@ -60,7 +63,8 @@ const map: KindAdapter<MapWriter<unknown, unknown>> = {
     for (const [key, value] of handle) yield { key, value }
   },
   get: (handle, [word = '']) => found(handle.get(keyIn(handle, word))),
-  set: (handle, [key = '', value = '']) => handle.insert(keyIn(handle, key), valueOf(value, handle.values())),
+  set: (handle, [key = '', value = ''], lifetime) => handle.insert(keyIn(handle, key), valueOf(value, handle.values()), lifetime),
+  ttlOf: (handle, { key }) => handle.ttlOf(key),
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
   add: (handle, entries) =>
     entries.length === 1
@@ -170,7 +174,7 @@ interface Keyed {
  * number or the text. If the collection has a matching key, that key is returned. Otherwise the type is guessed from
  * the existing keys.
  */
-function keyIn(handle: Keyed, word: string): unknown {
+export function keyIn(handle: Keyed, word: string): unknown {
   const value = possibleKeys(word).at(-1)
   return value !== word && !handle.has(value) && handle.has(word) ? word : valueOf(word, handle.keys())
 }
