@@ -3,6 +3,7 @@
  * until SIGTERM, and reports to its parent. Any failed call ends it with an error.
  */
 import { equal } from 'node:assert/strict'
+import { subscribe } from 'node:diagnostics_channel'
 import { rmSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type * as Mosaik from '../../../packages/node/src/index.ts'
@@ -63,6 +64,8 @@ const { collections, functions, streams } = network
 // These options prevent forks on the previous release as `quorum` does, but without its wait of 20 s for the first lock.
 const unforked = { consensus: { minMembers: 3, recoveryTimeout: 'never' } } as const
 const map = collections.writer(mosaik.defineMap<string, number>('map', undefined, unforked))
+// A member of the previous release must cope with jobs that were given trace context.
+subscribe('mosaik.jobs.add', (job) => Object.assign((job as { metadata: object }).metadata, { traceparent: 'any' }))
 const queue = collections.writer(mosaik.defineWorkQueue<string>('queue', undefined, unforked))
 const topic = collections.writer(mosaik.defineTopic<string>('topic', undefined, unforked))
 const locks = collections.writer(mosaik.defineLocks('locks', unforked))
