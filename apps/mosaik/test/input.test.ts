@@ -2,6 +2,7 @@ import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { silentLogger } from '@mosaik/core'
 import { afterEach, expect, it, vi } from 'vitest'
+import { tableDoubts } from '../src/data/files/doubts.ts'
 import { inputText, inputValues } from '../src/data/files/input.ts'
 
 afterEach(() => vi.restoreAllMocks())
@@ -11,7 +12,7 @@ function piped(chunks: Iterable<Buffer>) {
   return { signal: new AbortController().signal, logger: { ...silentLogger, warn: vi.fn<() => void>() } }
 }
 
-const TEXT = '{"name":"Müller"}\r\n\r\n Köln\r7'
+const TEXT = '{"name":"Müller"}\r\n\r\n" Köln"\r7'
 
 it.each([
   ['UTF-8', Buffer.from(TEXT)],
@@ -45,4 +46,26 @@ it('refuses a line that never ends', async () => {
   const value = Buffer.alloc(2 ** 22, 'x')
   const endless = Iterator.from({ next: () => ({ value }) })
   await expect(inputValues(piped(endless)).next()).rejects.toThrow(/line 1: the line has more than.*nothing was sent/)
+})
+
+it('refuses a comment among JSON, and warns of other text there', async () => {
+  for (const text of ['```json\n{}\n', '{}\n// end\n'])
+    await expect(inputValues(piped([Buffer.from(text)])).next()).rejects.toThrow('comment or code fence')
+  expect(await Array.fromAsync(inputValues(piped([Buffer.from('# title\ntext')])))).toEqual(['# title', 'text'])
+  await expect(inputText(piped([Buffer.from('// note\n{\n}')]))).rejects.toThrow('comment or code fence')
+  expect(await inputText(piped([Buffer.from('# title\n[link](a)')]))).toContain('link')
+  const run = piped([Buffer.from('starting\n{}\ndone')])
+  expect(await Array.fromAsync(inputValues(run))).toEqual(['starting', {}, 'done'])
+  expect(run.logger.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('sent as text'), 2, 1)
+})
+
+it.each([
+  [['$1.5', '$2'], ['line 2: a is $1.5']],
+  [['7', '1\u00a0234,5'], ['line 3: a is 1']],
+  [['1', '#DIV/0!', '3'], ['line 3: a is #DIV/0!']],
+  [['tea', 'Total'], ['line 3 looks like a row of totals']],
+  [['tea', '7', '007'], []],
+])('an import of the column %j warns of %j', (cells, warnings) => {
+  const rows = cells.map((cell, i) => ({ line: i + 2, text: cell, cells: [cell] }))
+  expect(tableDoubts(['a'], rows, new Map([['a', 'text']]))).toEqual(warnings.map((text) => expect.stringContaining(text)))
 })

@@ -84,7 +84,11 @@ export function Editor({ group, kind, entry, isFixed = false, onDone }: EditorPr
       {kind === 'map' && (
         <label>
           ttl
-          <input name="ttl" autocomplete="off" placeholder={old === undefined ? 'never, or a time like 10m' : 'unchanged; or a time like 10m, or never'} />
+          <input
+            name="ttl"
+            autocomplete="off"
+            placeholder={old === undefined ? 'never, or a time like 10m' : 'unchanged; or a time like 10m, or never'}
+          />
         </label>
       )}
       {problem !== '' && (

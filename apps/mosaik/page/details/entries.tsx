@@ -89,12 +89,16 @@ export function Entries({ group, kind, canWrite, now }: EntriesProps): VNode {
                   {field}
                 </th>
               ))}
-{hasTtl && <th scope="col" class="number">ttl</th>}
+              {hasTtl && (
+                <th scope="col" class="number">
+                  ttl
+                </th>
+              )}
             </tr>
           </thead>
           <tbody>
             {rows.map((row, place) => {
-const at = expiresAt[place] ?? null
+              const at = expiresAt[place] ?? null
               const key = rowKeyOf(fields, row)
               const isOpen = opened === key
               return [
@@ -120,7 +124,7 @@ const at = expiresAt[place] ?? null
                       )}
                     </td>
                   ))}
-{hasTtl && <td class="number ttl">{at === null ? '–' : formatDuration(at - now)}</td>}
+                  {hasTtl && <td class="number ttl">{at === null ? '–' : formatDuration(at - now)}</td>}
                 </tr>,
                 isOpen && (
                   <tr key={`${key} open`} class="opened">

@@ -104,6 +104,7 @@ export async function importFrom(
       `${sanitize(read.file)} has no entries, so nothing was replaced; to remove all entries, use clear`,
     )
   checkTypes(read, adapter.entries(handle), adapter.fields)
+  for (const warning of read.warnings ?? []) run.logger.warn('%s', warning)
   const screen = createScreen(output, options)
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
   const progress = (done: number, total = entries.length): void => line.show(`${formatCount(done)} of ${plural(total, 'entry', 'entries')}`)

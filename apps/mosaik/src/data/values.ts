@@ -61,7 +61,7 @@ export function parseJson(text: string): unknown {
     return fromJson(json)
   } catch (cause) {
     if (MosaikError.is(cause)) throw cause
-    throw new MosaikError('ERR_INVALID_DATUM', cause instanceof Error ? cause.message : String(cause), { cause })
+    throw new MosaikError('ERR_INVALID_DATUM', (cause as Error).message.replaceAll(/\s+/g, ' '), { cause })
   }
 }
 
@@ -197,6 +197,8 @@ export function parseLifetime(text: string): { readonly ttl?: number } {
   try {
     return { ttl: check.duration('ttl', text as Duration, { min: 1 }) }
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', `ttl is ${jsonText(text)}; give a time with its unit, like 30s, 10m or 12h, or never`, { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', `ttl is ${jsonText(text)}; give a time with its unit, like 30s, 10m or 12h, or never`, {
+      cause,
+    })
   }
 }

@@ -88,7 +88,8 @@ const map: Changes<MapWriter<unknown, unknown>> = {
     const written = await handle.compareExchange(key, undefined, value, parseLifetime((ttl as string) || 'never'))
     return written.result ? written : exists(key)
   },
-  replace: async (handle, { key, value }, { value: next, ttl }) => checked(await handle.compareExchange(key, value, next, ttl ? parseLifetime(ttl as string) : remaining(handle, key))),
+  replace: async (handle, { key, value }, { value: next, ttl }) =>
+    checked(await handle.compareExchange(key, value, next, ttl ? parseLifetime(ttl as string) : remaining(handle, key))),
   remove: (handle, old) =>
     removeEach(
       old,

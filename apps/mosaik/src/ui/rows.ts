@@ -78,10 +78,10 @@ async function find({ handle, adapter }: OpenCollection, { words, limit }: RowQu
     if (words.length === 0 || texts.some((text) => words.some((word) => text.toLowerCase().includes(word)))) {
       found++
       if (rows.length < limit) {
-const ttl = adapter.ttlOf?.(handle, entry)
-rows.push(texts.map(truncated))
-expiresAt.push(ttl === undefined ? null : clock.now() + ttl)
-}
+        const ttl = adapter.ttlOf?.(handle, entry)
+        rows.push(texts.map(truncated))
+        expiresAt.push(ttl === undefined ? null : clock.now() + ttl)
+      }
     }
     if (++looked % ENTRIES_PER_CLOCK_CHECK !== 0 || clock.monotonic() - paused < SLICE_MS) continue
     await sleep(clock, 0, waiting)

@@ -1,4 +1,4 @@
-import { invalidRecord, MAX_LINE, notText, undecodable } from './record.ts'
+import { invalidRecord, MAX_LINE, undecodable } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import { TextStream } from './text.ts'
 
@@ -64,7 +64,7 @@ function withoutMark(text: string): string {
 }
 
 function problemOf(text: string, max: number, unit: 'line' | 'file'): Error | undefined {
-  if (text.includes('\0')) return notText()
+  if (text.includes('\0')) return invalidRecord(`the ${unit} has a NUL character, so it is not text; unpack the file, or save it as UTF-8`)
   if (text.length > max) return invalidRecord(`the ${unit} has more than ${max} characters; split it`)
   return text.isWellFormed() ? undefined : undecodable()
 }

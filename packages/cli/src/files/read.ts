@@ -1,5 +1,5 @@
 import { jsonLines, jsonValues } from './json.ts'
-import { MAX_LINE, notText } from './record.ts'
+import { invalidRecord, MAX_LINE } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import { tableRecords } from './table.ts'
 import { TextStream } from './text.ts'
@@ -31,7 +31,12 @@ export async function* readRecords(file: string, rules: RecordRules = {}): Async
   await using stream = new TextStream(file, rules)
   const [first = ''] = await peekLines(stream, 1)
   if (BINARY.test(first)) {
-    yield { line: 1, text: '', value: notText(), isFatal: true }
+    yield {
+      line: 1,
+      text: '',
+      value: invalidRecord('the file is not text; if it is a workbook, save it as CSV, and if it is compressed, unpack it'),
+      isFatal: true,
+    }
   } else if (!ARRAY.test(first) && !OBJECT.test(first) && !JSON_NAME.test(file) && !JSON_LINES_NAME.test(file)) {
     onFormat?.('table')
     yield* tableRecords(stream, rules)

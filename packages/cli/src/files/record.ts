@@ -60,7 +60,3 @@ export function invalidRecord(message: string): MosaikError {
 export function undecodable(): MosaikError {
   return invalidRecord('the line has bytes that are not valid in the encoding of the file; save the file as UTF-8')
 }
-
-export function notText(): MosaikError {
-  return invalidRecord('the file is not text; if it is a workbook, save it as CSV, and if it is compressed, unpack it')
-}

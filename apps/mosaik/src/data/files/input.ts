@@ -13,6 +13,9 @@ import { valueOf } from '../values.ts'
 export const MAX_INPUT_LINE: number = 128 * 1024 * 1024
 /** Number of characters of a regular file that are checked before any of their values is sent. */
 const CHECKED_AHEAD = 16 * 1024 * 1024
+/** Matches a comment, or the fence of a Markdown code block. */
+const REMARK = /^\s*(?:```|\/\/|# )/
+const MAX_REMARKS = 100
 
 type Reading = Pick<Run, 'signal' | 'logger'>
 
@@ -27,9 +30,16 @@ export function readFailure(file: string, cause: unknown, signal: AbortSignal): 
   return new MosaikError('ERR_INVALID_OPTION', `${inputName(file)} cannot be read: ${(cause as Error).message}`, { cause })
 }
 
-/** Reads all of the standard input as text. */
-export function inputText(run: Reading): Promise<string> {
-  return readText('-', rulesOf(run))
+/** Reads all of the standard input as text. Throws for JSON behind a remark, which would be taken for plain text. */
+export async function inputText(run: Reading): Promise<string> {
+  const text = await readText('-', rulesOf(run))
+  const content = text.split('\n', MAX_REMARKS).find((line) => line.trim() !== '' && !REMARK.test(line))
+  if (REMARK.test(text) && /^\s*[[{]\s*(?:["{]|$)/.test(content ?? '')) throw remarkError('its first line')
+  return text
+}
+
+function remarkError(line: string): Error {
+  return new Error(`the input is JSON, but ${line} is a comment or code fence; remove it, or write the text as a JSON string`)
 }
 
 /**
@@ -39,11 +49,12 @@ export function inputText(run: Reading): Promise<string> {
 export async function* inputValues(run: Reading): AsyncGenerator<unknown> {
   const ahead = fstatSync(0).isFile() ? CHECKED_AHEAD : 0
   const values: unknown[] = []
+  const parse = lineParser(run)
   let [length, sentLines] = [0, 0]
   try {
     for await (const lines of readLines('-', rulesOf(run))) {
       for (const line of lines) {
-        values.push(lineValue(line, sentLines))
+        values.push(lineValue(line, parse, sentLines))
         length += line.text.length
       }
       if (length < ahead) continue
@@ -54,13 +65,32 @@ export async function* inputValues(run: Reading): AsyncGenerator<unknown> {
   } catch (cause) {
     throw readFailure('-', cause, run.signal)
   }
+  if (sentLines === 0 && values.length === 0) run.logger.warn('the standard input is empty, so nothing was sent')
   yield* values
 }
 
-function lineValue({ line, text, value }: FileRecord, sentLines: number): unknown {
+/** Returns a parser for the lines of one input. Among JSON objects, it refuses a remark and warns of other plain text. */
+function lineParser({ logger }: Reading): (text: string, line: number) => unknown {
+  const first: { object?: number; text?: number; remark?: number } = {}
+  let hasWarned = false
+  return (text, line) => {
+    const value = valueOf(text)
+    if (value === text) first[REMARK.test(text) ? 'remark' : 'text'] ??= line
+    else if (typeof value === 'object' && value !== null) first.object ??= line
+    if (first.object === undefined) return value
+    if (first.remark !== undefined) throw remarkError(`line ${first.remark}`)
+    if (first.text !== undefined && !hasWarned) {
+      hasWarned = true
+      logger.warn('line %d is JSON, but line %d is not; such lines are sent as text', first.object, first.text)
+    }
+    return value
+  }
+}
+
+function lineValue({ line, text, value }: FileRecord, parse: ReturnType<typeof lineParser>, sentLines: number): unknown {
   try {
     if (value instanceof Error) throw value
-    return valueOf(text)
+    return parse(text, line)
   } catch (cause) {
     const sent = sentLines === 0 ? 'nothing was sent' : `the input was sent up to line ${sentLines}`
     throw new MosaikError('ERR_INVALID_DATUM', `line ${line}: ${(cause as Error).message}. Each line is one value; ${sent}`, { cause })

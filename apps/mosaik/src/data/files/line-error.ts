@@ -21,8 +21,8 @@ export class LineError extends Error {
 
   in(file: string): MosaikError {
     const { line, text = '' } = this.place
-    const quoted = text === '' ? '' : `; in ${excerpt(text).replaceAll(/\s*[\r\n]\s*/g, ' ')}`
-    return new MosaikError('ERR_BAD_LINE', `${file}:${line}: ${this.message}${quoted}`)
+    const quoted = text === '' ? '' : `; in ${excerpt(text)}`
+    return new MosaikError('ERR_BAD_LINE', `${file}:${line}: ${this.message}${quoted}`.replaceAll(/\s*[\r\n]\s*/g, ' '))
   }
 }
 

@@ -2,6 +2,7 @@ import { type FileRecord, readRecords, type RecordRules } from '@mosaik/cli/file
 import { type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
 import { type Checked, checkEntries, checkImportLimits } from './check.ts'
 import type { ColumnType, TableRow } from './columns.ts'
+import { tableDoubts } from './doubts.ts'
 import { fromRecords, fromWholeMap, isWholeMap } from './from-json.ts'
 import { checkHeader, fromTable } from './from-table.ts'
 import { MAX_INPUT_LINE } from './input.ts'
@@ -14,6 +15,7 @@ export interface ReadEntries extends Checked {
   readonly types: ReadonlyMap<string, ColumnType>
   /** True if the file is not Unicode and was decoded as Windows-1252, which is only a guess. */
   readonly isWindows1252: boolean
+  readonly warnings?: readonly string[]
 }
 
 export interface ReadRules {
@@ -51,7 +53,8 @@ export async function readEntries(file: string, rules: ReadRules): Promise<ReadE
     const { format, records, isWindows1252 } = contents
     if (format === 'table') {
       const { types, found } = fromTable(contents, shape, isText)
-      return { file, types, isWindows1252, ...checkEntries(found, kind) }
+      const warnings = tableDoubts(isText ? [] : contents.names, contents.rows, types)
+      return { file, types, isWindows1252, warnings, ...checkEntries(found, kind) }
     }
     const only = format === 'json' && records.length === 1 && !/\.(?:jsonl|ndjson)$/i.test(file) ? records[0] : undefined
     const found = kind === 'map' && only !== undefined && isWholeMap(only.value, shape) ? fromWholeMap(only) : fromRecords(records, shape)
