@@ -41,6 +41,15 @@ it('makes, writes, reads, renames, lists and removes files', async () => {
   expect(await systemDisk.list(directory)).toEqual([])
 })
 
+it('keeps the bytes of concurrent writes apart, whether or not they fit the memory that a thread shares', async () => {
+  const file = await systemDisk.open(`${top}/x`, 'create', { isUrgent: true })
+  const parts = [10, 700_000, 700_000, 5, 2_000_000, 300_000].map((length, i) => Buffer.alloc(length + 1, i + 1).subarray(1))
+  let end = 0
+  await Promise.all(parts.map((part) => file.write((end += part.length) - part.length, part)))
+  expect(Buffer.concat(parts).equals(await file.read(0, end))).toBe(true)
+  await file.close()
+})
+
 it('locks once, names the holder, and locks again when unlocked', async () => {
   const path = `${top}/lock`
   const lock = await systemDisk.lock(path)

@@ -1,7 +1,6 @@
-import type { BigIntStats } from 'node:fs'
 import { besidePool } from './file-threads.ts'
 
-type FileStatus = Pick<BigIntStats, 'dev' | 'ino' | 'ctimeNs'>
+type FileStatus = Record<'dev' | 'ino' | 'ctimeNs', bigint | string>
 
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
@@ -23,7 +22,7 @@ export class FileGuard {
   /** Device and inode of each path when it was first seen. */
   #identities = new Map<string, string>()
   /** The last check of the files: `at` is when it ran, and `ctimeNs` is the directory's ctime at that moment. */
-  #checked: { readonly ctimeNs: bigint; readonly at: number } | undefined
+  #checked: { readonly ctimeNs: bigint | string; readonly at: number } | undefined
 
   /** `checkAlso` is an additional check that runs whenever the files are checked. */
   constructor(directory: string, checkAlso: () => Promise<void>) {
@@ -45,7 +44,7 @@ export class FileGuard {
     const files = await Promise.all(paths.map(async (path) => [path, identityOf(await this.#stat(path))] as const))
     await this.#checkAlso()
     this.#identities = new Map([[this.#directory, identityOf(directory)], ...files])
-    this.#checked = Math.abs(at - Number(directory.ctimeNs / 1_000_000n)) > TIMESTAMP_MS ? { ctimeNs: directory.ctimeNs, at } : undefined
+    this.#checked = Math.abs(at - Number(directory.ctimeNs) / 1e6) > TIMESTAMP_MS ? { ctimeNs: directory.ctimeNs, at } : undefined
   }
 
   async #stat(path: string): Promise<FileStatus> {

@@ -9,26 +9,35 @@ export type FileCall = <Result = void>(name: Name, ...args: unknown[]) => Promis
 
 /** As many as libuv has by default. A further thread starts only when all are busy. */
 const MAX_THREADS = 4
+/** Size of the memory through which a thread gets the bytes of small writes. */
+const SHARED_BYTES = 1_024 * 1_024
 
-/** The threads' program. It is text, so that it needs no file and passes through any bundler unchanged. */
+/**
+ * The threads' program. It is text, so that it needs no file and passes through any bundler unchanged. Messages
+ * are JSON, which is cheaper than a structured clone. Bytes appear in them as a range of the shared memory, or as `[]` for
+ * the next copy.
+ */
 const PROGRAM = `
 const fs = process.getBuiltinModule('fs')
-const { parentPort } = process.getBuiltinModule('worker_threads')
-parentPort.on('message', (calls) => {
+const { parentPort, workerData: shared } = process.getBuiltinModule('worker_threads')
+parentPort.on('message', (message) => {
+  const [json, ...copies] = typeof message === 'string' ? [message] : message
+  const calls = JSON.parse(json)
+  const valueOf = (each) => !Array.isArray(each) ? each : each.length > 0 ? new Uint8Array(shared, ...each) : new Uint8Array(copies.shift())
   const outcomes = []
   for (const [i, [name, args]] of calls.entries()) {
     try {
-      const result = fs[name + 'Sync'](...args)
-      outcomes.push([name === 'stat' ? { dev: result.dev, ino: result.ino, ctimeNs: result.ctimeNs } : result])
+      const result = fs[name + 'Sync'](...args.map(valueOf))
+      outcomes.push({ result: name === 'stat' ? { dev: String(result.dev), ino: String(result.ino), ctimeNs: String(result.ctimeNs) } : result })
     } catch (error) {
-      outcomes.push([undefined, { ...error, message: error.message }])
+      outcomes.push({ error: { ...error, message: error.message } })
     }
-    if (name !== 'stat' || i === calls.length - 1) parentPort.postMessage(outcomes.splice(0))
+    if (name !== 'stat' || i === calls.length - 1) parentPort.postMessage(JSON.stringify(outcomes.splice(0)))
   }
 })
-parentPort.postMessage([])`
+parentPort.postMessage('[]')`
 
-type Outcome = readonly [result: unknown, error?: { readonly message: string }]
+type Outcome = { readonly result?: unknown; readonly error?: { readonly message: string } }
 
 /** A thread that runs calls in order. It keeps the process alive only while it has some. */
 class FileThread {
@@ -37,14 +46,17 @@ class FileThread {
   readonly #worker: Worker
   #calls: [Name, unknown[]][] = []
   #copies: ArrayBuffer[] = []
+  readonly #shared = new Uint8Array(new SharedArrayBuffer(SHARED_BYTES))
+  /** Number of shared bytes that calls have taken since the thread was last idle. */
+  #used = 0
 
   constructor(onEnded: () => void) {
     // Without the program's flags and environment, the thread preloads none of its modules.
     const options = { eval: true, execArgv: [], env: {}, trackUnmanagedFds: false, resourceLimits: { maxYoungGenerationSizeMb: 1 } }
-    const worker = new Worker(PROGRAM, options)
+    const worker = new Worker(PROGRAM, { ...options, workerData: this.#shared.buffer })
     this.#worker = worker
     this.started = new Promise((resolve, reject) => worker.once('message', resolve).once('exit', reject))
-    worker.on('message', (outcomes: readonly Outcome[]) => this.#settle(outcomes))
+    worker.on('message', (json: string) => this.#settle(JSON.parse(json) as Outcome[]))
     let cause: unknown
     worker.on('error', (error) => (cause = error))
     worker.on('exit', () => {
@@ -63,24 +75,35 @@ class FileThread {
     const outcome = Promise.withResolvers()
     if (this.pending.push(outcome) === 1) this.#worker.ref()
     const sent = args.map((each) => (each instanceof Uint8Array ? this.#copy(each) : each))
-    if (this.#calls.push([name, sent]) === 1)
-      process.nextTick(() => this.#worker.postMessage(this.#calls.splice(0), this.#copies.splice(0)))
+    if (this.#calls.push([name, sent]) === 1) process.nextTick(() => this.#send())
     return outcome.promise
   }
 
-  /** A message would copy the whole buffer behind a view. */
-  #copy(bytes: Uint8Array): Uint8Array {
-    const copy = new Uint8Array(bytes)
-    this.#copies.push(copy.buffer)
-    return copy
+  #send(): void {
+    const [json, copies] = [JSON.stringify(this.#calls.splice(0)), this.#copies.splice(0)]
+    if (copies.length === 0) this.#worker.postMessage(json)
+    else this.#worker.postMessage([json, ...copies], copies)
+  }
+
+  #copy(bytes: Uint8Array): number[] {
+    const at = this.#used
+    if (at + bytes.length > SHARED_BYTES) {
+      this.#copies.push(new Uint8Array(bytes).buffer)
+      return []
+    }
+    this.#shared.set(bytes, at)
+    this.#used += bytes.length
+    return [at, bytes.length]
   }
 
   #settle(outcomes: readonly Outcome[]): void {
-    for (const [result, error] of outcomes) {
+    for (const { result, error } of outcomes) {
       if (error === undefined) this.pending.shift()?.resolve(result)
       else this.pending.shift()?.reject(Object.assign(new Error(error.message), error))
     }
-    if (this.pending.length === 0) this.#worker.unref()
+    if (this.pending.length > 0) return
+    this.#used = 0
+    this.#worker.unref()
   }
 }
 
@@ -108,7 +131,7 @@ export const inPool: FileCall = <Result>(name: Name, ...args: unknown[]) =>
 
 /**
  * Runs a call in a thread of Mosaik's own, so that it does not wait behind the application's hashes and lookups. It uses the
- * pool where no thread can start. Bytes are passed as copies, and `stat` returns only `dev`, `ino` and `ctimeNs`.
+ * pool where no thread can start. Bytes are passed as copies, and `stat` may return only `dev`, `ino` and `ctimeNs`, as text.
  */
 export const besidePool: FileCall = <Result>(name: Name, ...args: unknown[]): Promise<Result> => {
   const free = threads.find(({ isBusy }) => !isBusy)
