@@ -1,7 +1,7 @@
-import { createNetwork, defineMap, memoryLog } from 'mosaik'
+import { createNetwork, defineMap } from 'mosaik'
 
 await using network = await createNetwork('tutorial', { listen: [] })
-const db = network.database('cache', { storage: memoryLog() }) // a cache needs no disk
+const db = network.database('shop')
 const prices = db.writer(defineMap<string, number>('prices', undefined, { maxBytes: 16_000_000 }))
 await network.ready()
 

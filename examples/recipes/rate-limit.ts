@@ -1,7 +1,7 @@
-import { createNetwork, defineMap, memoryLog } from 'mosaik'
+import { createNetwork, defineMap } from 'mosaik'
 
 await using network = await createNetwork('tutorial', { listen: [] })
-const db = network.database('limits', { storage: memoryLog() }) // these counts need no disk
+const db = network.database('shop')
 const requests = db.writer(defineMap<string, number>('requests', undefined, { maxEntries: 50_000 }))
 await network.ready()
 

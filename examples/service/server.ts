@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import Fastify from 'fastify'
-import { createNetwork, defineFunction, defineMap, defineWorkQueue, healthHandler, memoryLog } from 'mosaik'
+import { createNetwork, defineFunction, defineMap, defineWorkQueue, healthHandler } from 'mosaik'
 import { z } from 'zod'
 
 // A loose object keeps the fields that a later release adds.
@@ -29,7 +29,7 @@ const network = await createNetwork('shop', {
 const db = network.database('shop')
 const orders = db.writer(Orders)
 const logins = db.writer(Logins)
-const requests = network.database('limits', { storage: memoryLog() }).writer(Requests) // these counts need no disk
+const requests = db.writer(Requests)
 const mails = db.writer(Mails)
 const reports = db.writer(Reports)
 
