@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { silentLogger } from '@mosaik/core'
@@ -5,9 +7,14 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { tableDoubts } from '../src/data/files/doubts.ts'
 import { inputText, inputValues } from '../src/data/files/input.ts'
 
-afterEach(() => vi.restoreAllMocks())
+afterEach(() => {
+  vi.restoreAllMocks()
+  syncBuiltinESMExports()
+})
 
-function piped(chunks: Iterable<Buffer>) {
+function piped(chunks: Iterable<Buffer>, isFile = false) {
+  vi.spyOn(fs, 'fstatSync').mockReturnValue({ isFile: () => isFile } as never)
+  syncBuiltinESMExports()
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from(chunks) as never)
   return { signal: new AbortController().signal, logger: { ...silentLogger, warn: vi.fn<() => void>() } }
 }
@@ -48,14 +55,14 @@ it('refuses a line that never ends', async () => {
   await expect(inputValues(piped(endless)).next()).rejects.toThrow(/line 1: the line has more than.*nothing was sent/)
 })
 
-it('refuses a comment among JSON, and warns of other text there', async () => {
+it('refuses a comment in a file of JSON, and warns of any text among piped JSON', async () => {
   for (const text of ['```json\n{}\n', '{}\n// end\n'])
-    await expect(inputValues(piped([Buffer.from(text)])).next()).rejects.toThrow('comment or code fence')
+    await expect(inputValues(piped([Buffer.from(text)], true)).next()).rejects.toThrow('comment or code fence')
   expect(await Array.fromAsync(inputValues(piped([Buffer.from('# title\ntext')])))).toEqual(['# title', 'text'])
   await expect(inputText(piped([Buffer.from('// note\n{\n}')]))).rejects.toThrow('comment or code fence')
   expect(await inputText(piped([Buffer.from('# title\n[link](a)')]))).toContain('link')
-  const run = piped([Buffer.from('starting\n{}\ndone')])
-  expect(await Array.fromAsync(inputValues(run))).toEqual(['starting', {}, 'done'])
+  const run = piped([Buffer.from('starting\n{}\n# done')])
+  expect(await Array.fromAsync(inputValues(run))).toEqual(['starting', {}, '# done'])
   expect(run.logger.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('sent as text'), 2, 1)
 })
 

@@ -49,7 +49,7 @@ function remarkError(line: string): Error {
 export async function* inputValues(run: Reading): AsyncGenerator<unknown> {
   const ahead = fstatSync(0).isFile() ? CHECKED_AHEAD : 0
   const values: unknown[] = []
-  const parse = lineParser(run)
+  const parse = lineParser(run, ahead > 0)
   let [length, sentLines] = [0, 0]
   try {
     for await (const lines of readLines('-', rulesOf(run))) {
@@ -69,13 +69,16 @@ export async function* inputValues(run: Reading): AsyncGenerator<unknown> {
   yield* values
 }
 
-/** Returns a parser for the lines of one input. Among JSON objects, it refuses a remark and warns of other plain text. */
-function lineParser({ logger }: Reading): (text: string, line: number) => unknown {
+/**
+ * Returns a parser for the lines of one input. It warns of plain text among JSON objects. It refuses a remark only in a
+ * file, because a pipe may carry a log with any lines.
+ */
+function lineParser({ logger }: Reading, isFile: boolean): (text: string, line: number) => unknown {
   const first: { object?: number; text?: number; remark?: number } = {}
   let hasWarned = false
   return (text, line) => {
     const value = valueOf(text)
-    if (value === text) first[REMARK.test(text) ? 'remark' : 'text'] ??= line
+    if (value === text) first[isFile && REMARK.test(text) ? 'remark' : 'text'] ??= line
     else if (typeof value === 'object' && value !== null) first.object ??= line
     if (first.object === undefined) return value
     if (first.remark !== undefined) throw remarkError(`line ${first.remark}`)
