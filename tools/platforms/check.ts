@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
+import { transformSync } from 'rolldown/utils'
 import type { Project } from '../projects.ts'
 import type { Platform } from './platforms.ts'
 import { createProcesses, PATIENCE_MS, type Process, type Processes, until } from './processes.ts'
@@ -16,7 +16,7 @@ export async function checkPlatform(platform: Platform, project: Project): Promi
   // Stripping the types at each start would take an emulator several seconds.
   for (const name of ['stream', 'threads', 'replica']) {
     const source = readFileSync(join(import.meta.dirname, `programs/${name}.ts`), 'utf8')
-    writeFileSync(join(project.path, `${name}.js`), stripTypeScriptTypes(source).replace('@mosaik/node', 'mosaik'))
+    writeFileSync(join(project.path, `${name}.js`), transformSync(`${name}.ts`, source).code.replace('@mosaik/node', 'mosaik'))
   }
   await using processes = createProcesses(platform, project.path)
   const shop = new Shop(processes)
