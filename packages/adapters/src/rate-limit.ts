@@ -9,6 +9,7 @@
  *
  * @module
  */
+import { callUser } from '@mosaik/core/internal'
 import type { StoreSource } from './shared/store-map.ts'
 import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'
 
@@ -47,7 +48,12 @@ export function rateLimitStore(source: StoreSource, options?: RateLimitOptions):
       const hits = await windows.get(`rl:${key}`)
       return hits && infoOf(windows, hits)
     },
-    decrement: async (key) => void (await (await opened).refund(`rl:${key}`, ms)),
+    async decrement(key) {
+      // Older versions of the library leave a rejection of this call unhandled, which would end the process.
+      const refund = opened.then((windows) => windows.refund(`rl:${key}`, ms))
+      callUser('the refund of a rate limit', () => refund)
+      await Promise.allSettled([refund])
+    },
     resetKey: async (key) => void (await (await opened).remove(`rl:${key}`)),
     resetAll: async () => await (await opened).clear('rl:'),
   }

@@ -122,18 +122,19 @@ class MosaikAdapter extends ClusterAdapterWithHeartbeat {
         endpoint.logger,
         'the adapter for socket.io does not support connectionStateRecovery; remove the option, and keep messages in a Topic',
       )
+    this.#closed.signal.throwIfAborted()
     this.#meet(bus)
     for (let known = pubSub.peers.value; ;) {
       const before = known
       known = await pubSub.peers.until((peers) => peers !== before, { signal: this.#closed.signal })
       for (const uid of this.#nodes.keys()) callUser('an acknowledgement of socket.io', () => this.#review(bus, uid))
-      if (known.isSubsetOf(before)) continue
-      this.init() // asks for everyone's heartbeat
-      this.#meet(bus)
+      if (!known.isSubsetOf(before)) this.#meet(bus)
     }
   }
 
+  /** Asks for everyone's heartbeat. Not every version of Socket.IO does that for a new adapter. */
   #meet({ pubSub, endpoint }: Bus<Frame>): void {
+    this.init()
     if (this.#meeting !== undefined || pubSub.peers.value.size === 0) return
     const { promise, resolve } = (this.#meeting = Promise.withResolvers<void>())
     const cancel = endpoint.clock.after(MEETING_MS, resolve)

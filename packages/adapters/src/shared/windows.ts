@@ -71,10 +71,13 @@ export class FixedWindows {
     return this.#peek(key)
   }
 
-  /** Adds to the shared count now. */
+  /** Adds to the shared count now. A negative number first takes back refused hits, since those were never added. */
   async add(key: string, by: number, ms: number): Promise<Hits> {
     const { store } = this
-    const { result } = await store.map.increment(key.toWellFormed(), by, { ...lasting(ms > 0 ? ms : undefined), ...store.call })
+    const local = by < 0 ? this.#localOf(key) : undefined
+    const unwritten = Math.min(local?.refused ?? 0, Math.abs(by))
+    if (local !== undefined) local.refused -= unwritten
+    const { result } = await store.map.increment(key.toWellFormed(), by + unwritten, { ...lasting(ms > 0 ? ms : undefined), ...store.call })
     return { count: result, ttl: store.has(key) ? store.ttlOf(key) : 0 }
   }
 
