@@ -42,7 +42,7 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
   if (options.networkId === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      'no network was specified; give its name with --network-id, or save it once: mosaik context save NAME --network-id …',
+      'no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID, or save it once: mosaik context save NAME --network-id …',
     )
   }
   const heard: string[] = []

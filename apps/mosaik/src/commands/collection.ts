@@ -150,7 +150,7 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
     createScreen(output, options).table(
       [...columns, { title: 'TTL', align: 'right' }],
       entries.map((entry) => {
-        const ttl = adapter.ttlOf?.(handle, entry)
+        const ttl = process.stdout.isTTY ? adapter.ttlOf?.(handle, entry) : undefined // a script expects the value last
         return [...adapter.fields.map((field) => displayText(entry[field])), ttl === undefined ? '' : formatDuration(ttl)]
       }),
     )
