@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemDisk } from '@mosaik/core/system'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { FileGuard } from '../src/system/file-guard.ts'
 
 let top: string
 beforeEach(async () => {
@@ -48,6 +49,16 @@ it('keeps the bytes of concurrent writes apart, whether or not they fit the memo
   await Promise.all(parts.map((part) => file.write((end += part.length) - part.length, part)))
   expect(Buffer.concat(parts).equals(await file.read(0, end))).toBe(true)
   await file.close()
+})
+
+it('notices a deleted file also during a long run of checks, and then keeps failing', async () => {
+  await writeFile(`${top}/x`, '')
+  const guard = new FileGuard(top, async () => {})
+  const check = () => guard.verifyPaced([`${top}/x`]).catch(({ message }) => message)
+  for (let i = 0; i < 1_000; i++) expect(await check()).toBeUndefined()
+  await rm(`${top}/x`)
+  await expect.poll(check, { interval: 1 }).toContain('deleted or moved')
+  expect(await check()).toContain('deleted or moved')
 })
 
 it('locks once, names the holder, and locks again when unlocked', async () => {

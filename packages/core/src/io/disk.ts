@@ -88,7 +88,8 @@ export interface DiskFile {
 export interface DiskLock {
   /**
    * Checks that the lock is still held and that no other program has tampered with the files. Rejects if the lock was
-   * lost, or if a checked file has been deleted, moved or replaced since an earlier call.
+   * lost, or if a checked file has been deleted, moved or replaced since an earlier call. A long run of
+   * calls with paths may notice that up to 20 ms late.
    *
    * The lock file's directory is always checked. Unless `paths` is empty, the lock file and the files in `paths` are
    * checked too. Those files are in the same directory.

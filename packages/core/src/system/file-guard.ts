@@ -11,6 +11,8 @@ const TIMESTAMP_MS = 50
  * hide a change, so after this time the files are checked anyway.
  */
 const RECHECK_MS = 1_000
+/** After a burst of checks, `verifyPaced` makes one in this many ms. */
+const PACE = { burst: 100, ms: 20 }
 
 /**
  * Detects that a directory, or files in it, were deleted, moved or replaced. That would otherwise go unnoticed, because
@@ -23,6 +25,8 @@ export class FileGuard {
   #identities = new Map<string, string>()
   /** The last check of the files: `at` is when it ran, and `ctimeNs` is the directory's ctime at that moment. */
   #checked: { readonly ctimeNs: bigint | string; readonly at: number } | undefined
+  /** Monotonic time at which the checks so far would have ended at their pace. */
+  #pacedUntil = -Infinity
 
   /** `checkAlso` is an additional check that runs whenever the files are checked. */
   constructor(directory: string, checkAlso: () => Promise<void>) {
@@ -45,6 +49,19 @@ export class FileGuard {
     await this.#checkAlso()
     this.#identities = new Map([[this.#directory, identityOf(directory)], ...files])
     this.#checked = Math.abs(at - Number(directory.ctimeNs) / 1e6) > TIMESTAMP_MS ? { ctimeNs: directory.ctimeNs, at } : undefined
+  }
+
+  /**
+   * Like `verify`, for a log that is written hundreds of times a second. A removal loses the earlier writes as well, so it
+   * need not be noticed at the very next one.
+   */
+  async verifyPaced(paths: readonly string[]): Promise<void> {
+    const now = performance.now()
+    if (this.#pacedUntil > now + PACE.burst * PACE.ms && paths.every((path) => this.#identities.has(path))) return
+    const until = Math.min(Math.max(this.#pacedUntil, now), now + PACE.burst * PACE.ms) + PACE.ms
+    this.#pacedUntil = -Infinity // stays if the check fails
+    await this.verify(paths)
+    this.#pacedUntil = until
   }
 
   async #stat(path: string): Promise<FileStatus> {

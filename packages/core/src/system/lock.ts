@@ -46,7 +46,7 @@ export async function lock(path: string): Promise<DiskLock> {
   await guard.verify([path])
   const locks = failing.move()
   return {
-    verify: (paths) => guard.verify(paths.length === 0 ? [] : [path, ...paths]),
+    verify: (paths) => (paths.length === 0 ? guard.verify([]) : guard.verifyPaced([path, ...paths])),
     unlock: async () => {
       // Remove the `.holder` file, which names the process that holds the lock. First verify that the directory has not
       // been replaced by another one. If it has, the `.holder` file in it belongs to another process and must stay.
