@@ -137,6 +137,8 @@ export interface MergingStateMachine<Command, Query, Result, Reply> extends Keye
   readonly isDatabase?: boolean
   /** @internal Whether a command is sent in a session of its own, ahead of the calls that wait. */
   isUrgent?(command: Command): boolean
+  /** @internal Returns the encoding of a reply as Latin-1 text, if it has at most `max` bytes and there is a shortcut. */
+  replyText?(reply: Reply, max: number): string | undefined
   /** @internal The memory that the state takes, in O(1). */
   readonly bytes?: number
   /** @internal Returns a decoded command in the form in which the application sees it. */

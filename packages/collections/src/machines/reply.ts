@@ -1,5 +1,6 @@
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
+import { decodeCanonicalAt, Encoded } from '@mosaik/core/internal'
 import type { Element } from '../logic/values/element.ts'
 import type { Refusal, WriteOutcome, CollectionReply } from './types.ts'
 
@@ -12,6 +13,16 @@ export function replyOf(result: unknown): CollectionReply {
 
 export function outcomeOf(reply: CollectionReply): WriteOutcome {
   return typeof reply === 'object' && reply !== null ? reply : { result: reply }
+}
+
+/** The encoding of `{ value }` up to the value. */
+const VALUE_PREFIX = '\xa1\x65value'
+
+/** Does what `replyCodec` does for a stored value. Every member keeps such a reply for each overwrite in a Map. */
+export function replyText(reply: CollectionReply, max: number): string | undefined {
+  const { result } = reply as { readonly result?: unknown }
+  if (!(result instanceof Encoded) || VALUE_PREFIX.length + result.length > max) return undefined
+  return VALUE_PREFIX + result.bytes.toString('latin1', result.start, result.end)
 }
 
 /**
@@ -29,7 +40,8 @@ export function replyCodec(element: ResultElement): Codec<CollectionReply> {
       return canonicalPooled({ value: element.dataOf(result as never) })
     },
     decode: (bytes) => {
-      const found = decodeCanonical(bytes) as Partial<Refusal> & { result?: number | boolean; value?: CanonicalValue }
+      const data = bytes instanceof Buffer ? decodeCanonicalAt(bytes, 0, bytes.length) : decodeCanonical(bytes)
+      const found = data as Partial<Refusal> & { result?: number | boolean; value?: CanonicalValue }
       if (found.refused !== undefined) return { refused: String(found.refused), ...(found.code && { code: found.code }) }
       return replyOf(found.value === undefined ? found.result : element.valueOf(found.value))
     },

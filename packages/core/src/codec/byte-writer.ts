@@ -137,15 +137,18 @@ export class ByteWriter {
 
   /** Fast path for short ASCII strings, such as most keys. Returns false and writes nothing for other strings. */
   #shortText(value: string): boolean {
-    this.#reserve(1 + value.length)
+    const { length } = value
+    this.#reserve(1 + length)
+    const buffer = this.#buffer
     const start = this.#length + 1
-    for (let i = 0; i < value.length; i++) {
-      const unit = value.charCodeAt(i)
+    for (let i = 0; i < length; i++) {
+      // Strings of all internal forms pass here, so V8 would look the method up for each character.
+      const unit = String.prototype.charCodeAt.call(value, i)
       if (unit >= 0x80) return false
-      this.#buffer[start + i] = unit
+      buffer[start + i] = unit
     }
-    this.#buffer[this.#length] = 0x60 | value.length
-    this.#length = start + value.length
+    buffer[this.#length] = 0x60 | length
+    this.#length = start + length
     return true
   }
 

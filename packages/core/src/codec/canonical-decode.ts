@@ -24,6 +24,7 @@ const SMALL_ARRAY = 16
 const LONG_TEXT = 128
 const MAX_SHARED_TEXT = 2_048
 const PROTO_HEAD = FIRST_SHORT_HEAD + '__proto__'.length
+const UNDERSCORE = 0x5f
 const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -156,7 +157,11 @@ class Reader {
       previousStart = start
       previousEnd = this.position
       if ((this.#bytes[start] as number) >> 5 !== 3) refuse('an object key that is not text')
-      if (this.#bytes[start] === PROTO_HEAD && shortName(this.#bytes, start + 1, previousEnd) === '__proto__')
+      if (
+        this.#bytes[start] === PROTO_HEAD &&
+        this.#bytes[start + 1] === UNDERSCORE &&
+        shortName(this.#bytes, start + 1, previousEnd) === '__proto__'
+      )
         refuse('a property called __proto__')
       this.#check(depth)
     }

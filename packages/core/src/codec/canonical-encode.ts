@@ -145,19 +145,19 @@ function writeObject(out: ByteWriter, value: object, depth: number): void {
     out.head(2, value.length)
     return out.bytes(value)
   }
+  const prototype: unknown = Object.getPrototypeOf(value)
+  if (prototype === Object.prototype || prototype === null) return writeRecord(out, value as Record<string, unknown>, depth)
   if (value instanceof Map) return writeMap(out, value, depth)
   if (value instanceof Set) return writeSet(out, value, depth)
   const time = millisecondsOfDate(value)
   if (time !== undefined) return writeDate(out, time)
   const tag = typedArrayTag(value)
   if (tag !== undefined) return writeTypedArray(out, tag, value as TypedArray)
-  const prototype: unknown = Object.getPrototypeOf(value)
-  if (prototype === Object.prototype || prototype === null) return writeRecord(out, value as Record<string, unknown>, depth)
   writeObject(out, dataForm(value), depth)
 }
 
 function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: number): void {
-  const keys = sortedNames(Object.keys(value), depth)
+  const keys = sortedNamesOf(value, depth)
   const start = out.length
   out.head(5, keys.length)
   for (const key of keys) {
@@ -172,6 +172,17 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
     out.text(key)
     write(out, property, depth)
   }
+}
+
+/** The names of the last object with each number of properties. A program writes many objects of one shape. */
+const shapes = new Array<{ readonly names: string[]; readonly sorted: string[] } | undefined>(64).fill(undefined)
+
+function sortedNamesOf(value: object, depth: number): readonly string[] {
+  const names = Object.keys(value)
+  if (names.length >= shapes.length) return sortedNames(names, depth)
+  const last = shapes[names.length]
+  if (last?.names.every((name, i) => name === names[i]) === true) return last.sorted
+  return (shapes[names.length] = { names, sorted: sortedNames(names.slice(), depth) }).sorted
 }
 
 /**

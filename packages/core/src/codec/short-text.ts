@@ -30,7 +30,7 @@ export function shortName(bytes: Uint8Array, start: number, end: number): string
   const hash = (sample * 31 + end - start) & (CACHED_NAMES - 1)
   const cached = names[hash] as string
   let isSame = cached.length === end - start
-  for (let i = 0; isSame && i < cached.length; i++) isSame = cached.charCodeAt(i) === bytes[start + i]
+  for (let i = 0; isSame && i < end - start; i++) isSame = String.prototype.charCodeAt.call(cached, i) === bytes[start + i]
   if (isSame) return cached
   const name = shortText(bytes, start, end)
   if (name !== undefined) names[hash] = name

@@ -46,8 +46,10 @@ class KeptReply {
   readonly #copy: Uint8Array | string
 
   /** `isBuiltIn`: no program's codec gets `bytes`, so they may be a part of Node's pool. */
-  constructor(bytes: Uint8Array, isBuiltIn: boolean = false) {
-    this.#copy = isBuiltIn && bytes instanceof Buffer && bytes.length <= MAX_TEXT_REPLY ? bytes.toString('latin1') : new Uint8Array(bytes)
+  constructor(bytes: Uint8Array | string, isBuiltIn: boolean = false) {
+    if (typeof bytes === 'string') this.#copy = bytes
+    else
+      this.#copy = isBuiltIn && bytes instanceof Buffer && bytes.length <= MAX_TEXT_REPLY ? bytes.toString('latin1') : new Uint8Array(bytes)
   }
 
   get bytes(): Uint8Array {
@@ -198,7 +200,8 @@ export class MachineHost {
   }
 
   #keep(reply: unknown): unknown {
-    return typeof reply === 'object' && reply !== null ? new KeptReply(this.#replies.encode(reply), this.merging !== undefined) : reply
+    if (typeof reply !== 'object' || reply === null) return reply
+    return new KeptReply(this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply), this.merging !== undefined)
   }
 
   /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */

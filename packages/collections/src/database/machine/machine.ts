@@ -3,7 +3,7 @@ import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSo
 import { elementOf } from '../../logic/values/element.ts'
 import { REFUSED } from '../../machines/command-codec.ts'
 import type { Method } from '../../machines/method.ts'
-import { replyCodec } from '../../machines/reply.ts'
+import { replyCodec, replyText } from '../../machines/reply.ts'
 import type { Timekeeper } from '../../machines/time/timekeeper.ts'
 import type { CollectionCommand, CollectionMachine, CollectionReply, MachineObserver } from '../../machines/types.ts'
 import type { Displaced } from '../../types/collection.ts'
@@ -20,6 +20,7 @@ const URGENT = new Set(['~renew', '~tick', '~expire', '~gate'])
 export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   readonly name = 'mosaik.database'
   readonly isDatabase = true
+  readonly replyText: typeof replyText = replyText
   readonly preferredLevel: number = LEVEL
   readonly state: DatabaseState = new DatabaseState()
   readonly time: Timekeeper = this.state.time

@@ -1,5 +1,5 @@
 import { canonicalInto, type CanonicalValue } from '@mosaik/core'
-import { decodeCanonicalAt, isScalarHead } from '@mosaik/core/internal'
+import { decodeCanonicalAt, isScalarHead, MAX_SHORT_TEXT, shortText } from '@mosaik/core/internal'
 import { type Reading, type Readings, StoredBytes, storedSizeOf } from '../values/stored.ts'
 
 /** A record starts with its flags (u8), and the lengths of its key (u24) and value (u32). */
@@ -64,7 +64,9 @@ export class RecordSlab implements Readings {
   }
 
   keyAt(at: number): string {
-    return this.bytes.toString('latin1', at + HEADER_BYTES, this.valueStartOf(at))
+    const start = at + HEADER_BYTES
+    const end = this.valueStartOf(at)
+    return (end - start <= MAX_SHORT_TEXT ? shortText(this.bytes, start, end) : undefined) ?? this.bytes.toString('latin1', start, end)
   }
 
   /** Compares a record's key with `key`. */
