@@ -150,7 +150,8 @@ describe('systemClock', () => {
     const order: string[] = []
     const cancel = systemClock.after(1, () => order.push('cancelled'))
     cancel()
-    const done = new Promise<void>((resolve) => systemClock.after(5, () => (order.push('after'), resolve())))
+    // The process may be suspended for any time, so the timer starts in the same phase as the other tasks.
+    const done = new Promise<void>((resolve) => systemClock.turn(() => systemClock.after(5, () => (order.push('after'), resolve()))))
     systemClock.after(0, () => order.push('soon'))
     systemClock.turn(() => order.push('turn'))
     order.push('now')
