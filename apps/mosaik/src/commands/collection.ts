@@ -14,8 +14,8 @@ import { checkWords, databaseFlag, groupFlag, operandsOf, reportLeaderless, secr
 import { checkTransferFlags, exportStale, exportTo, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
 const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'clear'] as const
-const MAP_ACTIONS = [...ACTIONS, 'ttl', 'expire'] as const
-type Action = (typeof MAP_ACTIONS)[number]
+type Action = (typeof ACTIONS)[number] | 'ttl' | 'expire'
+const MAP_ACTIONS: readonly Action[] = [...ACTIONS, 'ttl', 'expire']
 type AnyMap = MapWriter<unknown, unknown>
 
 interface Flags extends TransferFlags {
