@@ -24,9 +24,9 @@ describeInLab('two nodes that connect through a relay', () => {
     const reachable = peers.filter((_, i) => ['cloud', 'docker'].includes(KINDS[i % KINDS.length]!))
     const isReachable = (line: string): boolean => line.startsWith('this node is reachable at')
     await Promise.all(reachable.map((peer) => peer.until('its public address', ({ lines }) => lines.some(isReachable))))
-    // Each host is busy with two others at a time.
-    for (let round = 0; round < KINDS.length; round += 2) {
-      const pairs = KINDS.flatMap((_, i) => [round, round + 1].map((shift) => ({ i, j: (i + shift) % KINDS.length })))
+    // Each host meets one other at a time, because a direct dial has only 2 s and all hosts share this machine.
+    for (let round = 0; round < KINDS.length; round++) {
+      const pairs = KINDS.map((_, i) => ({ i, j: (i + round) % KINDS.length }))
       await Promise.all(
         pairs.map(async ({ i, j }) => {
           const [from, to] = [peers[i]!, peers[KINDS.length + j]!]
