@@ -141,7 +141,8 @@ test('simulated nodes', async () => {
       'require.test.cjs',
       `const { createNetwork, defineMap } = require('mosaik')\nconst { simWorld } = require('mosaik/testing')${tests}`,
     )
-    const flags = `--runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`
+    // The platform check leaves data directories in this project.
+    const flags = `--modulePathIgnorePatterns='<rootDir>/data-' --runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`
     expect(await runDocumented(project, 'NODE_OPTIONS=', flags)).toMatch(/^Tests: +4 passed, 4 total$/m)
   })
 }
