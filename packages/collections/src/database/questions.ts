@@ -26,7 +26,7 @@ export type CommandResponse =
   | { readonly index: number; readonly reply: Uint8Array }
   | { readonly code: `ERR_${string}`; readonly message: string }
 
-/** Responds to a node that is no member. */
+/** Responds to a node that is not a member. */
 export async function answerQuestion(database: DatabaseReplica, bytes: Uint8Array): Promise<SnapshotSource> {
   const question = decodeCanonical(bytes) as Question
   if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(database, question.command))]])
