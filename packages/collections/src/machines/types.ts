@@ -20,6 +20,8 @@ export interface CollectionCommand {
   readonly encoded?: Uint8Array | undefined
   /** The command's position among those of its collection in one transaction. They all have the same stamp. */
   readonly ordinal?: number
+  /** Whether the same transaction has a later command for this collection. */
+  readonly isFollowed?: boolean
 }
 
 /**

@@ -44,6 +44,20 @@ it(
 )
 
 it(
+  'evicts from a bounded Map only after its last write',
+  inWorld(async (world) => {
+    const db = await world.database()
+    const counts = db.writer(defineMap('counts', undefined, { maxEntries: 3 }))
+    for (const key of ['oldest', 'a', 'b']) await counts.insert(key, 100)
+    await db.transaction((tx) => {
+      tx.in(counts).insert('c', 1)
+      for (const key of ['d', 'oldest']) tx.in(counts).increment(key)
+    })
+    expect(Object.fromEntries(counts)).toEqual({ c: 1, d: 1, oldest: 101 })
+  }),
+)
+
+it(
   'reads its own increments and writes, with their lifetimes',
   inWorld(async (world) => {
     const { db, stock } = open(await world.database())

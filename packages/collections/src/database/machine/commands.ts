@@ -150,7 +150,9 @@ function transact(state: DatabaseState, commands: readonly DatabaseCommand[]): C
   const reply = final ?? (parts.some(({ part }) => part.isConflict) ? false : (refusals[0] ?? true))
   for (const { slot, part } of parts) {
     if (reply === true && part.writes !== undefined)
-      part.writes.forEach(({ method: name, args }, ordinal) => state.applyTo(slot, { method: name, args, ordinal }))
+      part.writes.forEach(({ method: name, args }, ordinal, { length }) =>
+        state.applyTo(slot, { method: name, args, ordinal, isFollowed: ordinal < length - 1 }),
+      )
     else {
       part.skipped?.(reply !== false)
       state.touched.add(slot)
