@@ -1,6 +1,15 @@
 import { expect, it } from 'vitest'
 import { withEnvironment } from '../src/environment.ts'
-import { defineCell, defineMap, definePriorityQueue, defineSet, defineTopic, defineVec, defineWorkQueue } from '../src/index.ts'
+import {
+  defineCell,
+  defineLocks,
+  defineMap,
+  definePriorityQueue,
+  defineSet,
+  defineTopic,
+  defineVec,
+  defineWorkQueue,
+} from '../src/index.ts'
 import { memoryLimits } from '../src/memory-limit.ts'
 import { simWorld } from '../src/testing/index.ts'
 
@@ -64,6 +73,27 @@ it.each([
     expect(await outcome(add((await join()).collections.writer(definition), 2))).toBe('ERR_FULL')
   }),
 )
+
+it('a full database creates no collection except Locks, and lets a new node remove data at once', () =>
+  play(async ({ node, join }) => {
+    const db = node.database('shop')
+    const [pages, missing] = [db.writer(defineMap('pages')), db.writer(defineMap('missing'))]
+    for (const n of [0, 1]) await pages.insert(n, text(600))
+    const creating = [
+      db.writer(defineMap('cache', undefined, { maxEntries: 9 })).insert('a', 1),
+      db.writer(defineVec('list')).clear(),
+      missing.remove('a'),
+      db.transaction((tx) => tx.in(missing).remove('a')),
+    ]
+    expect(await Promise.all(creating.map(outcome))).toEqual(creating.map(() => 'ERR_FULL'))
+    await db.transaction((tx) => tx.in(pages).insert(0, tx.in(missing).get('a') ?? text(600, 1)))
+    await db.writer(defineLocks('locks')).acquire('a')
+    expect(db.list().map(({ name }) => name)).toEqual(['locks', 'pages'])
+
+    const late = (await join()).database('shop')
+    await late.group.when.leaderElected()
+    expect(await outcome(late.writer(defineMap('pages')).remove(0))).toBe('written')
+  }))
 
 it('a full node replaces a value only with one that is no larger', () =>
   play(async ({ node }) => {

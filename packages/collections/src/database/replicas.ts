@@ -16,6 +16,11 @@ export class DatabaseReplica extends GroupReplica<DatabaseState> {
     return this.#cohorts.get(timeout) as Cohort
   }
 
+  /** An empty collection takes memory too. A replica that is behind cannot tell which collections are missing. */
+  override grows(command: DatabaseCommand): boolean {
+    return super.grows(command) || (this.membership.isCaughtUp && createsData(command))
+  }
+
   /** The database keeps the leases of all its collections, so their commands go to it. */
   override submit(command: DatabaseCommand, options?: CallOptions): Execution {
     const { method, args, to } = command
@@ -23,6 +28,13 @@ export class DatabaseReplica extends GroupReplica<DatabaseState> {
     if (method === '~renew') return super.submit({ method, args: [args] }, options)
     return super.submit(method === '~revoke' ? { method, args } : command, options)
   }
+}
+
+/** Whether a command creates a collection other than Locks, which must work while memory is full. */
+function createsData(command: DatabaseCommand): boolean {
+  const { to, method, args } = command
+  if (to === undefined) return method === 'transaction' && (args[0] as readonly DatabaseCommand[]).some(createsData)
+  return !to.exists && to.kind !== 'locks' && to.machine.creates(command)
 }
 
 /** The replica of one collection in a database. It wakes only when that collection or the membership changes. */

@@ -49,6 +49,10 @@ export class GroupReplica<State> extends CollectionReplica<State> {
     }
   }
 
+  grows(command: CollectionCommand): boolean {
+    return this.machine.grows(command)
+  }
+
   assertRoom(command: CollectionCommand): void {
     if (!this.membership.isCaughtUp) this.#early.add(command.args)
     this.#memory.assertRoom(this, command)

@@ -17,6 +17,8 @@ interface Holder {
   readonly publicName: string
   readonly machine: CollectionMachine<unknown>
   readonly group: Pick<Group<CollectionCommand, unknown, unknown, unknown>, 'office'>
+  /** Whether a command would take more memory. */
+  grows(command: CollectionCommand): boolean
 }
 
 /**
@@ -68,11 +70,11 @@ export class MemoryBudget {
   }
 
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
-  assertRoom({ publicName, machine, group }: Holder, command: CollectionCommand): void {
-    const voter = group.office.fullVoter
-    if ((!this.#isFull && voter === undefined) || !machine.grows(command)) return
+  assertRoom(holder: Holder, command: CollectionCommand): void {
+    const voter = holder.group.office.fullVoter
+    if ((!this.#isFull && voter === undefined) || !holder.grows(command)) return
     const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
-    throw new MosaikError('ERR_FULL', `the collection ${publicName} cannot grow: ${cause}`)
+    throw new MosaikError('ERR_FULL', `the collection ${holder.publicName} cannot grow: ${cause}`)
   }
 
   #review(): void {

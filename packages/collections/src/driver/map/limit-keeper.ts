@@ -1,3 +1,4 @@
+import { MosaikError } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
 import type { MapEntries } from '../../machines/map/entries.ts'
 import { isTransient } from '../membership.ts'
@@ -35,11 +36,12 @@ export class LimitKeeper<K, V> {
     const replica = this.#replica
     this.#isSending = true
     try {
+      replica.assertRoom({ method: 'limit', args: this.#given })
       do await replica.execute('limit', this.#given)
       while (replica.machine.state.excess !== undefined)
     } catch (error) {
       // The next write tries again.
-      if (!isTransient(error) && replica.ended === undefined)
+      if (!isTransient(error) && !MosaikError.is(error, 'ERR_FULL') && replica.ended === undefined)
         warnOnce(replica.logger, `the limits of the Map ${replica.publicName} do not apply yet: ${(error as Error).message}`)
     }
     this.#isSending = false

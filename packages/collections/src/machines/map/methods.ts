@@ -121,7 +121,7 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Met
   const [perKey, writeList] = [perKeyMethods(entries), writesArgument(entries)]
   return {
     transaction: creating(
-      ([, , node]) => !(node as string).startsWith('~'),
+      ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~'),
       perKey([readsArgument(), writeList, textArgument('node', 64), countArgument('patience')], (reads, writes, node, patience) => {
         const isValid = isUnchanged(entries, reads)
         if (node === ANNOUNCER) entries.onAnnounced?.(reads)
