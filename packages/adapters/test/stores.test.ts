@@ -1,3 +1,4 @@
+import { format } from 'node:util'
 import { defineMap } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { Server } from 'socket.io'
@@ -29,8 +30,15 @@ it('refuses a wrong source at once, and a failed promise at each call', async ()
   expect(() => sessionStore({ streams: {} })).toThrow('sessionStore needs network.database(name)')
   expect(() => graphqlPubSub(undefined)).toThrow('needs the result of createNetwork')
   expect(() => new RateLimiterMosaik({ points: 1, duration: 1, blockDuration: 9, batch: 9 })).toThrow('remove one of the two')
-  await expect(rateLimitStore(Promise.reject(new Error('no port'))).decrement('a')).resolves.toBeUndefined()
   await expect(keyvStore(Promise.reject(new Error('no port'))).get('a')).rejects.toThrow('no port')
+})
+
+it('logs a failed refund of a rate limit instead of rejecting', async () => {
+  await using world = simWorld({ seed: 1 })
+  const errors = []
+  await world.node('app', { logger: { debug() {}, info() {}, warn() {}, error: (...parts) => errors.push(format(...parts)) } })
+  await rateLimitStore(Promise.reject(new Error('no port'))).decrement('a')
+  expect(errors).toEqual([expect.stringMatching(/the refund of a rate limit threw: Error: no port/)])
 })
 
 it('waits for the first leader of a node that has just started', async () => {
