@@ -159,7 +159,7 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
         )
       if (differing > 0)
         logger.warn(
-          '%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat the restore',
+          '%s differs from the file in %s, because it was written to during the restore or its limits have evicted entries; for an exact and verified copy, stop the writers or raise the limits, and repeat the restore',
           collectionTitle(each),
           plural(differing, 'entry', 'entries'),
         )

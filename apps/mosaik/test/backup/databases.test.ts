@@ -46,6 +46,22 @@ it('saves a busy database at one version, and restores it before any handler run
     expect([seen, staging.orders.has('brief')]).toEqual([Array(2 * count).fill(true), false])
   }))
 
+it.each([
+  ['maxEntries', { maxEntries: 4 }, { x: 1, y: 1 }],
+  ['maxBytes', { maxBytes: 3_200_000 }, { c: 1, d: 1, e: 'e'.repeat(3e6) }],
+])('restores a Map that is at its %s without evicting an entry', (_, limits, later) =>
+  inWorld(async ({ node, save, restore }) => {
+    const map = (await node()).database('shop').writer(defineMap('cache', undefined, limits))
+    const saved = Object.entries({ a: 1, c: 'c'.repeat(1e6), d: 'd'.repeat(1e6), e: 1 })
+    await map.extend(saved)
+    const backup = await save()
+    await map.removeMany(['c', 'd'])
+    await map.extend(Object.entries(later))
+    expect(await restore(backup)).toMatchObject([{ differing: 0 }])
+    expect([...map.keys()]).toEqual(saved.map(([key]) => key))
+  }),
+)
+
 it('moves a backup of release 0.5.1 into a database that has nothing open, and back', async () => {
   const file = await decodeBackup(readFileSync(new URL('release-0.5.1.backup', import.meta.url)), 'the file')
   const contentOf = (home) => [

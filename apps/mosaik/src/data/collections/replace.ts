@@ -26,9 +26,12 @@ export interface Differences {
   readonly removed: number
 }
 
+/** An entry is `shortened` if it is overwritten with a shorter value. */
+type Step = keyof Differences | 'shortened'
+
 export function countDifferences(replacement: Replacement): Differences {
   const counts = { written: 0, removed: 0 }
-  for (const [change] of differences(replacement)) counts[change]++
+  for (const [step] of differences(replacement)) counts[step === 'removed' ? step : 'written']++
   return counts
 }
 
@@ -52,35 +55,28 @@ export async function replaceEntries(
   { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress: (done: number) => void },
 ): Promise<void> {
   const { kind } = replacement
-  let done = 0
-  const apply = async (change: keyof Differences, send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> => {
-    for (const batch of inBatches(itemsTo(change, replacement), change)) {
-      signal.throwIfAborted()
-      await sendOrSplit(batch, send)
-      onProgress((done += batch.length))
-    }
-  }
-  const write = (): Promise<void> => apply('written', (items) => writeItems(handle, replacement, items))
-  const remove = (): Promise<void> => apply('removed', (items) => removeItems(handle, kind, items))
   if (kind === 'vec') {
     const [, first] = differences(replacement).next().value ?? []
     if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
-    return write()
   }
-  // Choose the order of the two steps. Normally the new entries are written first, and the old ones are removed
-  // afterwards.
-  //
-  // A queue with a capacity needs the opposite order, to make room first. Writing first could overfill it. It would
-  // then evict its lowest entry, which could be one that must stay.
-  const isBounded = kind === 'priority-queue' && (handle as PriorityQueueReader<number, unknown, unknown>).capacity !== undefined
-  for (const step of isBounded ? [remove, write] : [write, remove]) await step()
+  // Making room first keeps the collection from growing beyond both its old and its new size. Otherwise it could reach the
+  // memory limit, or a bounded Map or queue could evict an entry that must stay.
+  const steps: readonly Step[] = kind === 'vec' ? ['written'] : ['removed', 'shortened', 'written']
+  let done = 0
+  for (const step of steps) {
+    for (const batch of inBatches(itemsTo(step, replacement), step)) {
+      signal.throwIfAborted()
+      await sendOrSplit(batch, (items) => (step === 'removed' ? removeItems(handle, kind, items) : writeItems(handle, replacement, items)))
+      onProgress((done += batch.length))
+    }
+  }
 }
 
 /**
  * Compares the current and the wanted contents, and yields the stored entries to write and to remove, in key order. A
  * vec is rewritten from its first difference to its end.
  */
-function* differences({ kind, current, wanted }: Replacement): Generator<readonly [keyof Differences, StoredItem], undefined> {
+function* differences({ kind, current, wanted }: Replacement): Generator<readonly [Step, StoredItem], undefined> {
   const [olds, news] = [unpack(current), unpack(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
   let isRewriting = false
@@ -89,22 +85,23 @@ function* differences({ kind, current, wanted }: Replacement): Generator<readonl
     if (order < 0) yield ['removed', old as StoredItem]
     else if (order > 0 || isRewriting || !(old as StoredItem)[1].equals((next as StoredItem)[1])) {
       isRewriting = kind === 'vec'
-      yield ['written', next as StoredItem]
+      const isShorter = !isRewriting && order === 0 && (next as StoredItem)[1].length < (old as StoredItem)[1].length
+      yield [isShorter ? 'shortened' : 'written', next as StoredItem]
     }
     if (order <= 0) old = olds.next().value
     if (order >= 0) next = news.next().value
   }
 }
 
-function* itemsTo(wanted: keyof Differences, replacement: Replacement): Generator<StoredItem> {
-  for (const [change, item] of differences(replacement)) if (change === wanted) yield item
+function* itemsTo(wanted: Step, replacement: Replacement): Generator<StoredItem> {
+  for (const [step, item] of differences(replacement)) if (step === wanted) yield item
 }
 
-export function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Generator<readonly StoredItem[]> {
+export function* inBatches(items: Iterable<StoredItem>, step: Step): Generator<readonly StoredItem[]> {
   let batch: StoredItem[] = []
   let bytes = 0
   for (const item of items) {
-    const size = item[0].length + (change === 'written' ? item[1].length : 0)
+    const size = item[0].length + (step === 'removed' ? 0 : item[1].length)
     if (batch.length > 0 && (bytes + size > BATCH.bytes || batch.length >= BATCH.entries)) {
       yield batch
       batch = []
