@@ -1,5 +1,5 @@
 import fs from 'node:fs'
-import { Worker } from 'node:worker_threads'
+import type { Worker as Thread } from 'node:worker_threads'
 import { withoutContext } from '../async/context.ts'
 
 type Name = 'open' | 'close' | 'read' | 'write' | 'fdatasync' | 'fsync' | 'ftruncate' | 'fstat' | 'stat' | 'readFile' | 'unlink'
@@ -43,7 +43,7 @@ type Outcome = { readonly result?: unknown; readonly error?: { readonly message:
 class FileThread {
   readonly started: Promise<unknown>
   readonly pending: PromiseWithResolvers<unknown>[] = []
-  readonly #worker: Worker
+  readonly #worker: Thread
   #calls: [Name, unknown[]][] = []
   #copies: ArrayBuffer[] = []
   readonly #shared = new Uint8Array(new SharedArrayBuffer(SHARED_BYTES))
@@ -53,6 +53,8 @@ class FileThread {
   constructor(onEnded: () => void) {
     // Without the program's flags and environment, the thread preloads none of its modules.
     const options = { eval: true, execArgv: [], env: {}, trackUnmanagedFds: false, resourceLimits: { maxYoungGenerationSizeMb: 1 } }
+    // An import would also load the module in nodes that have no disk.
+    const { Worker } = process.getBuiltinModule('node:worker_threads')
     const worker = new Worker(PROGRAM, { ...options, workerData: this.#shared.buffer })
     this.#worker = worker
     this.started = new Promise((resolve, reject) => worker.once('message', resolve).once('exit', reject))
