@@ -2,7 +2,7 @@
  * Replaces the contents of a collection by writing only the differences. Readers of a map, set or queue therefore keep
  * seeing the unchanged entries throughout.
  */
-import { type CellWriter, type Collection, type MapWriter, MosaikError, type PriorityQueueReader, type VecWriter } from '@mosaik/node'
+import { type CellWriter, type Collection, type MapWriter, MosaikError, type VecWriter } from '@mosaik/node'
 import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 
