@@ -32,7 +32,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     find: 'return isHeld ? {}',
     replacement: 'return true ? {}',
     invariant: 'holders-are-current',
-    seed: 58,
+    seed: 76,
   },
   {
     name: 'drop-keeps-the-entries',
