@@ -18,6 +18,10 @@ const KEPT = {
   ],
   collections: [966], // a member follows its lineage into a child while it is fetching that child's state
   network: [450], // a node whose clock was set back sends its entry to a node that can admit it
+  map: [
+    1579, // a watch continues on a member that is behind its version
+    1754, // a close reaches its timeout, and the next process starts at once
+  ],
   functions: [456], // a process stands still past the timeout of its close
   operations: Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
   releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod

@@ -129,6 +129,8 @@ export class CoordinationCluster {
       run.violate('work-ends', `${member.name} took ${run.now - member.stoppedAt} ms to close`)
     note()
     Object.assign(member, { state: 'closed', endedAt: run.now })
+    // The process ends. A close that has reached its timeout may not have released the store's lock yet.
+    run.world.disk(`n${this.members.indexOf(member)}`).killAll()
   }
 
   /** Looks at all running members, and then lets the workload check them. */

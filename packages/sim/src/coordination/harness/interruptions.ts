@@ -4,6 +4,8 @@ import { CLOCK_DRIFT, CLOCK_SKEW_MS, type CoordinationPlan } from './plan.ts'
 export const CHECK_MS = 100
 /** How late a timer or the end of a lease may be while there is a leader, in ms. */
 const LATE_MS = 1_000
+/** Time without a leader after which a new leader may measure that time by the wall clocks, in ms. */
+const ABSENCE_MS = 3_000
 
 /** A period in which the group may have failed to serve some member. */
 interface Interruption {
@@ -75,6 +77,20 @@ export class Interruptions {
   /** Returns the earliest time at which a timer of `ms` that was set at `time` may end. */
   earliest(time: number, ms: number): number {
     return time + ms / (1 + CLOCK_DRIFT) - 1
+  }
+
+  /** Returns by how much the wall clocks, which all differ a little, may have shortened a timer that was running at `time`. */
+  clockErrorSince(time: number): number {
+    const { now } = this.#run
+    const hasLongGap = this.#all.some(
+      ({ from, to, isLeaderless }) => isLeaderless && from > 0 && to >= time && Math.min(to, now) - from > ABSENCE_MS,
+    )
+    return hasLongGap ? 2 * (CLOCK_SKEW_MS + CLOCK_DRIFT * now) : 0
+  }
+
+  /** Whether a timer of `ms` that was set at `time` must not have ended yet. */
+  isEarly(time: number, ms: number): boolean {
+    return this.#run.now + this.clockErrorSince(time) < this.earliest(time, ms)
   }
 
   /** Whether a timer of `ms` that was running at `time` must have ended by now. */

@@ -128,7 +128,7 @@ export class RunOracle {
     if (previous?.outcome === 'threw') run.count('starts after a backoff')
     if (previous?.member.state === 'killed' && previous.outcome === 'running') run.count('starts after a lost worker')
     if (previous !== undefined && previous.lineage !== lineage && previous.outcome !== 'running') run.count('jobs that ran in two lineages')
-    if (run.now < interruptions.earliest(job.calledAt, options.delay) && options.delay > 0)
+    if (interruptions.isEarly(job.calledAt, options.delay) && options.delay > 0)
       run.violate('never-early', `${text} starts ${Math.round(run.now - job.calledAt)} ms after add(), with a delay of ${options.delay} ms`)
     if (!isOneJob || interruptions.hasForkedSince(job.calledAt)) return
     if (job.completedAt !== Infinity && !member.hasStoodStill) run.violate('completed-once', `${text} starts after the job was completed`)

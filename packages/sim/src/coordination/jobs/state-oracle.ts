@@ -134,7 +134,7 @@ export class StateOracle {
     if (!this.#jobs.has(id)) this.#jobs.set(id, createJobRecord(id, { attempts: SCHEDULED_ATTEMPTS, priority: 0, delay: 0 }, run.now))
     run.count('scheduled jobs')
     this.#skippedAt = run.now
-    if (run.now < run.interruptions.earliest(0, size * EVERY_MS) && !run.interruptions.hasForkedSince(0))
+    if (run.interruptions.isEarly(0, size * EVERY_MS) && !run.interruptions.hasForkedSince(0))
       run.violate('never-early', `the schedule has added ${size} jobs already`)
   }
 
@@ -179,7 +179,7 @@ export class StateOracle {
     const run = this.#run
     const failed = runs.find((each) => each.attempt === attempt && each.outcome !== 'postponed')
     if (failed === undefined || retries > 0 || adds > 1 || run.interruptions.hasForkedSince(calledAt)) return
-    if (run.now < run.interruptions.earliest(Math.min(failed.endedAt, run.now), backoffOf(attempt)))
+    if (run.interruptions.isEarly(Math.min(failed.endedAt, run.now), backoffOf(attempt)))
       run.violate('never-early', `${id} waited only ${Math.round(run.now - failed.endedAt)} ms after attempt ${attempt}`)
   }
 

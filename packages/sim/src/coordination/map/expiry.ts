@@ -56,7 +56,8 @@ export class ExpiryFeature implements MapFeature {
       const { earliest } = renewal?.version.lineage === version.lineage && renewal.version.index < version.index ? renewal : ended
       run.count('expired entries')
       if (!run.interruptions.isSteadySince(ended.runsSince ?? 0)) run.count('entries that expired after an interruption')
-      if (run.now < earliest) run.violate('never-early', `${key} has expired ${Math.round(earliest - run.now)} ms early`)
+      if (run.now + run.interruptions.clockErrorSince(ended.runsSince ?? run.now) < earliest)
+        run.violate('never-early', `${key} has expired ${Math.round(earliest - run.now)} ms early`)
     }
   }
 
@@ -73,7 +74,8 @@ export class ExpiryFeature implements MapFeature {
   conclude(state: ShownMap): void {
     const run = this.#run
     for (const [key, { promise }] of this.#keys) {
-      if (promise !== undefined && run.now < promise.until && !state.has(key) && !run.interruptions.mayHaveLost(promise.at))
+      if (promise === undefined || state.has(key) || run.interruptions.mayHaveLost(promise.at)) continue
+      if (run.now + run.interruptions.clockErrorSince(promise.at) < promise.until)
         run.violate('never-early', `${key} is gone, but must stay for ${Math.round(promise.until - run.now)} ms more`)
     }
   }

@@ -55,7 +55,10 @@ export class MapWatches {
     if (member === undefined) return
     this.#compare(member, 'its watch', this.#shown.get(member) as ShownMap, member.handle.snapshot(), '')
     for (const traveller of this.#travellers) {
-      if (traveller.member === member && !traveller.stop.signal.aborted && member.isServed && this.#run.now > traveller.sawAt + 1_000)
+      const { since, stop, sawAt } = traveller
+      // A reader that has come from another member waits until this one has reached its version.
+      const isAhead = since?.lineage === member.lineage && (since?.index ?? 0) > member.handle.group.position.value.index
+      if (traveller.member === member && !stop.signal.aborted && member.isServed && !isAhead && this.#run.now > sawAt + 1_000)
         this.#compare(member, `a watch of ${traveller.prefix}`, traveller.shown, member.handle.snapshot(), traveller.prefix)
       if (this.#run.now >= traveller.movesAt) this.#move(traveller, awake)
     }

@@ -88,7 +88,7 @@ export class LogOracle {
     const [oldest, dropped] = [start < end ? log?.get(start) : undefined, log?.get(start - 1)]
     if (oldest !== undefined && run.interruptions.isOverdue(oldest.seenAt, age))
       run.violate('retention-holds', `${name} keeps position ${start} after ${Math.round(run.now - oldest.seenAt)} ms`)
-    if (dropped !== undefined && run.now < run.interruptions.earliest((this.#values[dropped.value] as AppendedValue).calledAt, age))
+    if (dropped !== undefined && run.interruptions.isEarly((this.#values[dropped.value] as AppendedValue).calledAt, age))
       run.violate('retention-holds', `${name} has dropped position ${start - 1} after ${Math.round(run.now - dropped.seenAt)} ms`)
   }
 
