@@ -15,6 +15,7 @@ const KEPT = {
     345, // a new leader and a snapshot overtake a member's first call
     435, // the run ends while a member saves the snapshot that follows a burst
     466, // as 345, on a member that had caught up
+    1660, // a deposed leader replaces, on a learner, an entry that a later term has committed
   ],
   collections: [966], // a member follows its lineage into a child while it is fetching that child's state
   network: [450], // a node whose clock was set back sends its entry to a node that can admit it
