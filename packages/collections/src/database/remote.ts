@@ -135,7 +135,10 @@ export class RemoteDatabase {
   ): Promise<unknown> {
     const { items } = await this.#send(canonical({ command }), options?.signal)
     const response = decodeCanonical(items.subarray(LENGTHS_BYTES)) as CommandResponse
-    if ('code' in response) throw new MosaikError(response.code, response.message)
+    if ('code' in response) {
+      if (response.code === 'ERR_CLOSED') throw unknownOutcome(new Error('the member that took it has closed the database'))
+      throw new MosaikError(response.code, response.message)
+    }
     const reply = codecs.reply.decode(response.reply)
     // A handle would wait for room in the copy.
     if (method === 'add' && to?.kind === 'work-queue' && reply === FULL)
@@ -159,8 +162,7 @@ export class RemoteDatabase {
         })
       } catch (cause) {
         signal?.throwIfAborted()
-        if (!UNSENT.some((code) => MosaikError.is(cause, code)))
-          throw new MosaikError('ERR_UNKNOWN', `the write may or may not have been applied: ${(cause as Error).message}`, { cause })
+        if (!UNSENT.some((code) => MosaikError.is(cause, code))) throw unknownOutcome(cause as Error)
         if (left === 0) throw cause
         this.#members.push(this.#members.shift() as PeerId)
       }
@@ -177,6 +179,10 @@ class CopiedDatabase extends NodeDatabase {
   protected override attach(...args: Parameters<NodeDatabase['attach']>): Attachment {
     return { ...super.attach(...args), dated: () => undefined }
   }
+}
+
+function unknownOutcome(cause: Error): MosaikError {
+  return new MosaikError('ERR_UNKNOWN', `the write may or may not have been applied: ${cause.message}`, { cause })
 }
 
 function* unpacked(items: Uint8Array): Generator<SnapshotItem, undefined> {
