@@ -62,6 +62,16 @@ it.each([
   }),
 )
 
+it('counts a ttl when it makes room in a bounded Map', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const map = (await node()).database('shop').writer(defineMap('cache', undefined, { maxBytes: 1_000 }))
+    await Promise.all([map.insert('keep', 1), map.insert('b', 'yy'), map.insert('a', 'x', { ttl: '1h' })])
+    const backup = await save()
+    await Promise.all([map.insert('a', 'xx'), map.insert('b', 'y', { ttl: '1h' })])
+    await restore(backup)
+    expect(Object.fromEntries(map)).toEqual({ a: 'x', b: 'yy', keep: 1 })
+  }))
+
 it('moves a backup of release 0.5.1 into a database that has nothing open, and back', async () => {
   const file = await decodeBackup(readFileSync(new URL('release-0.5.1.backup', import.meta.url)), 'the file')
   const contentOf = (home) => [
@@ -177,6 +187,23 @@ it('a command that writes moves on when its member has left', () =>
     await ann.close()
     await remote.writer(Orders).insert(1, 1)
     expect(second.reader(Orders).get(1)).toBe(1)
+  }))
+
+it('a write through a member that closes its database has an unknown outcome', () =>
+  inWorld(async ({ world, node }) => {
+    const [ann, client] = [await node(), await node()]
+    const db = ann.database('shop')
+    await db.writer(Orders).insert(0, 0)
+    const asking = { member: ann.local.id, group: db.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
+    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, []).open('shop', { name: 'orders' })
+    for (const other of [await node(), await node()]) other.database('shop')
+    await db.group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length === 3)
+    await db.writer(Orders).insert(0, 1)
+    world.partition([ann, client]) // the write now waits for a majority
+    const write = remote.writer(Orders).insert(1, 1)
+    await sleep(world.clock, 100)
+    void db.close()
+    await expect(write).rejects.toMatchObject({ code: 'ERR_UNKNOWN' })
   }))
 
 it('the live page leaves a database with its last collection', () =>

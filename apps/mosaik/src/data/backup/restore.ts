@@ -139,7 +139,7 @@ async function compare(
   { replace, secrets, signal }: RestoreOptions,
 ): Promise<Replacement & Differences & { readonly secret: string | undefined }> {
   const copy = await copyCollection(client, target, { secrets, stale: false, signal })
-  const replacement = { kind, current: copy.items, wanted, lifetimes: lifetimesOf(extra) }
+  const replacement = { kind, current: copy.items, wanted, lifetimes: lifetimesOf(extra), expiring: lifetimesOf(copy.extra) }
   const obstacle = whyNotReplaceable(replacement, entries, target.definition.options.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', obstacle)
   if (target.database !== undefined && hasEncodedPriorities(replacement))

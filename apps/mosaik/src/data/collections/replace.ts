@@ -2,6 +2,7 @@
  * Replaces the contents of a collection by writing only the differences. Readers of a map, set or queue therefore keep
  * seeing the unchanged entries throughout.
  */
+import { CHARGED_BYTES } from '@mosaik/collections/internal'
 import { type CellWriter, type Collection, type MapWriter, MosaikError, type VecWriter } from '@mosaik/node'
 import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
@@ -18,6 +19,8 @@ export interface Replacement {
   readonly wanted: PackedItems
   /** The `ttl` of the wanted entries of a Map that have one, as `lifetimesOf` returns them. */
   readonly lifetimes?: ReadonlyMap<string, number>
+  /** The keys of the current entries that have a `ttl`, in the same form. */
+  readonly expiring?: Pick<ReadonlySet<string>, 'has'>
 }
 
 /** Numbers of entries that must be written and removed to replace a collection's contents. */
@@ -26,7 +29,7 @@ export interface Differences {
   readonly removed: number
 }
 
-/** An entry is `shortened` if it is overwritten with a shorter value. */
+/** An entry is `shortened` if it is overwritten with one that counts less towards a Map's `maxBytes`. */
 type Step = keyof Differences | 'shortened'
 
 export function countDifferences(replacement: Replacement): Differences {
@@ -76,7 +79,7 @@ export async function replaceEntries(
  * Compares the current and the wanted contents, and yields the stored entries to write and to remove, in key order. A
  * vec is rewritten from its first difference to its end.
  */
-function* differences({ kind, current, wanted }: Replacement): Generator<readonly [Step, StoredItem], undefined> {
+function* differences({ kind, current, wanted, lifetimes, expiring }: Replacement): Generator<readonly [Step, StoredItem], undefined> {
   const [olds, news] = [unpack(current), unpack(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
   let isRewriting = false
@@ -85,7 +88,10 @@ function* differences({ kind, current, wanted }: Replacement): Generator<readonl
     if (order < 0) yield ['removed', old as StoredItem]
     else if (order > 0 || isRewriting || !(old as StoredItem)[1].equals((next as StoredItem)[1])) {
       isRewriting = kind === 'vec'
-      const isShorter = !isRewriting && order === 0 && (next as StoredItem)[1].length < (old as StoredItem)[1].length
+      const [key, value] = next as StoredItem
+      const text = key.toString('latin1')
+      const addedTtls = Number(lifetimes?.has(text) === true) - Number(expiring?.has(text) === true)
+      const isShorter = !isRewriting && order === 0 && value.length + addedTtls * CHARGED_BYTES.ttl < (old as StoredItem)[1].length
       yield [isShorter ? 'shortened' : 'written', next as StoredItem]
     }
     if (order <= 0) old = olds.next().value

@@ -1,5 +1,5 @@
-import { type Collection, MosaikError } from '@mosaik/node'
-import { pack } from '../collections/items.ts'
+import { type Collection, type MapReader, MosaikError } from '@mosaik/node'
+import { decodeKey, pack, unpack } from '../collections/items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../collections/kinds.ts'
 import { BATCH, countDifferences, type Differences, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
 import type { Checked } from './check.ts'
@@ -65,7 +65,12 @@ export async function importReplacing(
   entries: readonly CollectionEntry[],
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: (done: number, total: number) => void },
 ): Promise<Differences> {
-  const replacement = { kind, current: pack(kind, KIND_ADAPTERS[kind].entries(handle as never)), wanted: pack(kind, entries) }
+  const current = pack(kind, KIND_ADAPTERS[kind].entries(handle as never))
+  const expiring = new Set<string>()
+  if (kind === 'map')
+    for (const [key] of unpack(current))
+      if ((handle as MapReader<unknown, unknown>).ttlOf(decodeKey(key)) !== undefined) expiring.add(key.toString('latin1'))
+  const replacement = { kind, current, wanted: pack(kind, entries), expiring }
   const obstacle = whyNotReplaceable(replacement, entries.length, handle.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', `the collection cannot be replaced: ${obstacle}`)
   const { written, removed } = countDifferences(replacement)
