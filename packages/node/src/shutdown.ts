@@ -7,6 +7,8 @@ export const CLOSE_RESERVE_MS = 1_000
 const MAX_HANDOVER_MS = 600_000
 /** Time in which a work loop aborts its handlers after its timeout, ms. */
 const ABORT_MS = 2
+/** Time in which a member that was cut off unlocks its store, so that the next node can open it, ms. */
+const RELEASE_MS = 100
 
 export type Layers = Pick<Network, 'discovery' | 'streams' | 'functions' | 'groups' | 'collections'> & { readonly inspector: Disposable }
 
@@ -38,13 +40,15 @@ export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () 
   // The groups leave time to notify the peers. A layer that is late is cut off when the endpoint closes.
   const handoverMs = Math.min(left() - Math.min(left() / 5, CLOSE_RESERVE_MS), MAX_HANDOVER_MS)
   const leaving = [replies, streams.close(), collections.close(), groups.close({ timeout: handoverMs })]
+  const groupsClosed = Promise.allSettled(leaving.slice(-1))
   await Promise.all(leaving.map((work) => atMost(endpoint, left(), work)))
   for (const layer of [discovery, endpoint]) await atMost(endpoint, left(), layer.close())
+  await atMost(endpoint, RELEASE_MS, groupsClosed)
   if (onClosed !== undefined) await atMost(endpoint, Math.max(left(), CLOSE_RESERVE_MS), onClosed())
 }
 
 /** Resolves when `work` settles or after `ms`, whichever is first. A failure is only logged, because closing must continue. */
-function atMost(endpoint: Endpoint, ms: number, work: Promise<void>): Promise<void> {
+function atMost(endpoint: Endpoint, ms: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     const cancel = endpoint.clock.after(ms, resolve)
     work
