@@ -2,7 +2,7 @@ import { canonical } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { addressed } from '../../src/database/machine/commands.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
-import { addressText } from '../../src/database/machine/slots.ts'
+import { addressText, identityOf } from '../../src/database/machine/slots.ts'
 import { packInto } from '../../src/machines/sections.ts'
 
 const commandTo = (name, kind, ...command) => addressed(addressText({ name, kind }), canonical(command))
@@ -48,4 +48,21 @@ it('a snapshot packs the items that it lists, from any key and into any room', (
     expect(source.packItems(from, actual, max)).toEqual(packed)
     expect(actual.subarray(0, packed.length).equals(expected.subarray(0, packed.length))).toBe(true)
   })
+})
+
+it('a drop covers the same writes as a clear, also the value that a counter began from', () => {
+  const coveredBy = (removal) => {
+    const machine = new DatabaseMachine()
+    const { decode } = machine.codecs.command
+    const covered = new Set()
+    const coverage = { add: (session, number) => covered.add(`${session} ${number}`) }
+    machine.apply(decode(commandTo('m', 'map', 'insert', 'n', 5)), { index: 1, term: 1 })
+    Array.from(machine.merging.restamp())
+    machine.apply(decode(commandTo('m', 'map', 'increment', 'n', 1, [0, null])), { index: 2, term: 1 }, 's', 1, coverage)
+    machine.apply(decode(removal), { index: 3, term: 1 }, 's', 2, coverage)
+    return covered
+  }
+  const cleared = coveredBy(commandTo('m', 'map', 'clear'))
+  expect(cleared.size).toBe(3)
+  expect(coveredBy(addressed('', canonical(['drop', identityOf('m')])))).toEqual(cleared)
 })

@@ -124,10 +124,9 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
 
   /** Removes all entries, and returns their number. */
   clear(): number {
-    const { tree, stamper, history } = this
-    this.renewals.removed(undefined, stamper.write)
-    stamper.dropAll(tree.columns())
-    for (const counter of this.counters.values()) for (const stamp of stampsOf(counter)) stamper.dropWrite(stamp)
+    const { tree, history } = this
+    this.coverNotes()
+    this.stamper.dropAll(tree.columns())
     this.tree = new RecordTree()
     this.counters = createKeyTree()
     this.leased = new LeasedKeys()
@@ -138,6 +137,13 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
       this.#record(text, undefined, value)
     }
     return tree.size
+  }
+
+  /** Records the removal of all entries for renewals and counters, so that no merge restores an entry from those. */
+  coverNotes(): void {
+    const { stamper } = this
+    this.renewals.removed(undefined, stamper.write)
+    for (const counter of this.counters.values()) for (const stamp of stampsOf(counter)) stamper.dropWrite(stamp)
   }
 
   /** Adds to a number, and returns the sum. Only a new entry gets the `ending`. Throws before it changes anything. */
