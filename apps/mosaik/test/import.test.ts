@@ -218,6 +218,9 @@ describe('a large import', () => {
     const again = writing()
     await again.run(written)
     expect(again.writes.reduce((a, b) => a + b)).toBe(entries.length - written)
-    await expect(writing({ at: 1, code: 'ERR_UNKNOWN' }).run()).rejects.toThrow('see how long the list is')
+  })
+
+  it.each(['ERR_UNKNOWN', 'ERR_CLOSED', 'ERR_STORAGE', 'ERR_SUPERSEDED'])('does not call a piece unwritten after %s', async (code) => {
+    for (const at of [0, 1]) await expect(writing({ at, code }).run()).rejects.toThrow('see how long the list is')
   })
 })

@@ -40,16 +40,20 @@ export async function importEntries<Handle extends Collection<unknown>>(
       signal.throwIfAborted()
       await add(handle, entries.slice(skip + from, skip + to))
     } catch (cause) {
-      if (from === 0 && skip === 0 && !MosaikError.is(cause, 'ERR_UNKNOWN')) throw cause
+      if (from === 0 && skip === 0 && !mayBeApplied(cause)) throw cause
       throw interrupted(skip + from, skip + to, fields.includes('index'), cause)
     }
     progress(skip + to)
   }
 }
 
+function mayBeApplied(failure: unknown): boolean {
+  return (['ERR_UNKNOWN', 'ERR_CLOSED', 'ERR_STORAGE', 'ERR_SUPERSEDED'] as const).some((code) => MosaikError.is(failure, code))
+}
+
 function interrupted(written: number, under: number, isList: boolean, cause: unknown): MosaikError {
   const why = cause instanceof Error ? cause.message : String(cause)
-  const isUnknown = MosaikError.is(cause, 'ERR_UNKNOWN')
+  const isUnknown = mayBeApplied(cause)
   const state = `the import stopped: ${written} entries are written${isUnknown ? `, those up to entry ${under} may be written` : ''}, the others are not`
   const next = isUnknown && isList ? 'see how long the list is, then continue with --skip' : `continue with --skip ${written}`
   return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
