@@ -66,16 +66,12 @@ export class CoordinationCluster {
   /** Starts a process in a place. With `keepsIdentity`, it has the key, address and clock of its predecessor. */
   async start(place: number, keepsIdentity: boolean): Promise<void> {
     const run = this.#run
-    const { world, plan, draw } = run
+    const { world, plan } = run
     const name = `n${place}.${++this.#started}`
     run.log(`start ${name} with ${keepsIdentity ? 'the same' : 'a new'} identity`)
     const endpoint = await (keepsIdentity
       ? world.restart((this.members[place] as CoordinationMember).endpoint)
-      : world.endpoint('coordination', {
-          clockSkew: draw.int(-CLOCK_SKEW_MS, CLOCK_SKEW_MS),
-          clockRate: 1 + draw.float(-CLOCK_DRIFT, CLOCK_DRIFT),
-          logger: this.#logger(`n${place}`),
-        }))
+      : world.endpoint('coordination', { ...this.#drawClock(), logger: this.#logger(`n${place}`) }))
     const bootstrap = this.members.flatMap((other, i) => (i === place ? [] : other.endpoint.addresses))
     const network = await networkOn(endpoint, { discovery: { bootstrap } })
     const open = openerOf(network, run.isInDatabase && 'shop', {
@@ -129,8 +125,6 @@ export class CoordinationCluster {
       run.violate('work-ends', `${member.name} took ${run.now - member.stoppedAt} ms to close`)
     note()
     Object.assign(member, { state: 'closed', endedAt: run.now })
-    // The process ends. A close that has reached its timeout may not have released the store's lock yet.
-    run.world.disk(`n${this.members.indexOf(member)}`).killAll()
   }
 
   /** Looks at all running members, and then lets the workload check them. */
@@ -168,6 +162,13 @@ export class CoordinationCluster {
   }
 
   /** Whether the running processes are enough to commit, as far as each of them knows. */
+  #drawClock(): { readonly clockSkew: number; readonly clockRate: number } {
+    const { draw, interruptions } = this.#run
+    const clock = { clockSkew: draw.int(-CLOCK_SKEW_MS, CLOCK_SKEW_MS), clockRate: 1 + draw.float(-CLOCK_DRIFT, CLOCK_DRIFT) }
+    interruptions.clocks.push(clock)
+    return clock
+  }
+
   #hasMajority(): boolean {
     const left = this.voters.filter(({ isRunning, hasBeenOnline }) => isRunning && hasBeenOnline)
     if (left.length < (this.#run.plan.quorum ?? 1)) return false

@@ -29,6 +29,8 @@ export class Interruptions {
   readonly slackMs: number
   /** Latest time at which no running member had the state. No leader can know when a lease was renewed before it. */
   allDownAt = 0
+  /** The clock of every machine that has run a member. */
+  readonly clocks: { readonly clockSkew: number; readonly clockRate: number }[] = []
   readonly #run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
   #faultsEndAt = 0
@@ -85,7 +87,9 @@ export class Interruptions {
     const hasLongGap = this.#all.some(
       ({ from, to, isLeaderless }) => isLeaderless && from > 0 && to >= time && Math.min(to, now) - from > ABSENCE_MS,
     )
-    return hasLongGap ? 2 * (CLOCK_SKEW_MS + CLOCK_DRIFT * now) : 0
+    if (!hasLongGap) return 0
+    const errors = this.clocks.flatMap(({ clockSkew, clockRate }) => [time, now].map((at) => clockSkew + (clockRate - 1) * at))
+    return Math.max(...errors) - Math.min(...errors)
   }
 
   /** Whether a timer of `ms` that was set at `time` must not have ended yet. */

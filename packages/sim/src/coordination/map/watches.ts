@@ -56,7 +56,7 @@ export class MapWatches {
     this.#compare(member, 'its watch', this.#shown.get(member) as ShownMap, member.handle.snapshot(), '')
     for (const traveller of this.#travellers) {
       const { since, stop, sawAt } = traveller
-      // A reader that has come from another member waits until this one has reached its version.
+      // A reader that has come from another member shows nothing until the watched member has reached the reader's version.
       const isAhead = since?.lineage === member.lineage && (since?.index ?? 0) > member.handle.group.position.value.index
       if (traveller.member === member && !stop.signal.aborted && member.isServed && !isAhead && this.#run.now > sawAt + 1_000)
         this.#compare(member, `a watch of ${traveller.prefix}`, traveller.shown, member.handle.snapshot(), traveller.prefix)
