@@ -424,7 +424,10 @@ export abstract class MemberRun {
     const history = this.lineage === undefined ? undefined : this.oracle.lineages.get(this.lineage)
     if (history === undefined) return
     const known = history.committed.get(entry.index)
-    if (known === undefined) history.committed.set(entry.index, entry)
+    if (known === undefined) {
+      history.committed.set(entry.index, entry)
+      entry.committedIn = this.group.term
+    }
     this.#sim.notify((probe) => probe.onCommit?.(this, entry, known))
   }
 }

@@ -53,6 +53,8 @@ export interface SeenEntry {
   /** The peers whose stores were asked to append the entry. */
   readonly askedOf: Set<string>
   readonly applied: (Applied | undefined)[]
+  /** The term of the first member that considered the entry committed. Leaders of earlier terms need not have the entry. */
+  committedIn?: Term
 }
 
 /** Everything that the simulator knows about one lineage. */
