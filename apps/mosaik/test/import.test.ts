@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
 import { checkCapacity, checkTypes } from '../src/data/files/check-target.ts'
 import { checkImportLimits } from '../src/data/files/check.ts'
-import { batchesOf, importEntries } from '../src/data/files/import.ts'
+import { batchesOf, importEntries, importReplacing } from '../src/data/files/import.ts'
 import { read, type ReadOptions } from './files.ts'
 
 const MAP = ['key', 'value']
@@ -183,6 +183,17 @@ describe('a collection', () => {
     expect(() => checkCapacity(fitting, queue, 0)).not.toThrow()
     expect(() => checkCapacity(larger, queue, 0)).toThrow(/:4: .*a capacity of 2/)
   })
+})
+
+it('an import that replaces makes room first, also by ending a ttl', async () => {
+  await using world = simWorld({ seed: 1 })
+  const map = (await world.node('x')).collections.writer(defineMap('cache'))
+  await world.run(Promise.all([map.insert('a', 'x'), map.insert('b', 'x', { ttl: '1h' })]))
+  const seen = []
+  const progress = () => void seen.push([map.get('a'), map.get('b')].join())
+  const entries = ['a', 'b'].map((key) => ({ key, value: 'xx' }))
+  await world.run(importReplacing(map, 'map', entries, { signal: new AbortController().signal, progress }))
+  expect(seen).toEqual(['x,xx', 'xx,xx'])
 })
 
 describe('a large import', () => {
