@@ -63,7 +63,10 @@ export class Attempt<R> implements Drafts {
   ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
     this.#assertRunning()
     const maps = this.maps as unknown as MapDraft<K, V>[]
-    return maps.findLast((draft) => draft.replica === replica) ?? (maps[maps.push(new MapDraft(replica, contention)) - 1] as MapDraft<K, V>)
+    const known = maps.findLast((draft) => draft.replica === replica)
+    if (known !== undefined) return known
+    if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
+    return maps[maps.push(new MapDraft(replica, contention)) - 1] as MapDraft<K, V>
   }
 
   add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
@@ -93,7 +96,6 @@ export class Attempt<R> implements Drafts {
 
   #assertRunning(): void {
     if (this.#isOver) throw notSynchronous('has used `tx` after it returned')
-    if (this.maps.length > MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
   }
 }
 

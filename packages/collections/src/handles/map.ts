@@ -132,7 +132,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   #leased: LeasedEntries<K, V> | undefined
   readonly #drivers = driversOf(this.replica)
   readonly #writer: DraftWriter = {
-    withLease: (isNeeded, options, send) => this.#withLease(isNeeded, options, send),
+    withLease: (options, send) => this.#withLease(true, options, send),
     removing: (commit, isRemoved) => this.#leased?.removing(commit, () => isRemoved, true),
   }
   readonly #limits: LimitKeeper<K, V>
@@ -235,7 +235,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   protected override writable(drafts: Drafts): MapDraft<K, V> {
     const draft = drafts.ofMap(this.replica, this.#drivers.contention)
     this.beforeWrite()
-    draft.writer ??= this.#writer
+    draft.use(this.#writer)
     return draft
   }
 

@@ -202,3 +202,31 @@ it(
     expect(stock.get('tea')).toBe(1)
   }),
 )
+
+it(
+  'a leased entry of a transaction belongs to the handle that has written it',
+  inWorld(async (world) => {
+    const db = await world.database()
+    const Orders = defineMap('orders')
+    const [plain, owner, reader] = [db.writer(Orders), db.writer(Orders), db.reader(Orders)]
+    const leased = (tx, handle, key) => tx.in(handle).insert(key, 1, { lease: true })
+    await expect(db.transaction((tx) => [leased(tx, plain, 'a'), leased(tx, owner, 'b')])).rejects.toThrow('two handles of orders')
+    await db.transaction((tx) => [tx.in(plain).insert('count', 1), leased(tx, owner, 'session')])
+    await plain.close()
+    expect([...reader.keys()]).toEqual(['count', 'session'])
+    await owner.close()
+    expect([...reader.keys()]).toEqual(['count'])
+  }),
+)
+
+it(
+  'a transaction takes 512 Maps, and no more',
+  inWorld(async (world) => {
+    const db = await world.database()
+    const maps = Array.from({ length: 513 }, (_, i) => db.writer(defineMap(`map ${i}`)))
+    const write = (some) => db.transaction((tx) => some.forEach((map) => tx.in(map).insert(1, 1)))
+    await expect(write(maps)).rejects.toMatchObject(failure('ERR_TOO_LARGE'))
+    await write(maps.slice(1))
+    expect(db.list()).toHaveLength(512)
+  }),
+)

@@ -1,3 +1,4 @@
+import { MosaikError } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { findKeyText, keyOfText, keyText } from '../../logic/keys/key-text.ts'
@@ -22,9 +23,9 @@ export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: strin
   return [ttl, isLeased ? lease : null]
 }
 
-/** The handle through which a transaction writes. Its lease holds the leased entries. */
+/** A handle through which a transaction writes. Its lease holds the leased entries that are written through it. */
 export interface DraftWriter {
-  withLease(isNeeded: boolean, options: CallOptions, send: (lease: string | null) => Write<boolean>): Write<boolean>
+  withLease(options: CallOptions, send: (lease: string | null) => Write<boolean>): Write<boolean>
   removing(commit: Write<boolean>, isRemoved: (text: string) => boolean): void
 }
 
@@ -40,7 +41,10 @@ export class MapDraft<K, V> {
   readonly writes: Map<string, { readonly value: Stored<V> | undefined; readonly lifetime: CheckedLifetime | null }> = new Map()
   /** The increments of keys that are not in `writes`. */
   readonly increments: Map<string, { readonly by: number; readonly lifetime: CheckedLifetime }> = new Map()
-  writer: DraftWriter | undefined
+  /** The handles through which the body has written, the one whose write follows, and the one whose lease it needs. */
+  readonly #writers: DraftWriter[] = []
+  #current: DraftWriter | undefined
+  #leasing: DraftWriter | undefined
   readonly #entries: MapEntries<K, V>
   readonly #keys = { has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#entries.tree.has(text) }
 
@@ -53,6 +57,12 @@ export class MapDraft<K, V> {
   /** Whether the replica still has the values that the body has read. */
   get isValid(): boolean {
     return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
+  }
+
+  /** Names the handle of the next write. */
+  use(writer: DraftWriter): void {
+    this.#current = writer
+    if (!this.#writers.includes(writer)) this.#writers.push(writer)
   }
 
   get(key: K): V | undefined {
@@ -71,6 +81,7 @@ export class MapDraft<K, V> {
     const { keyToPut, value: element } = this.#entries
     if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; use remove() to delete an entry', given)
     const text = keyText(keyToPut.accept(key))
+    if (lifetime?.lease === true) this.#takeLease()
     // Encoding refuses what cannot be stored, and detaches the value from an object that the body may still modify.
     this.writes.set(text, { value: storedOf(element, given, LIMITS), lifetime })
     this.increments.delete(text)
@@ -87,6 +98,7 @@ export class MapDraft<K, V> {
   increment(key: K, by: number, lifetime: CheckedLifetime): void {
     const text = keyText(this.#entries.keyToPut.accept(key))
     addendArgument(this.#entries.value.typing).accept(by)
+    if (lifetime.lease) this.#takeLease()
     const [own, added] = [this.writes.get(text), this.increments.get(text)]
     if (own === undefined) this.increments.set(text, { by: incremented(added?.by, by), lifetime: added?.lifetime ?? lifetime })
     else this.writes.set(text, { value: incremented(own.value, by) as V, lifetime: own.value === undefined ? lifetime : own.lifetime })
@@ -94,14 +106,20 @@ export class MapDraft<K, V> {
 
   /** Passes the draft's commands to `commit`, under the writer's lease if they need one. */
   send(turn: Turn, options: CallOptions, commit: (commands: CollectionCommand[]) => Write<boolean>): Write<boolean> {
-    const { writer, writes, increments } = this
-    if (writer === undefined) return commit(this.#commands(turn, null))
-    const isLeased = [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
-    return writer.withLease(isLeased, options, (lease) => {
+    const { writes, increments } = this
+    const send = (lease: string | null): Write<boolean> => {
       const committed = commit(this.#commands(turn, lease))
-      writer.removing(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
+      for (const writer of this.#writers) writer.removing(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
       return committed
-    })
+    }
+    const isLeased = this.#leasing && [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
+    return isLeased === true ? (this.#leasing as DraftWriter).withLease(options, send) : send(null)
+  }
+
+  #takeLease(): void {
+    if ((this.#leasing ??= this.#current) === this.#current) return
+    const message = `the transaction writes leased entries through two handles of ${this.replica.name}; use one, or two transactions`
+    throw new MosaikError('ERR_INVALID_OPTION', message)
   }
 
   #commands(turn: Turn, lease: string | null): CollectionCommand[] {
