@@ -1,7 +1,7 @@
 import { closedError, createWatch, MosaikError, type WatchSource } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import { GroupReplica } from '../driver/group-replica.ts'
-import { type Cohort, CollectionReplica, endsLeases, type Execution, type ReplicaInit } from '../driver/replica.ts'
+import { type Cohort, CollectionReplica, type Execution, type ReplicaInit } from '../driver/replica.ts'
 import type { CollectionCommand } from '../machines/types.ts'
 import type { DatabaseCommand } from './machine/commands.ts'
 import type { Slot } from './machine/slots.ts'
@@ -57,7 +57,7 @@ export class HostedReplica extends CollectionReplica<unknown> {
     this.onReplaced((cause) => {
       // The serial shows a drop within a snapshot, and the index one that came in the same batch as the creation.
       const isDropped = (this.#serial !== 0 && this.#serial !== slot.serial) || slot.droppedAt > this.#droppedAt
-      if (isDropped && !endsLeases(cause)) this.#drops++
+      if (isDropped && cause !== 'rewound') this.#drops++
       if (cause === 'superseded') this.#droppedAt = slot.droppedAt = 0
       else this.#droppedAt = Math.max(this.#droppedAt, slot.droppedAt)
     })

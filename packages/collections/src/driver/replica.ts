@@ -305,7 +305,9 @@ export abstract class CollectionReplica<State> {
     const left = (): void => {
       if (--this.#readers === 0) this.#observer.applied = undefined
     }
-    return { changes: this.#changes.subscribe(wait), left }
+    const changes = this.#changes.subscribe(wait)
+    this.#publishMismatch()
+    return { changes, left }
   }
 
   abstract close(): Promise<void>
@@ -350,12 +352,21 @@ export abstract class CollectionReplica<State> {
       this.#measure()
     }
     this.#publishReset()
+    if (this.#readers > 0) this.#publishMismatch()
     const cause = this.#replacement
     const { hasMoved, isRewound } = this.membership
     if (cause === undefined) return
     this.#replacement = undefined
     const isSuperseded = cause === 'snapshot' && hasMoved
     for (const listener of [...this.#replacements]) listener(isSuperseded ? 'superseded' : isRewound ? 'rewound' : cause)
+  }
+
+  #publishMismatch(): void {
+    const { mismatch } = this
+    if (mismatch === undefined) return
+    this.#changes.publish(() => {
+      throw mismatch
+    })
   }
 
   #publishReset(): void {

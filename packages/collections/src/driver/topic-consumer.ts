@@ -104,6 +104,8 @@ export class TopicConsumer<T> implements WorkLoop {
   readonly #wakeAlarm: Alarm
   readonly #storeAlarm: Alarm
   #from: number | undefined
+  /** The replica's `drops` when it was first current. `#from` is no position of a topic that is created later. */
+  #drops: number | undefined
   /** The lease under which the cursor is, or may be, claimed. */
   #lease: Lease | undefined
   #turn: Turn | undefined
@@ -178,6 +180,7 @@ export class TopicConsumer<T> implements WorkLoop {
     let hasWarned = false
     await this.#until(() => {
       if (this.#isClosing || !replica.isOnline) return this.#isClosing
+      if ((this.#drops ??= replica.drops) !== replica.drops) this.#from = undefined
       if (this.#state.hasRoomFor(this.#key)) return this.#state.ownerOf(this.#cursor) === undefined || this.#isOwner()
       if (hasWarned) return false
       hasWarned = true

@@ -1,4 +1,5 @@
 import { type CanonicalValue, type PeerId, showAs } from '@mosaik/core'
+import type { PreparedMerge } from '@mosaik/raft'
 import type { KeyTree } from '../logic/structures/key-tree.ts'
 import { holderOf, type LockRequest, LockTable } from '../logic/structures/lock-table.ts'
 import { asArray } from '../logic/values/argument.ts'
@@ -43,6 +44,16 @@ export class LocksState {
 
   snapshot(): ReadonlyMap<string, readonly LockHolder[]> {
     return new HolderMap(this.table.requests.clone())
+  }
+
+  /** Prepares to tell the holders of tokens below `token` to release their locks. */
+  outdate(token: number): PreparedMerge {
+    const { table } = this
+    const outdated = [...table.requests.values()].filter(({ grant }) => grant !== undefined && grant.token < token && !grant.isOutdated)
+    const commit = (): void => {
+      for (const request of outdated) table.put({ ...request, grant: request.grant && { ...request.grant, isOutdated: true } })
+    }
+    return { isChanged: outdated.length > 0, commit }
   }
 
   sections(): Section[] {

@@ -149,15 +149,14 @@ class Locks {
     const isHigher = token > this.#lastToken
     const isAbsent = this.#shared !== undefined && this.#lastToken === 0
     if (theirs === undefined || !((isHigher && !isAbsent) || merge.isNewToUs(theirs.stamp))) return { isChanged: false, commit: () => {} }
-    const { table } = this.state
-    const outdated = [...table.requests.values()].filter(({ grant }) => grant !== undefined && grant.token < token && !grant.isOutdated)
+    const outdating = this.state.outdate(token)
     const stamp = merge.table.pack(theirs.stamp.session, theirs.stamp.number, 0, true)
     const commit = (): void => {
       if (isHigher) this.tokens.set(LAST_TOKEN, token, stamp)
       if (this.#shared !== undefined) this.#shared.token = Math.max(this.#shared.token, token)
-      for (const request of outdated) table.put({ ...request, grant: request.grant && { ...request.grant, isOutdated: true } })
+      outdating.commit()
     }
-    return { isChanged: isHigher || outdated.length > 0, commit }
+    return { isChanged: isHigher || outdating.isChanged, commit }
   }
 
   get #lastToken(): number {

@@ -1,5 +1,6 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { MergeCoverages, PreparedMerge, Steps } from '@mosaik/raft'
+import type { LocksState } from '../../machines/locks-state.ts'
 import type { Displaced } from '../../types/collection.ts'
 import { addressed, splitAddressed } from './commands.ts'
 import type { Slot } from './slots.ts'
@@ -37,22 +38,26 @@ export function* mergeDatabase(
 ): Steps<PreparedMerge> {
   const { slots } = state
   const incoming = new Map(Array.from(slots.existing.values(), (slot): [Slot, Uint8Array[]] => [slot, []]))
-  let [steps, token] = [0, state.token]
+  let [steps, token] = [0, 0]
   for (const record of records) {
     const { address, rest } = splitAddressed(record)
-    if (address === '') token = Math.max(token, decodeCanonical(rest) as number)
+    if (address === '') token = decodeCanonical(rest) as number
     else if (incoming.get(slots.at(address))?.push(rest) === undefined) incoming.set(slots.at(address), [rest])
     if (++steps % STEP === 0) yield
   }
   const merges = new Map<Slot, PreparedMerge>()
+  const outdating: PreparedMerge[] = []
   for (const [slot, own] of incoming) {
     const prepared = yield* slot.machine.merging.merge(own, coverages)
+    // The other side may have granted these locks up to its last token, and then dropped them.
+    if (slot.kind === 'locks' && own.length === 0) outdating.push((slot.machine.state as LocksState).outdate(token))
     if (slot.exists || prepared.isChanged) merges.set(slot, prepared)
     if (++steps % STEP === 0 || slot.machine.size > STEP || own.length > 0) yield
   }
   const commit = (): void => {
     const displaced: (() => Displaced)[] = []
-    state.token = token
+    state.token = Math.max(state.token, token)
+    for (const each of outdating) each.commit()
     for (const [slot, prepared] of merges) {
       const ours = slots.existing.get(slot.identity) ?? slot
       if (ours !== slot) {
@@ -76,10 +81,11 @@ export function* mergeDatabase(
     }
     committed(displaced)
   }
-  return { isChanged: token > state.token || merges.values().some(({ isChanged }) => isChanged), commit }
+  return { isChanged: token > state.token || [...merges.values(), ...outdating].some(({ isChanged }) => isChanged), commit }
 }
 
-/** The records also show what is not an entry, such as a schedule or a consumer's position. */
-function isEmpty({ machine }: Slot): boolean {
-  return machine.size === 0 && machine.use === undefined && Iterator.from(machine.merging.records()).next().done === true
+/** The records also show what is not an entry, such as a schedule or a consumer's position. The database keeps the last token of Locks. */
+function isEmpty({ machine, kind }: Slot): boolean {
+  if (machine.size > 0 || machine.use !== undefined) return false
+  return kind === 'locks' || Iterator.from(machine.merging.records()).next().done === true
 }

@@ -105,7 +105,7 @@ export class DatabaseState implements SharedState {
   }
 
   drop(slot: Slot): void {
-    if (this.#coverage !== undefined) slot.machine.coverAll(this.#session, this.#number, this.#coverage)
+    slot.machine.beforeDrop(this.#session, this.#number, this.#coverage)
     slot.droppedAt = this.context.index
     this.empty(slot, this.context.index)
   }

@@ -106,6 +106,12 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     this.#look(text, this.#entries.scope.context.index)
   }
 
+  /** An entry that is dropped before its lease has ended stays removed. */
+  dropping(): void {
+    for (const owned of [this.#held, this.#lost])
+      for (const [text, { lease }] of owned) if (this.#entries.leased.leaseOf(text) === lease) owned.delete(text)
+  }
+
   replaced(): void {
     this.#replacements++
   }

@@ -53,7 +53,7 @@ export class Stamper {
   /** See `CollectionCommand.ordinal`. */
   ordinal = 0
 
-  begin(session: string, number: number, coverage: Coverage, ordinal: number = 0): void {
+  begin(session: string, number: number, coverage: Coverage | undefined, ordinal: number = 0): void {
     this.ordinal = ordinal
     this.#coverage = coverage
     this.#session = session

@@ -1,0 +1,142 @@
+import { expect, it } from 'vitest'
+import { defineLocks, defineMap, defineTopic, defineVec, defineWorkQueue } from '../../src/index.ts'
+import { failure, inWorld, names } from './kit.ts'
+
+const [Orders, Locks, Events] = [defineMap('orders'), defineLocks('locks'), defineTopic('events')]
+const Jobs = defineWorkQueue('jobs', {}, { concurrency: 1 })
+const NO_FORK = { consensus: { recoveryTimeout: '5m' } }
+
+async function expectLimit(world, db) {
+  const producer = db.writer(defineWorkQueue('jobs'))
+  await Promise.all([producer.add(1), producer.add(2), world.sleep(1_000)])
+  expect(producer.counts).toMatchObject({ active: 1, waiting: 1 })
+}
+
+it(
+  'a queue gets its limits when a collection of another kind has made way',
+  inWorld(async (world) => {
+    const db = await world.database()
+    await db.writer(defineMap('jobs')).insert(1, 1)
+    const jobs = db.writer(Jobs)
+    await expect(jobs.add(0)).rejects.toMatchObject(failure('ERR_MACHINE_MISMATCH'))
+    await db.drop(Jobs)
+    jobs.work(() => world.sleep(5_000), { concurrency: 5 })
+    await expectLimit(world, db)
+    expect(world.warnings).toEqual([])
+  }),
+)
+
+it.each(['ends', 'continues'])('a queue keeps its limits if the side that %s has dropped it', (side) =>
+  inWorld(async (world) => {
+    const [a, , c] = await world.three()
+    const [working, dropping] = side === 'ends' ? [a, c] : [c, a]
+    working.writer(Jobs).work(() => world.sleep(5_000), { concurrency: 5 })
+    await world.sleep(1_000)
+    const merge = await world.fork(c, a)
+    await world.sleep(15_000)
+    await dropping.drop(Jobs)
+    await merge()
+    await world.sleep(5_000)
+    await expectLimit(world, a)
+  })(),
+)
+
+it(
+  'a handle does not restore a limit that another definition has lifted',
+  inWorld(async (world) => {
+    const db = await world.database()
+    const older = db.writer(Jobs)
+    db.writer(defineWorkQueue('jobs', {}, { concurrency: Infinity })).work(() => world.sleep(5_000), { concurrency: 5 })
+    await world.sleep(1_000)
+    await Promise.all([older.add(1), older.add(2), world.sleep(1_000)])
+    expect(older.counts.active).toBe(2)
+  }),
+)
+
+it(
+  'a leased entry stays dropped, although its owner was cut off and has lost the lease since',
+  inWorld(async (world) => {
+    const [a, b] = await world.three(NO_FORK)
+    await b.writer(Orders).insert('mine', 1, { lease: true })
+    const heal = world.partition(world.nodeOf(b))
+    await a.drop(Orders)
+    await world.sleep(20_000)
+    heal()
+    await world.sleep(30_000)
+    expect([b.isOnline, names(a)]).toEqual([true, []])
+  }),
+)
+
+it(
+  'a consumer that has missed a drop reads the new topic from its start',
+  inWorld(async (world) => {
+    const [a, b] = await world.three(NO_FORK)
+    const [events, seen] = [b.writer(Events), []]
+    await events.append('old')
+    events.consume('audit', ({ value }) => void seen.push(value), { from: 1 })
+    await world.sleep(1_000)
+    const heal = world.partition(world.nodeOf(b))
+    await world.sleep(20_000)
+    await a.drop(Events)
+    for (const value of ['x', 'y']) await a.writer(Events).append(value)
+    heal()
+    await world.wait(() => seen.includes('y'))
+    expect(seen).toEqual(['x', 'y'])
+  }),
+)
+
+it(
+  "a topic's read ends if the other side of a fork has dropped the topic",
+  inWorld(async (world) => {
+    const [a, , c] = await world.three()
+    await c.writer(Events).append('old')
+    const entries = c.reader(Events).read()[Symbol.asyncIterator]()
+    await entries.next()
+    const merge = await world.fork(c, a)
+    await a.drop(Events)
+    for (const value of ['x', 'y']) await a.writer(Events).append(value)
+    await merge()
+    await expect(entries.next()).rejects.toMatchObject(failure('ERR_SUPERSEDED'))
+  }),
+)
+
+it(
+  'idle Locks give way in a merge to the collection that has replaced them',
+  inWorld(async (world) => {
+    const [a, , c] = await world.three()
+    await (await c.writer(Locks).acquire('x')).release()
+    const merge = await world.fork(c, a)
+    await c.drop(Locks)
+    await c.writer(defineVec('locks')).pushBack(1)
+    await merge()
+    expect(a.list()).toMatchObject([{ kind: 'vec', entries: 1 }])
+  }),
+)
+
+it(
+  'a holder learns of a higher token, although the other side of a fork has dropped its Locks',
+  inWorld(async (world) => {
+    const [a, , c] = await world.three()
+    const held = await a.writer(Locks).acquire('x')
+    await world.sleep(1_000)
+    const merge = await world.fork(c, a)
+    await (await c.writer(Locks).acquire('x', { timeout: '2m' })).release()
+    await c.drop(Locks)
+    expect(held.signal.aborted).toBe(false)
+    await merge()
+    await world.sleep(1_000)
+    expect(held.signal.reason).toMatchObject(failure('ERR_LEASE_LOST'))
+  }),
+)
+
+it.each(['before', 'after'])('waits for a change fail if another kind takes the name %s they begin', (when) =>
+  inWorld(async (world) => {
+    const db = await world.database()
+    const take = () => db.writer(defineVec('orders')).pushBack(1)
+    if (when === 'before') await take()
+    const orders = db.reader(Orders)
+    const waits = Promise.allSettled([orders.when.updated(), orders.changes()[Symbol.asyncIterator]().next()])
+    if (when === 'after') await take()
+    expect(await waits).toMatchObject(Array(2).fill({ reason: failure('ERR_MACHINE_MISMATCH') }))
+  })(),
+)
