@@ -99,7 +99,7 @@ export function errorOf(member: PeerId, { code, name, detail = name }: CloseReas
     case GroupCloseReasons.InvalidProof.code:
       return new MosaikError(
         'ERR_NOT_ALLOWED',
-        'the given key is not the key of this group; give the secret that its members pass to groupKey()',
+        'the given key is not the key of this group; give the secret of its members, as they pass it to groupKey() or to a database',
       )
     case GroupCloseReasons.NotAllowed.code:
       return new MosaikError('ERR_NOT_ALLOWED', `the group requires a ticket that this node lacks: ${detail}`)

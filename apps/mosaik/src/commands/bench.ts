@@ -9,7 +9,7 @@ import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, formatLatency, plural } from '../terminal/units.ts'
-import { databaseFlag } from './actions.ts'
+import { databaseFlag, groupFlag } from './actions.ts'
 import { BENCH, CONCURRENT_WRITES, measureStream, measureWrites } from './measure.ts'
 
 const WHAT = ['stream', 'write'] as const
@@ -20,6 +20,7 @@ interface BenchFlags {
   readonly seconds: number
   readonly size: number
   readonly database?: string
+  readonly group?: string
   readonly collectionSecret?: string
 }
 
@@ -34,6 +35,7 @@ export const bench: ProgramCommand<BenchFlags> = {
     new Option('--size <bytes>', 'size of a stream item').argParser(wholeNumber(1)).default(1_024),
     new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
     databaseFlag(),
+    groupFlag(),
   ],
   async main(run) {
     using client = await connectToNetwork(run, 'acting')
@@ -89,7 +91,7 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
     )
   if (!hasAdapter(kind))
     throw new MosaikError('ERR_INVALID_OPTION', `bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
-  const found = findCollection({ name, kind, secret, group: undefined }, candidates)
+  const found = findCollection({ name, kind, secret, group: options.group }, candidates)
   const handle = await openFound(client, found, { secret, signal, isLive: true })
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })

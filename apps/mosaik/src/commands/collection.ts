@@ -80,9 +80,10 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
       const found = await locateCollection(client, { name, kind, secret, group, database }, run.signal)
       if (run.options.stale === true) return await exportStale(run, client, found, secret)
       // A copy of single keys has no timers, so `ttl` needs the whole collection.
-      const keys = ['get', 'set', 'delete', 'clear', 'expire'].includes(action)
-        ? (action === 'set' ? words.slice(0, 1) : words).flatMap(possibleKeys)
-        : undefined
+      const keys =
+        (kind === 'map' || kind === 'set') && ['get', 'set', 'delete', 'clear', 'expire'].includes(action)
+          ? (action === 'set' ? words.slice(0, 1) : words).flatMap(possibleKeys)
+          : undefined
       const handle = await openFound(client, found, { secret, signal: run.signal, isLive: action === 'watch', keys })
       using _outages = reportLeaderless(run, client, handle)
       const open: ActionContext = {

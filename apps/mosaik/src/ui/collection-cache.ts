@@ -40,6 +40,7 @@ const LINGER_MS = 20_000
 
 interface CacheEntry {
   readonly opening: Promise<CachedCollection>
+  opened?: CachedCollection
   users: number
   /** Cancels the timer that would close the collection for being unused. */
   keep: () => void
@@ -49,6 +50,16 @@ interface CacheEntry {
 export function withAdapter({ kind, handle }: CachedCollection): OpenCollection {
   if (!hasAdapter(kind)) throw new MosaikError('ERR_INVALID_OPTION', `a collection of the kind ${kind} has no entries to list or edit`)
   return { kind, handle, adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Handle> }
+}
+
+/** Whether a database has dropped the handle's collection, and now has one of another kind or capacity under its name. */
+function isReplaced(handle: Handle | undefined): boolean {
+  try {
+    handle?.snapshot()
+    return false
+  } catch (error) {
+    return MosaikError.is(error, 'ERR_MACHINE_MISMATCH')
+  }
 }
 
 export function createCollectionCache({ clock, open }: CollectionCacheOptions): CollectionCache {
@@ -70,7 +81,8 @@ export function createCollectionCache({ clock, open }: CollectionCacheOptions): 
   }
   const take = (group: string): CacheEntry => {
     const known = lent.get(group)
-    if (known !== undefined) return known
+    if (known !== undefined && !isReplaced(known.opened?.handle)) return known
+    if (known !== undefined) void close(group, known)
     if (lent.size >= MAX_OPEN) {
       const unused = [...lent].find(([, { users }]) => users === 0)
       if (unused === undefined)
@@ -91,7 +103,7 @@ export function createCollectionCache({ clock, open }: CollectionCacheOptions): 
         if (--taken.users === 0 && lent.get(group) === taken) taken.keep = clock.after(LINGER_MS, () => void close(group, taken))
       }
       try {
-        return { collection: await taken.opening, [Symbol.dispose]: release }
+        return { collection: (taken.opened = await taken.opening), [Symbol.dispose]: release }
       } catch (error) {
         if (lent.get(group) === taken) lent.delete(group)
         throw error

@@ -7,6 +7,8 @@ import { defineMap, defineTopic, defineVec, defineWorkQueue } from '@mosaik/node
 import { expect, it } from 'vitest'
 import { release } from '../../../../packages/raft/test/releases/released.ts'
 import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
+import { withMonitor } from '../../src/connect.ts'
+import { joinDatabase } from '../../src/data/collections/open.ts'
 import { createCollectionCache } from '../../src/ui/collection-cache.ts'
 import { simulate } from '../commands/simulated.ts'
 import { inWorld } from './rig.ts'
@@ -80,7 +82,9 @@ it('moves a backup of release 0.5.1 into a database that has nothing open, and b
   ]
   const [saved, content] = await inWorld(async ({ node, save, restore }) => {
     const db = (await node()).database('shop')
-    await db.writer(defineVec('mails')).pushBack(1)
+    const list = db.writer(defineVec('mails'))
+    await list.pushBack(1)
+    await list.close()
     await expect(restore(file)).rejects.toThrow('give --database')
     await expect(restore(file, { database: 'shop' })).rejects.toThrow('with the kind vec')
     await db.drop('mails')
@@ -151,7 +155,7 @@ it('a filter must say whether it means a database or the collection of the same 
     await Promise.all([jobs.add(1), orders.insert(1, 1)])
     const saved = async (filter) => (await save(filter)).collections.map(({ name }) => name).join()
     for (const filter of [{ only: ['orders'] }, { exclude: ['orders'] }]) await expect(saved(filter)).rejects.toThrow('names both')
-    expect([await saved({ only: ['orders/'] }), await saved({ only: ['/orders'] })]).toEqual(['jobs,orders', 'orders'])
+    expect([await saved({ only: ['orders/'] }), await saved({ only: ['/orders'] })]).toEqual(['jobs,orders,events', 'orders'])
   }))
 
 it('filters know secret names, and a database that they leave out need not be readable', () =>
@@ -220,4 +224,65 @@ it('the live page leaves a database with its last collection', () =>
       online.push(database.isOnline)
     }
     expect(online).toEqual([true, false])
+  }))
+
+it('a failure to open one collection leaves the database open for the others', () =>
+  inWorld(async ({ world, node }) => {
+    const [ann, page] = [await node(), await node()]
+    const db = ann.database('shop')
+    await db.ready()
+    using client = withMonitor(page)
+    const join = () =>
+      joinDatabase(client, { id: uniqueId('shop'), name: 'shop', group: db.group.id }, undefined, new AbortController().signal)
+    const orders = (await join()).reader(Orders)
+    world.partition([ann])
+    await orders.when.offline()
+    await expect(join()).rejects.toMatchObject({ code: 'ERR_OFFLINE' })
+    world.heal()
+    await orders.when.reaches(await db.writer(Orders).insert(1, 1))
+    expect(orders.size).toBe(1)
+  }))
+
+it('the live page opens a collection again when another kind has taken its name', () =>
+  inWorld(async ({ world, node }) => {
+    const db = (await node()).database('shop')
+    let define = defineMap
+    const cache = createCollectionCache({ clock: world.clock, open: async () => ({ handle: db.reader(define('x')) }) })
+    using _before = await cache.acquire('shop-x')
+    await db.writer((define = defineVec)('x')).pushBack(1)
+    using after = await cache.acquire('shop-x')
+    expect([...after.collection.handle]).toEqual([1])
+  }))
+
+it('a command guesses the type of a value from the entries behind a large one', () =>
+  simulate(async ({ node, mosaik }) => {
+    const db = (await node('ann')).database('shop')
+    const [mixed, texts] = [db.writer(defineMap('mixed')), db.writer(defineMap('texts'))]
+    await Promise.all([mixed.extend(Object.entries({ a: 'a'.repeat(3e5), b: [1, 'b'.repeat(2e3)] })), texts.insert('a', 'a'.repeat(2e3))])
+    for (const name of ['mixed', 'texts']) await mosaik(`map ${name} set k 7`)
+    expect([mixed.get('k'), texts.get('k')]).toEqual([7, '7'])
+  }))
+
+it('bench write takes the flag that chooses between two versions', () =>
+  simulate(async ({ node, mosaik }) => {
+    const db = (await node('ann')).database('shop')
+    for (const definition of [Orders, defineMap('orders')]) await db.writer(definition).insert(1, 1)
+    const [flag] = await mosaik('bench write orders --seconds 1').catch(({ message }) => /--group \w+/.exec(message))
+    expect((await mosaik(`bench write orders --seconds 1 ${flag}`))[0].perSecond).toBeGreaterThan(0)
+  }))
+
+it('a command that writes moves on when its member is cut off from the others', () =>
+  inWorld(async ({ world, node }) => {
+    const members = []
+    while (members.length < 3) members.push(await world.node('shop', { replicas: 3 }))
+    const [first, second] = members.map((each) => each.database('shop'))
+    await first.writer(Orders).insert(0, 0)
+    const [client, [ann, bob, eve]] = [await node(), members]
+    await client.discovery.catalog.until(({ size }) => size === 3)
+    const asking = { member: ann.local.id, group: first.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
+    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, [bob.local.id]).open('shop', { name: 'orders' })
+    world.partition([ann], [bob, eve])
+    await first.reader(Orders).when.offline()
+    await remote.writer(Orders).insert(1, 1)
+    expect(second.reader(Orders).get(1)).toBe(1)
   }))

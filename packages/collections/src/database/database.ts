@@ -1,5 +1,5 @@
 import { check, explained, closedError, showAs, uniqueId, waitNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
-import type { CallOptions, Groups } from '@mosaik/raft'
+import type { CallOptions, Groups, SnapshotItem } from '@mosaik/raft'
 import { checkName, partsOf, storeIdOf } from '../definition.ts'
 import { machineDetailsOf } from '../driver/details.ts'
 import { replicaInit } from '../driver/group-replica.ts'
@@ -15,7 +15,7 @@ import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
 import { Hosting } from './hosting.ts'
 import { DatabaseMachine } from './machine/machine.ts'
-import { addressText, identityOf, type Slot } from './machine/slots.ts'
+import { addressText, type CollectionAddress, identityOf, type Slot } from './machine/slots.ts'
 import { addressOfDefinition, DATABASE, databaseIdOf, joinOptionsOf } from './options.ts'
 import { LeaseKeeper } from '../driver/lease-keeper.ts'
 import { namesakeWarner } from './namesakes.ts'
@@ -32,6 +32,22 @@ export async function holdDatabase(database: Database): Promise<AsyncDisposable 
   const lease = keeper.take()
   await lease.ready()
   return { signal: lease.signal, [Symbol.asyncDispose]: async () => await keeper.close(closedError('the hold')) }
+}
+
+/** A collection as this node's replica has it. `now` is the replicated time, ms. */
+export interface StoredCollection extends CollectionAddress {
+  readonly size: number
+  readonly now: number
+  items(): Iterable<SnapshotItem>
+}
+
+/** Returns the collection with this name and version, if it exists. */
+export function storedCollection(database: Database, name: string, version: number | undefined): StoredCollection | undefined {
+  const { slots, time } = NodeDatabase.replicaOf(database as NodeDatabase).state
+  const slot = slots.existing.get(identityOf(name, version))
+  if (slot === undefined) return undefined
+  const { kind, capacity, machine } = slot
+  return { name, version, kind, capacity, size: machine.size, now: time.now, items: () => machine.source().items() }
 }
 
 export class NodeDatabase extends OpenHandles implements Database {
@@ -96,6 +112,7 @@ export class NodeDatabase extends OpenHandles implements Database {
         .sort((a, b) => b.bytes - a.bytes)
         .slice(0, limit)
         .map(({ slot }) => this.#describe(slot))
+    const writes = (): number => this.#slots().reduce((sum, slot) => sum + slot.machine.writes, 0)
     const { size, bytes } = machine
     return {
       id: uniqueId(name),
@@ -103,7 +120,9 @@ export class NodeDatabase extends OpenHandles implements Database {
       group: group.id,
       size,
       bytes,
-      writes: this.#slots().reduce((sum, slot) => sum + slot.machine.writes, 0),
+      get writes() {
+        return writes()
+      },
       version,
       isOnline,
       ...(displaced && { displaced }),

@@ -11,7 +11,10 @@ import { databaseSource } from './machine/snapshot.ts'
 import type { DatabaseReplica } from './replicas.ts'
 
 /** The first entries come with those of `keys`, so that the command line can guess types and suggest keys. */
-const SAMPLE = { entries: 100, bytes: 256 * 1024 }
+const SAMPLE = { entries: 100, valueBytes: 1_024 }
+/** What a sample has instead of a larger value: empty text for text, and otherwise null. */
+const [NO_TEXT, NO_VALUE] = [canonical(''), canonical(null)]
+const TEXT_TYPE = 3
 
 /** Selects a part of a database. docs/protocol/database.md describes the response. */
 export interface Selection {
@@ -54,11 +57,9 @@ async function execute(database: DatabaseReplica, bytes: Uint8Array): Promise<Co
 
 function withKeys(source: SnapshotSource, keys: readonly unknown[]): SnapshotSource {
   const found = new Map<string, SnapshotItem>()
-  let bytes = 0
-  for (const item of source.items()) {
-    if ((item[0][0] as number) >= FIRST_SECTION || found.size === SAMPLE.entries || bytes > SAMPLE.bytes) break
-    found.set(latin1(item[0]), item)
-    bytes += item[1].length
+  for (const [key, value] of source.items()) {
+    if ((key[0] as number) >= FIRST_SECTION || found.size === SAMPLE.entries) break
+    found.set(latin1(key), [key, value.length <= SAMPLE.valueBytes ? value : (value[0] as number) >> 5 === TEXT_TYPE ? NO_TEXT : NO_VALUE])
   }
   for (const key of keys.flatMap((each) => tryKeyText(each as CanonicalValue) ?? []).map(bytesOfKeyText)) {
     const [item] = source.items(key)

@@ -133,8 +133,7 @@ export class RemoteDatabase {
     { codecs }: DatabaseMachine,
     options: CallOptions | undefined,
   ): Promise<unknown> {
-    const { items } = await this.#send(canonical({ command }), options?.signal)
-    const response = decodeCanonical(items.subarray(LENGTHS_BYTES)) as CommandResponse
+    const response = await this.#send(canonical({ command }), options?.signal)
     if ('code' in response) {
       if (response.code === 'ERR_CLOSED') throw unknownOutcome(new Error('the member that took it has closed the database'))
       throw new MosaikError(response.code, response.message)
@@ -147,12 +146,12 @@ export class RemoteDatabase {
   }
 
   /** Sends a write. It tries the next member only if the last one has certainly not run it. */
-  async #send(question: Uint8Array, signal: AbortSignal | undefined): Promise<GroupStateCopy> {
+  async #send(question: Uint8Array, signal: AbortSignal | undefined): Promise<CommandResponse> {
     const { group, key } = this.#options
     for (let left = this.#members.length - 1; ; left--) {
       signal?.throwIfAborted()
       try {
-        return await readGroupState(this.#endpoint, {
+        const { items } = await readGroupState(this.#endpoint, {
           member: this.#members[0] as PeerId,
           group,
           key,
@@ -160,12 +159,14 @@ export class RemoteDatabase {
           question,
           ...(signal && { signal }),
         })
+        const response = decodeCanonical(items.subarray(LENGTHS_BYTES)) as CommandResponse
+        if (left === 0 || !('code' in response) || response.code !== 'ERR_OFFLINE') return response
       } catch (cause) {
         signal?.throwIfAborted()
         if (!UNSENT.some((code) => MosaikError.is(cause, code))) throw unknownOutcome(cause as Error)
         if (left === 0) throw cause
-        this.#members.push(this.#members.shift() as PeerId)
       }
+      this.#members.push(this.#members.shift() as PeerId)
     }
   }
 

@@ -7,7 +7,7 @@
  *
  * @module
  */
-export { holdDatabase } from '../database/database.ts'
+export { holdDatabase, storedCollection } from '../database/database.ts'
 export { databaseKeyOf } from '../database/options.ts'
 export { type CopiedCollection, RemoteDatabase } from '../database/remote.ts'
 export { CHARGED_BYTES } from '../logic/map/bounds.ts'

@@ -4,12 +4,12 @@ import { type Collection, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { referenceOf } from '../../monitor/collections.ts'
-import { restoreTargetOf, type TargetOptions } from './targets.ts'
+import { RestoreTargets, type TargetOptions } from './targets.ts'
 import { formatCount, plural } from '../../terminal/units.ts'
-import { type CollectionCopy, copyCollection } from '../collections/copy.ts'
+import type { CollectionCopy } from '../collections/copy.ts'
 import { decodeItem, pack, type StoredItem, unpack } from '../collections/items.ts'
 import { type CollectionKindName, hasAdapter, KIND_ADAPTERS } from '../collections/kinds.ts'
-import { joinDatabase, openFound } from '../collections/open.ts'
+import { openFound } from '../collections/open.ts'
 import {
   countDifferences,
   type Differences,
@@ -30,6 +30,11 @@ export interface RestoreOptions extends TargetOptions {
   /** Gets the collections of a target database that have entries and are not restored. */
   readonly onOthers?: (names: readonly string[]) => void
   readonly onRestored: (saved: SavedCollection, result: RestoreResult) => void
+}
+
+/** One run of a restore. */
+interface Restore extends RestoreOptions {
+  readonly targets: RestoreTargets
 }
 
 export interface RestoreResult extends Differences {
@@ -73,22 +78,19 @@ export async function restoreCollections(
   collections: readonly SavedCollection[],
   given: RestoreOptions,
 ): Promise<void> {
-  let options = given
+  let options: Restore = { ...given, targets: new RestoreTargets(client, given) }
   const overview = await refreshGroups(client, options.signal)
-  const targets: (readonly [SavedCollection, CollectionState, secret: string | undefined])[] = []
+  const targets: (readonly [SavedCollection, CollectionState])[] = []
   const taken = new Set<string>()
   const failures: Failure[] = []
   for (const saved of collections) {
     try {
-      const target = await restoreTargetOf(client, saved, collections, overview, options)
+      const target = await options.targets.find(saved, collections, overview)
       if (taken.has(referenceOf(target)))
         throw new MosaikError('ERR_NOT_ALLOWED', 'another collection of the file has the same target; restore only one')
       taken.add(referenceOf(target))
-      targets.push([
-        saved,
-        target,
-        hasEntries(saved) ? (await compare(client, saved, target, options)).secret : await checkWhole(client, target, options),
-      ])
+      await (hasEntries(saved) ? compare(saved, target, options) : checkWhole(target, options))
+      targets.push([saved, target])
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
@@ -100,9 +102,9 @@ export async function restoreCollections(
     throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
   }
   await using holds = new AsyncDisposableStack()
-  for (const [, { database, group }, secret] of new Map(targets.map((each) => [each[1].group, each])).values()) {
-    if (database === undefined) continue
-    const joined = await joinDatabase(client, { ...database, group }, secret, options.signal)
+  for (const [group, any] of new Map(targets.map(([, target]) => [target.group, target]))) {
+    if (any.database === undefined) continue
+    const { database: joined } = await options.targets.joined(any)
     const hold = holds.use(await abortable(holdDatabase(joined), options.signal))
     options = { ...options, signal: AbortSignal.any([options.signal, hold.signal]) }
     const restored = new Set(
@@ -133,12 +135,11 @@ export async function restoreCollections(
  * replaced. Also rejects if the restore would change a non-empty collection and the user has not passed `--replace`.
  */
 async function compare(
-  client: NetworkClient,
   { kind, items: wanted, entries, extra }: SavedEntries,
   target: CollectionState,
-  { replace, secrets, signal }: RestoreOptions,
+  { replace, targets, signal }: Restore,
 ): Promise<Replacement & Differences & { readonly secret: string | undefined }> {
-  const copy = await copyCollection(client, target, { secrets, stale: false, signal })
+  const copy = await targets.copy(target, signal)
   const replacement = { kind, current: copy.items, wanted, lifetimes: lifetimesOf(extra), expiring: lifetimesOf(copy.extra) }
   const obstacle = whyNotReplaceable(replacement, entries, target.definition.options.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', obstacle)
@@ -159,21 +160,16 @@ async function compare(
  * Restores one collection from the backup. The restore as a whole begins by comparing all collections with the backup,
  * but that may have been minutes ago. So this function first compares its collection again.
  */
-async function restoreOne(
-  client: NetworkClient,
-  saved: SavedEntries,
-  target: CollectionState,
-  options: RestoreOptions,
-): Promise<RestoreResult> {
-  const { secrets, signal } = options
-  const { written, removed, secret, ...replacement } = await compare(client, saved, target, options)
+async function restoreOne(client: NetworkClient, saved: SavedEntries, target: CollectionState, options: Restore): Promise<RestoreResult> {
+  const { targets, signal } = options
+  const { written, removed, secret, ...replacement } = await compare(saved, target, options)
   const result = { written, removed, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if (written + removed === 0) return result
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
   await using handle = await openFound(client, target, { secret, types, signal, isLive: true })
   const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
   await replaceEntries(handle, replacement, { signal, onProgress })
-  const copy = await copyCollection(client, target, { secrets, stale: false, signal })
+  const copy = await targets.copy(target, signal)
   const left = countDifferences({ ...replacement, current: copy.items })
   const differing = left.written + left.removed
   if (differing > 0 && (await isRefused(handle, copy, replacement, signal))) throw refusedError(left.written)
@@ -184,13 +180,13 @@ async function restoreOne(
  * Checks that a WorkQueue or Topic can be read, and that it is empty unless the user has passed `--replace`. Schedules
  * and cursors do not count, since a program creates them when it starts. Returns the secret that opens the collection.
  */
-async function checkWhole(client: NetworkClient, target: CollectionState, options: RestoreOptions): Promise<string | undefined> {
+async function checkWhole(target: CollectionState, options: Restore): Promise<string | undefined> {
   if (!options.replace && target.size > 0)
     throw new MosaikError(
       'ERR_NOT_ALLOWED',
       `the collection already has ${plural(target.size, 'entry', 'entries')}; give --replace to remove them`,
     )
-  return (await copyCollection(client, target, { secrets: options.secrets, stale: false, signal: options.signal })).secret
+  return (await options.targets.copy(target, options.signal)).secret
 }
 
 /** Restores a WorkQueue or Topic. Without `--replace`, a queue keeps the schedules that are not in the file. */
@@ -198,15 +194,15 @@ async function restoreWhole(
   client: NetworkClient,
   saved: SavedCollection,
   { group, database }: CollectionState,
-  options: RestoreOptions,
+  options: Restore,
 ): Promise<RestoreResult> {
   // Look again, since the program may have written to the collection while other collections were restored.
   const target =
     database !== undefined
-      ? await restoreTargetOf(client, saved, [saved], client.monitor.overview.value, options)
+      ? await options.targets.find(saved, [saved], client.monitor.overview.value)
       : (await refreshGroups(client, options.signal)).collections.find((each) => each.group === group)
   if (target === undefined) throw new MosaikError('ERR_NOT_FOUND', 'no program has the collection open any more')
-  const secret = await checkWhole(client, target, options)
+  const secret = await checkWhole(target, options)
   await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(itemsToRestore(saved), 'written')) {
@@ -216,8 +212,8 @@ async function restoreWhole(
     options.onProgress(collectionTitle(saved), Math.min((done += batch.length), saved.entries), saved.entries)
   }
   if (isFirst) await handle.restoreItems([], true) // the file has no items, so the collection is only emptied
-  const { secrets, signal } = options
-  const copy = await copyCollection(client, target, { secrets, stale: false, signal })
+  const { targets, signal } = options
+  const copy = await targets.copy(target, signal)
   if (copy.lineage === handle.version.lineage) {
     await handle.when.reaches({ lineage: copy.lineage, index: copy.index }, { signal })
     assertRestored(saved, copy, handle)
@@ -246,6 +242,7 @@ async function isRefused(
 }
 
 function hasOtherOptions(saved: SavedCollection, target: CollectionState): boolean {
+  if (saved.kind === 'priority-queue' && target.definition.options.capacity !== saved.definition.options.capacity) return true
   return target.group !== saved.group && target.database?.id === saved.database?.id
 }
 

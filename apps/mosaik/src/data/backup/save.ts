@@ -1,7 +1,9 @@
+import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { unreportedCount } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, stateIn } from '../collections/copy.ts'
+import { isCalled } from '../collections/find.ts'
 import { splitSnapshot } from '../collections/sections.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedKind } from './file.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select } from './selection.ts'
@@ -25,8 +27,8 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   const reported = overview.collections.filter(({ kind, database }) => isSavedKind(kind) && database === undefined)
   const copies = await copyDatabases(client, overview, options, missing)
   const candidates = [...reported, ...copies.keys(), ...unreported(overview)]
-  const databases = overview.databases.flatMap((each) => [each, ...overview.collections.filter(({ group }) => group === each.group)])
-  const selected = new Set(select<Candidate>([...candidates, ...databases], options))
+  const databases = overview.databases.flatMap((each) => [each, ...savedIn(each, overview)])
+  const selected = selectOrExplain([...candidates, ...databases], options, missing)
   for (const candidate of candidates.filter((each) => selected.has(each)) as (CollectionState | Candidate)[]) {
     const title = collectionTitle(candidate)
     if (!('replicas' in candidate)) {
@@ -66,6 +68,24 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   return { createdAt, collections, missing }
 }
 
+/** A name that matches nothing may be that of a collection in one of the `unreadable` databases. */
+function selectOrExplain(candidates: readonly Candidate[], filter: CollectionFilter, [unreadable]: readonly Failure[]): Set<Candidate> {
+  try {
+    return new Set(select(candidates, filter))
+  } catch (cause) {
+    if (unreadable === undefined || !MosaikError.is(cause, 'ERR_NOT_FOUND')) throw cause
+    const { title, reason } = unreadable
+    throw new MosaikError('ERR_NOT_FOUND', `--only: a collection was not found, and the ${title} could not be searched: ${reason}`, {
+      cause,
+    })
+  }
+}
+
+/** Returns the reported collections of a database whose kinds a backup saves. */
+function savedIn(database: CollectionState, { collections }: Overview): CollectionState[] {
+  return collections.filter(({ group, kind }) => group === database.group && isSavedKind(kind))
+}
+
 /** Copies each database that may hold a selected collection. Adds those that cannot be read to `missing`. */
 async function copyDatabases(
   client: NetworkClient,
@@ -76,7 +96,7 @@ async function copyDatabases(
   const { only, exclude, signal, onProgress } = options
   const copies = new Map<CollectionState, CollectionCopy>()
   for (const database of overview.databases) {
-    const reported = overview.collections.filter(({ group }) => group === database.group)
+    const reported = savedIn(database, overview)
     if (exclude.some((word) => matches(database, word))) continue
     const isSelected = only.length === 0 || only.some((word) => [database, ...reported].some((each) => matches(each, word)))
     if (!isSelected && !(await mayHold(client, database, overview, options))) continue
@@ -90,6 +110,12 @@ async function copyDatabases(
       )
       for (const each of collections)
         if (isSavedKind(each.kind)) copies.set(stateIn(database, each), { ...origin, ...splitSnapshot(each.kind, each.items, now) })
+      // A collection that is open but unwritten is saved as empty, so that a restore also takes it back to this version.
+      const existing = new Set(collections.map(({ id }) => id))
+      for (const each of reported.filter(({ id }) => !existing.has(id))) {
+        const name = [each.name ?? [], only, only.map(withoutSlash)].flat().find((word) => isCalled(each, word))
+        if (name !== undefined) copies.set({ ...each, name }, { ...origin, count: 0, items: new Uint8Array() })
+      }
     } catch (error) {
       signal.throwIfAborted()
       missing.push({ title, reason: (error as Error).message })
@@ -98,17 +124,16 @@ async function copyDatabases(
   return copies
 }
 
+function withoutSlash(word: string): string {
+  return word.replace(/^\//, '')
+}
+
 /** Whether `only` may select a collection that the database's reports leave out. */
 async function mayHold(client: NetworkClient, database: CollectionState, overview: Overview, options: SaveOptions): Promise<boolean> {
   const { only, secrets, signal } = options
   if (unreportedCount(database, overview) === 0) return false
   for (const word of only) {
-    const isHeld = await copyDatabase(
-      client,
-      database,
-      { name: word.replace(/^\//, ''), keys: 'none' },
-      { secrets, signal, stale: true },
-    ).then(
+    const isHeld = await copyDatabase(client, database, { name: withoutSlash(word), keys: 'none' }, { secrets, signal, stale: true }).then(
       ({ collections }) => collections.length > 0,
       // A database that cannot be read matters only for a name that is found nowhere else.
       () => ![...overview.collections, ...overview.databases].some((each) => matches(each, word)),

@@ -1,9 +1,13 @@
+import { storedCollection } from '@mosaik/collections/internal'
 import { uniqueId } from '@mosaik/core'
-import { MosaikError } from '@mosaik/node'
+import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { copyDatabase, type CopyOptions, stateIn } from '../collections/copy.ts'
+import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, stateIn } from '../collections/copy.ts'
 import { databasesCalled, isCalled } from '../collections/find.ts'
+import { concatItems } from '../collections/items.ts'
+import { joinDatabase } from '../collections/open.ts'
+import { splitSnapshot } from '../collections/sections.ts'
 import type { SavedCollection } from './file.ts'
 
 export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
@@ -13,50 +17,86 @@ export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
   readonly names?: readonly string[]
 }
 
-/** Finds the collection into which a saved one is restored. In a database, it need not exist yet. */
-export async function restoreTargetOf(
-  client: NetworkClient,
-  saved: SavedCollection,
-  all: readonly SavedCollection[],
-  overview: Overview,
-  options: TargetOptions,
-): Promise<CollectionState> {
-  const own =
-    saved.database &&
-    (saved.database.name !== undefined && uniqueId(saved.database.name) === saved.database.id ? saved.database.name : saved.database.id)
-  const name = options.database ?? own ?? false
-  const target =
-    name === false ? standaloneTarget(saved, all, overview) : await databaseTarget(client, saved, databasesCalled(name, overview), options)
-  if (saved.definition.hasSecret && !target.definition.hasSecret)
-    throw new MosaikError(
-      'ERR_NOT_ALLOWED',
-      `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret`,
-    )
-  return target
+interface Joined {
+  readonly database: Database
+  readonly secret: string | undefined
 }
 
-async function databaseTarget(
-  client: NetworkClient,
-  saved: SavedCollection,
-  databases: readonly CollectionState[],
-  { names = [], secrets, signal }: TargetOptions,
-): Promise<CollectionState> {
-  const refused = (message: string): MosaikError => new MosaikError('ERR_NOT_ALLOWED', message)
-  const database = databases.length === 1 ? databases[0] : databases.find(({ group }) => group === saved.group)
-  if (database === undefined)
-    throw refused(`${databases.length} databases have that name, with different secrets or tickets; give all programs the same`)
-  const name = [saved.name ?? [], names].flat().find((each) => isCalled(saved, each))
-  if (name === undefined)
-    throw refused(
-      'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',
-    )
-  const { id, kind, definition } = saved
-  const { collections } = await copyDatabase(client, database, { name, keys: 'none' }, { secrets, signal, stale: false })
-  const existing = collections.find((each) => each.id === id)
-  if (existing !== undefined && existing.kind !== kind)
-    throw refused(`the database has it with the kind ${existing.kind}; drop that collection first`)
-  const { version, capacity } = definition.options
-  return stateIn(database, existing ?? { id, name, kind, size: 0, version, capacity: kind === 'priority-queue' ? capacity : undefined })
+/** Finds and reads the collections into which a restore writes. It joins a database once, and then reads its own replica. */
+export class RestoreTargets {
+  readonly #client: NetworkClient
+  readonly #options: TargetOptions
+  readonly #joined = new Map<CollectionState['group'], Promise<Joined>>()
+
+  constructor(client: NetworkClient, options: TargetOptions) {
+    this.#client = client
+    this.#options = options
+  }
+
+  /** Finds the target of a saved collection. In a database, it need not exist yet. */
+  async find(saved: SavedCollection, all: readonly SavedCollection[], overview: Overview): Promise<CollectionState> {
+    const own =
+      saved.database &&
+      (saved.database.name !== undefined && uniqueId(saved.database.name) === saved.database.id ? saved.database.name : saved.database.id)
+    const name = this.#options.database ?? own ?? false
+    const target = name === false ? standaloneTarget(saved, all, overview) : await this.#inDatabase(saved, name, overview)
+    if (saved.definition.hasSecret && !target.definition.hasSecret)
+      throw refused(
+        `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret`,
+      )
+    return target
+  }
+
+  /** Returns the current contents of a target. */
+  async copy(target: CollectionState, signal: AbortSignal): Promise<CollectionCopy> {
+    const { name = '', kind, definition } = target
+    if (target.database === undefined) return copyCollection(this.#client, target, { secrets: this.#options.secrets, stale: false, signal })
+    const { database, secret } = await this.joined(target)
+    const stored = storedCollection(database, name, definition.options.version)
+    const items = concatItems([...(stored?.items() ?? [])])
+    return { ...database.version, ...splitSnapshot(kind, items, stored?.now), secret }
+  }
+
+  /** Returns the database of a target that `find` has returned. */
+  joined({ group }: CollectionState): Promise<Joined> {
+    return this.#joined.get(group) as Promise<Joined>
+  }
+
+  async #join(database: CollectionState): Promise<Joined> {
+    const { secrets, signal } = this.#options
+    // The question finds the secret, and fails at once if the database has no majority.
+    const { secret } = await copyDatabase(this.#client, database, { name: '' }, { secrets, signal, stale: false })
+    return { database: await joinDatabase(this.#client, database, secret, signal), secret }
+  }
+
+  async #inDatabase(saved: SavedCollection, databaseName: string, overview: Overview): Promise<CollectionState> {
+    const databases = databasesCalled(databaseName, overview)
+    const database = databases.length === 1 ? databases[0] : databases.find(({ group }) => group === saved.group)
+    if (database === undefined)
+      throw refused(`${databases.length} databases have that name, with different secrets or tickets; give all programs the same`)
+    const name = [saved.name ?? [], this.#options.names ?? []].flat().find((each) => isCalled(saved, each))
+    if (name === undefined)
+      throw refused(
+        'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',
+      )
+    if (!this.#joined.has(database.group)) this.#joined.set(database.group, this.#join(database))
+    const { id, kind } = saved
+    const { version } = saved.definition.options
+    const existing = storedCollection((await this.joined(database)).database, name, version)
+    if (existing !== undefined && existing.kind !== kind)
+      throw refused(`the database has it with the kind ${existing.kind}; drop that collection first`)
+    if (existing !== undefined) return stateIn(database, { ...existing, id })
+    // A program that has the collection open could not use it in another shape.
+    const wanted = overview.collections.find((each) => each.id === id && each.group === database.group) ?? saved
+    if (wanted.kind !== kind)
+      throw refused(`a program has it open with the kind ${wanted.kind}; give that definition another name or version`)
+    const capacity = kind === 'priority-queue' ? wanted.definition.options.capacity : undefined
+    return stateIn(database, { id, name, kind, size: 0, version, capacity })
+  }
+}
+
+function refused(message: string): MosaikError {
+  return new MosaikError('ERR_NOT_ALLOWED', message)
 }
 
 /**

@@ -6,7 +6,7 @@ import type { Collection, Collections, Database, Definition } from '@mosaik/node
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { fromReplica } from './copy.ts'
-import { definitionFor } from './find.ts'
+import { definitionFor, isCalled } from './find.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
@@ -18,6 +18,9 @@ const FETCH_MS = 600_000
 
 /** The database of each handle that `openFound` has opened in one. */
 const homes = new WeakMap<object, Collections>()
+
+/** The databases that `joinDatabase` has returned. A later call that fails leaves them open for their other users. */
+const lent = new WeakSet<Database>()
 
 export function homeOf({ network }: NetworkClient, handle: object): Collections {
   return homes.get(handle) ?? network.collections
@@ -36,7 +39,8 @@ interface Access extends Pick<Run, 'signal'> {
 export async function openFound(client: NetworkClient, found: CollectionState, access: Access): Promise<Collection<unknown>> {
   const { secret, isLive, keys, types, signal } = access
   const { database, name = '' } = found
-  const definition = definitionFor(found, secret, found.name, types)
+  // A report cuts a long name short. The id then stands for it.
+  const definition = definitionFor(found, secret, isCalled(found, name) ? name : undefined, types)
   if (database === undefined) return openCollection(client, definition, access)
   const ask = async (): Promise<Database> => {
     const { copy } = await fromReplica(
@@ -77,7 +81,9 @@ export async function joinDatabase(
     await database.close()
     throw new MosaikError('ERR_NOT_ALLOWED', 'the database has another secret; give it with --collection-secret')
   }
-  await untilOnline(client, database, (within) => database.ready({ signal: within }), signal)
+  const close = async (): Promise<void> => (lent.has(database) ? undefined : await database.close())
+  await untilOnline(client, { group: database.group, close }, (within) => database.ready({ signal: within }), signal)
+  lent.add(database)
   return database
 }
 
