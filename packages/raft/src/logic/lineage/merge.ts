@@ -197,7 +197,8 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
     // - Otherwise the function `outranks` decides.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
-  } else if (bound !== undefined) sendMerge(s, other)
+  } else if (bound !== undefined && claim.took.includes(bound)) releaseBinding(s) // the promised lineage has ended there
+  else if (bound !== undefined) sendMerge(s, other)
   else if (stance === 'takes') {
     const isFresh = echo !== 0 && (echo === merge.round || echo === merge.formerRound)
     if (isFresh && !outranks(own, claim)) appendOwn(s, { kind: 'yield', to: other })
