@@ -24,7 +24,11 @@ const KEPT = {
     1754, // a close reaches its timeout, and the next process starts at once
   ],
   functions: [456], // a process stands still past the timeout of its close
-  operations: Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
+  operations: [
+    ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
+    2783, // four members on disk are split over two leaderless lineages, and the quorum is 3
+    2893, // a lineage has promised to absorb one that a third has absorbed, and its last member closes
+  ],
   releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)

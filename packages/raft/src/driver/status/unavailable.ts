@@ -3,7 +3,14 @@ import { majorityOf, type Voter } from '../../logic/configuration.ts'
 import { explainRefusal } from '../../logic/level.ts'
 import { canBootstrap } from '../../logic/lineage/bootstrap.ts'
 import { voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
-import { isGoneForGood, missingVoters, presentMembers, reachesQuorum, recoveryQuorum } from '../../logic/membership/reachability.ts'
+import {
+  isGoneForGood,
+  mayGatherQuorum,
+  missingVoters,
+  presentMembers,
+  reachesQuorum,
+  recoveryQuorum,
+} from '../../logic/membership/reachability.ts'
 import { countMembers, standingOf, type State } from '../../logic/state.ts'
 
 const NAMED = 4
@@ -78,7 +85,10 @@ function names(voters: readonly Voter[]): string {
 
 /** Describes what happens next if no missing voter returns. */
 function prospects(s: State): string {
-  if (shortfall(s) !== '') return ', so there is no election or recovery'
+  if (shortfall(s) !== '') {
+    const isSplit = voterWaitDeadline(s) === Number.POSITIVE_INFINITY && mayGatherQuorum(s)
+    return `, so there is no election or recovery${isSplit ? '; the other members are in a lineage without a leader, so call recover() in both' : ''}`
+  }
   if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; the voters are electing a leader'
   if (s.options.preference === 'observer') return '; this observer waits for other members to recover the group'
   if (presentMembers(s) < recoveryQuorum(s))

@@ -1,6 +1,6 @@
 import { commitTo } from '../commit.ts'
 import { isUpToDate } from '../election.ts'
-import { isOfOtherLineage, presentMembers, reachesEnoughMembers, recoveryQuorum } from '../membership/reachability.ts'
+import { isOfOtherLineage, mayGatherQuorum, presentMembers, recoveryQuorum } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -34,7 +34,7 @@ export function tickRecovery(s: State): void {
   if (!needsRecovery(s)) return isHalfCopied(s) ? catchUp(s) : resetRecovery(s)
   recovery.since ??= s.now
   // An override that cannot succeed lapses. It would otherwise fork the group in another incident, hours later.
-  recovery.isForced &&= reachesEnoughMembers(s) && isLeaderless(s)
+  recovery.isForced &&= mayGatherQuorum(s) && isLeaderless(s)
   const { electionTimeout } = s.options.timing
   if (recovery.granted !== undefined && s.now - recovery.granted.at >= GRANT_TIMEOUT * electionTimeout) recovery.granted = undefined
   if (recovery.granted !== undefined || s.closing !== undefined || s.installing !== undefined) return

@@ -48,6 +48,11 @@ export function reachesEnoughMembers(s: State): boolean {
   return hasQuorumOf(s, (peer) => !isOfOtherLineage(s, peer))
 }
 
+/** Like `reachesEnoughMembers`, but with the members of other leaderless lineages, which a recovery can bring together. */
+export function mayGatherQuorum(s: State): boolean {
+  return hasQuorumOf(s, (peer) => !isOfLiveLineage(s, peer))
+}
+
 /** Counts the members that could take part in a bootstrap or recovery with this member. */
 export function presentMembers(s: State): number {
   return countMembers(s, (peer) => !isOfOtherLineage(s, peer))
