@@ -23,6 +23,7 @@ const KEPT = {
     1579, // a watch continues on a member that is behind its version
     1754, // a close reaches its timeout, and the next process starts at once
   ],
+  jobs: [2083], // after a fork, the earlier of two runs of a job ends last
   functions: [456], // a process stands still past the timeout of its close
   operations: [
     ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios

@@ -210,7 +210,8 @@ export class StateOracle {
       const last = runs.at(-1)
       const isOrphan =
         last?.attempt === attempt && !members.some(({ endpoint }) => endpoint.id === info.worker) && last.member.endpoint.id === info.worker
-      const since = Math.max(at, Math.min(last?.endedAt ?? 0, last?.member.endedAt ?? 0))
+      // After a fork, the run that ends last may not be the one that started last.
+      const since = Math.max(at, ...runs.map(({ endedAt, member }) => Math.min(endedAt, member.endedAt)))
       // A job that was handed back may go to an earlier worker of the same process, whose lost lease has not ended yet.
       const hasOneLease = interruptions.hasOnlyLiveLeases || last?.member.state === 'killed'
       if (
