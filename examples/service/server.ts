@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import Fastify from 'fastify'
-import { createNetwork, defineFunction, defineMap, defineWorkQueue, healthHandler } from 'mosaik'
+import { createNetwork, defineFunction, defineMap, defineWorkQueue, healthHandler, MosaikError } from 'mosaik'
 import { z } from 'zod'
 
 // A loose object keeps the fields that a later release adds.
@@ -45,6 +45,12 @@ app.addHook('onRequest', async ({ headers, log }, reply) => {
     return { result: 0 }
   })
   if (count > 100) await reply.code(429).send({ error: 'more than 100 requests in a minute' })
+})
+
+app.setErrorHandler((error, _, reply) => {
+  // A request can hold what a collection refuses, such as an empty id or a value that is nested too deeply.
+  if (MosaikError.is(error, 'ERR_INVALID_DATUM') || MosaikError.is(error, 'ERR_INVALID_OPTION')) reply.code(400)
+  throw error
 })
 
 app.post('/login', async ({ headers }, reply) => {
