@@ -84,7 +84,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     const replica = (this.#replica = new DatabaseReplica(replicaInit(endpoint, new Membership(group, endpoint.clock), subject), memory))
     this.#housekeeper = new Housekeeper(replica, machine.time, machine.state.agenda)
     driveGate(replica)
-    group.office.onQuestion = (question) => answerQuestion(replica, question)
+    group.office.onQuestion = (question) => answerQuestion(replica, this.#hosting, question)
     this.#warnOfNamesake = namesakeWarner(groups, options)
     this.#hosting = new Hosting(endpoint, replica, this.#guards)
     this.#transactions = new DatabaseTransactions(replica, this.#housekeeper)
@@ -202,10 +202,10 @@ export class NodeDatabase extends OpenHandles implements Database {
     }
   }
 
-  /** Returns the collections that exist, and those that are open here and may come to exist. */
+  /** Returns the collections that exist, and then those that are only open here. */
   #slots(): Slot[] {
     const { existing } = this.#replica.state.slots
-    return [...existing.values(), ...this.#hosting.opened().filter(({ identity }) => !existing.has(identity))]
+    return [...existing.values(), ...this.#hosting.opened().filter(({ exists }) => !exists)]
   }
 
   #describe(slot: Slot): CollectionDescription {

@@ -29,7 +29,8 @@ export class Hosting {
   readonly #hosted = new Map<Slot, Hosted>()
   /** The hosted slots by identity. The reads of one must fail when another is created. */
   readonly #namesakes = new Map<string, readonly Slot[]>()
-  readonly #measured = new Set<Slot>()
+  /** The slots with metrics. Queues that are hosted only for their duties have a limit of their own. */
+  readonly #measured = { opened: new Set<Slot>(), onDuty: new Set<Slot>() }
   #status: readonly unknown[] = []
   #hasWarned = false
 
@@ -60,7 +61,7 @@ export class Hosting {
   }
 
   attach(slot: Slot, parts: HandleParts): Hosted {
-    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts))
+    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), this.#measured.opened)
     if (hosted.handles++ > 0) return hosted
     hosted.parts = parts
     slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
@@ -72,13 +73,13 @@ export class Hosting {
     this.#review(hosted.replica.slot)
   }
 
-  #host(slot: Slot, drive: ((replica: never) => void) | undefined): Hosted {
+  #host(slot: Slot, drive: ((replica: never) => void) | undefined, measured: Set<Slot>): Hosted {
     const database = this.#database
     const options = this.#options
     const { name, kind, machine } = slot
     const id = storeIdOf(name, slot.version)
     const publicName = options.secret === undefined ? name : shortId(deriveId(id, options.secret))
-    const subject = { id, name, publicName, kind, options, machine, metrics: this.#metricsFor(slot) }
+    const subject = { id, name, publicName, kind, options, machine, metrics: this.#metricsFor(slot, measured) }
     const replica = new HostedReplica(replicaInit(this.#endpoint, database.membership, subject), database, slot)
     const hosted: Hosted = { replica, parts: undefined, handles: 0 }
     this.#hosted.set(slot, hosted)
@@ -88,8 +89,8 @@ export class Hosting {
     return hosted
   }
 
-  #metricsFor(slot: Slot): Metrics {
-    if (this.#measured.size < MAX_MEASURED) this.#measured.add(slot)
+  #metricsFor(slot: Slot, measured: Set<Slot>): Metrics {
+    if (measured.size < MAX_MEASURED) measured.add(slot)
     else if (!this.#hasWarned) {
       this.#hasWarned = true
       this.#database.logger.info(
@@ -98,7 +99,7 @@ export class Hosting {
         MAX_MEASURED,
       )
     }
-    return this.#measured.has(slot) ? this.#endpoint.metrics : UNMEASURED
+    return measured.has(slot) ? this.#endpoint.metrics : UNMEASURED
   }
 
   #wake(): void {
@@ -117,14 +118,15 @@ export class Hosting {
   #review(slot: Slot): Hosted | undefined {
     const hosted = this.#hosted.get(slot)
     if ((hosted?.handles ?? 0) > 0) return hosted
-    if (hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue)
+    if (hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue, this.#measured.onDuty)
     if (hosted === undefined) return undefined
     const others = this.#namesakes.get(slot.identity)?.filter((other) => other !== slot) ?? []
     if (others.length > 0) this.#namesakes.set(slot.identity, others)
     else this.#namesakes.delete(slot.identity)
     this.#hosted.delete(slot)
-    this.#measured.delete(slot)
+    for (const measured of Object.values(this.#measured)) measured.delete(slot)
     void hosted.replica.close()
+    for (const other of others) this.#hosted.get(other)?.replica.wake() // the closed replica has reset their shared series
     return undefined
   }
 }

@@ -5,6 +5,8 @@ import { bytesOfKeyText, tryKeyText } from '../logic/keys/key-text.ts'
 import { latin1 } from '../logic/keys/latin1.ts'
 import { NO_BYTES } from '../logic/structures/key-tree.ts'
 import { FIRST_SECTION } from '../machines/sections.ts'
+import type { CollectionDescription } from '../types/collections.ts'
+import type { Hosting } from './hosting.ts'
 import { splitAddressed } from './machine/commands.ts'
 import type { DatabaseMachine } from './machine/machine.ts'
 import { databaseSource } from './machine/snapshot.ts'
@@ -15,6 +17,7 @@ const SAMPLE = { entries: 100, valueBytes: 1_024 }
 /** What a sample has instead of a larger value: empty text for text, and otherwise null. */
 const [NO_TEXT, NO_VALUE] = [canonical(''), canonical(null)]
 const TEXT_TYPE = 3
+const OPTIONS = ['version', 'capacity', 'retention', 'attempts', 'backoff'] as const
 
 /** Selects a part of a database. docs/protocol/database.md describes the response. */
 export interface Selection {
@@ -24,15 +27,21 @@ export interface Selection {
   readonly keys?: readonly unknown[] | 'none'
 }
 
-export type Question = Selection | { readonly command: Uint8Array }
+/** A collection that a member has open, whether or not it exists. The options are those that commands need. */
+export interface OpenedCollection extends Pick<CollectionDescription, 'name' | 'kind'> {
+  readonly options: Pick<CollectionDescription['options'], (typeof OPTIONS)[number]>
+}
+
+export type Question = Selection | { readonly command: Uint8Array } | { readonly opened: string | null }
 export type CommandResponse =
   | { readonly index: number; readonly reply: Uint8Array }
   | { readonly code: `ERR_${string}`; readonly message: string }
 
 /** Responds to a node that is not a member. */
-export async function answerQuestion(database: DatabaseReplica, bytes: Uint8Array): Promise<SnapshotSource> {
+export async function answerQuestion(database: DatabaseReplica, hosting: Hosting, bytes: Uint8Array): Promise<SnapshotSource> {
   const question = decodeCanonical(bytes) as Question
   if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(database, question.command))]])
+  if ('opened' in question) return sourceOf([[NO_BYTES, canonical(openedIn(hosting, question.opened) as unknown as CanonicalValue)]])
   const { name, keys } = question
   const { state } = database
   const slots = state.slots.existing.values().filter((slot) => name === undefined || slot.name === name)
@@ -40,6 +49,19 @@ export async function answerQuestion(database: DatabaseReplica, bytes: Uint8Arra
     if (keys === 'none') return sourceOf([])
     return keys !== undefined && (kind === 'map' || kind === 'set') ? withKeys(machine.source(), keys) : machine.source()
   })
+}
+
+function openedIn(hosting: Hosting, only: string | null): OpenedCollection[] {
+  const slots = hosting.opened().filter(({ name }) => only === null || name === only)
+  return slots.map((slot) => {
+    const given: CollectionDescription['options'] = hosting.of(slot)?.parts?.options ?? {}
+    return { name: slot.name, kind: slot.kind, options: withoutUndefined(Object.fromEntries(OPTIONS.map((name) => [name, given[name]]))) }
+  })
+}
+
+function withoutUndefined(options: object): object {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(given.map(([name, value]) => [name, typeof value === 'object' ? withoutUndefined(value as object) : value]))
 }
 
 async function execute(database: DatabaseReplica, bytes: Uint8Array): Promise<CommandResponse> {

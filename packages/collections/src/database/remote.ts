@@ -23,7 +23,7 @@ import type { DatabaseCommand } from './machine/commands.ts'
 import { DatabaseMachine } from './machine/machine.ts'
 import { addressOfText, type CollectionAddress } from './machine/slots.ts'
 import { type SlotHead, PART_BYTES, partOf } from './machine/snapshot.ts'
-import type { CommandResponse, Question, Selection } from './questions.ts'
+import type { CommandResponse, OpenedCollection, Question, Selection } from './questions.ts'
 
 const UNSENT = ['ERR_NOT_SERVED', 'ERR_NOT_FOUND', 'ERR_BUSY'] as const
 
@@ -47,13 +47,23 @@ export class RemoteDatabase {
   readonly #options: ReadStateOptions
   #lastWrite: Promise<unknown> = Promise.resolve()
 
-  /** The members that take writes, the current one first. */
-  readonly #members: PeerId[]
+  /** The member that takes the next write. */
+  #member: PeerId
+  readonly #members: () => readonly PeerId[]
 
-  constructor(endpoint: Endpoint, options: ReadStateOptions, others: readonly PeerId[] = []) {
-    this.#members = [...new Set([options.member, ...others])]
+  /** `members` returns the database's present members, which take the writes if `options.member` does not. */
+  constructor(endpoint: Endpoint, options: ReadStateOptions, members: () => readonly PeerId[] = () => []) {
+    this.#member = options.member
+    this.#members = members
     this.#endpoint = endpoint
     this.#options = options
+  }
+
+  /** Returns the definitions that the member has open: all, or those of one name. */
+  async opened(name?: string): Promise<readonly (OpenedCollection & Pick<CopiedCollection, 'id'>)[]> {
+    const { items } = await this.#ask({ opened: name ?? null })
+    const opened = decodeCanonical(items.subarray(LENGTHS_BYTES)) as unknown as OpenedCollection[]
+    return opened.map((each) => ({ ...each, id: storeIdOf(each.name, each.options.version) }))
   }
 
   /** Copies the selected collections at one version. */
@@ -148,25 +158,24 @@ export class RemoteDatabase {
   /** Sends a write. It tries the next member only if the last one has certainly not run it. */
   async #send(question: Uint8Array, signal: AbortSignal | undefined): Promise<CommandResponse> {
     const { group, key } = this.#options
-    for (let left = this.#members.length - 1; ; left--) {
+    const tried = new Set<PeerId>()
+    const moveOn = (): boolean => {
+      tried.add(this.#member)
+      this.#member = this.#members().find((member) => !tried.has(member)) ?? this.#member
+      return !tried.has(this.#member)
+    }
+    for (;;) {
       signal?.throwIfAborted()
       try {
-        const { items } = await readGroupState(this.#endpoint, {
-          member: this.#members[0] as PeerId,
-          group,
-          key,
-          stale: true,
-          question,
-          ...(signal && { signal }),
-        })
+        const asking = { member: this.#member, group, key, stale: true, question, ...(signal && { signal }) }
+        const { items } = await readGroupState(this.#endpoint, asking)
         const response = decodeCanonical(items.subarray(LENGTHS_BYTES)) as CommandResponse
-        if (left === 0 || !('code' in response) || response.code !== 'ERR_OFFLINE') return response
+        if (!('code' in response) || response.code !== 'ERR_OFFLINE' || !moveOn()) return response
       } catch (cause) {
         signal?.throwIfAborted()
         if (!UNSENT.some((code) => MosaikError.is(cause, code))) throw unknownOutcome(cause as Error)
-        if (left === 0) throw cause
+        if (!moveOn()) throw cause
       }
-      this.#members.push(this.#members.shift() as PeerId)
     }
   }
 

@@ -42,9 +42,10 @@ export class HostedReplica extends CollectionReplica<unknown> {
   readonly database: DatabaseReplica
   readonly slot: Slot
   readonly #wakeups: WatchSource<number>
-  #serial: number
+  /** The slot's serial when the replica was last not replaying. */
+  #serial = 0
   #drops = 0
-  #droppedAt = 0
+  #hasWarned = false
 
   constructor(init: ReplicaInit<unknown>, database: DatabaseReplica, slot: Slot) {
     const wakeups = createWatch(0)
@@ -52,22 +53,20 @@ export class HostedReplica extends CollectionReplica<unknown> {
     this.database = database
     this.slot = slot
     this.#wakeups = wakeups
-    this.#serial = slot.serial
-    slot.droppedAt = 0
-    this.onReplaced((cause) => {
-      // The serial shows a drop within a snapshot, and the index one that came in the same batch as the creation.
-      const isDropped = (this.#serial !== 0 && this.#serial !== slot.serial) || slot.droppedAt > this.#droppedAt
-      if (isDropped && cause !== 'rewound') this.#drops++
-      if (cause === 'superseded') this.#droppedAt = slot.droppedAt = 0
-      else this.#droppedAt = Math.max(this.#droppedAt, slot.droppedAt)
-    })
   }
 
+  override get exists(): boolean {
+    return this.slot.exists
+  }
+  override get mayShowDropped(): boolean {
+    return this.membership.isReplaying
+  }
   override get mismatch(): Error | undefined {
-    const mismatch = this.database.state.slots.mismatchOf(this.slot)
+    const mismatch = this.mayShowDropped ? undefined : this.database.state.slots.mismatchOf(this.slot)
     return mismatch && new MosaikError('ERR_MACHINE_MISMATCH', mismatch.refused)
   }
   override get drops(): number {
+    this.#noteDrop()
     return this.#drops
   }
   override get isHeld(): boolean {
@@ -94,12 +93,24 @@ export class HostedReplica extends CollectionReplica<unknown> {
   }
 
   wake(): void {
+    this.#noteDrop()
+    if (!this.#hasWarned && this.mismatch !== undefined) {
+      this.#hasWarned = true
+      const text =
+        'collection %s: its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
+      this.logger.warn(text, this.publicName)
+    }
     this.#wakeups.set(this.#wakeups.value + 1)
-    this.#serial = this.slot.serial
   }
 
   close(): Promise<void> {
     this.end(this.database.ended ?? closedError(`the collection ${this.name}`))
     return Promise.resolve()
+  }
+
+  #noteDrop(): void {
+    if (this.#serial === this.slot.serial || this.mayShowDropped) return
+    if (this.#serial !== 0) this.#drops++
+    this.#serial = this.slot.serial
   }
 }

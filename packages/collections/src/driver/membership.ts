@@ -18,6 +18,8 @@ export class Membership {
   /** Whether the latest wakeup has brought another lineage, or a lower index. */
   hasMoved = false
   isRewound = false
+  /** Whether the replica has started, gone back or changed its lineage since it was last caught up. It may then pass through old states. */
+  isReplaying = true
   readonly #clock: Clock
   readonly #lineages = new LineageGraph()
   #ticks = 0
@@ -33,6 +35,7 @@ export class Membership {
       const { index } = group.position.value
       this.hasMoved = this.#lineage !== undefined && this.#lineage !== group.lineage
       this.isRewound = index < this.#index
+      this.isReplaying = !this.isCaughtUp && (this.isReplaying || this.isRewound || this.hasMoved)
       this.#lineage = group.lineage
       this.#index = index
     })

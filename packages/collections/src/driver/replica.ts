@@ -123,7 +123,7 @@ export abstract class CollectionReplica<State> {
     this.metrics = init.metrics
     this.#measure = init.metrics.lazily(() => {
       this.#isMeasureDue = false
-      init.metrics.size(init.machine.size, init.machine.bytes)
+      if (this.mismatch === undefined) init.metrics.size(init.machine.size, init.machine.bytes)
     })
     this.#wakeups = init.wakeups
     this.#wakeups.listen(() => this.#onPosition())
@@ -142,6 +142,16 @@ export abstract class CollectionReplica<State> {
     const { mismatch } = this
     if (mismatch !== undefined) throw mismatch
     return this.machine.state
+  }
+
+  /** False while a database lacks the collection. */
+  get exists(): boolean {
+    return true
+  }
+
+  /** Whether the state may be that of a collection which a database has dropped since, because the replica replays its log. */
+  get mayShowDropped(): boolean {
+    return false
   }
 
   /** The error of all reads while a database has a collection of another kind under this name. */
@@ -317,8 +327,8 @@ export abstract class CollectionReplica<State> {
     // are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and
     // then replays the later log entries.
     if (index <= this.group.position.value.index) return
-    this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
+    if (this.#isReplaced) this.#publishReset({ lineage, index: index - 1 })
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
   }
 
@@ -351,7 +361,7 @@ export abstract class CollectionReplica<State> {
       this.#isMeasureDue = true
       this.#measure()
     }
-    this.#publishReset()
+    if (this.#isReplaced) this.#publishReset(this.version)
     if (this.#readers > 0) this.#publishMismatch()
     const cause = this.#replacement
     const { hasMoved, isRewound } = this.membership
@@ -369,10 +379,8 @@ export abstract class CollectionReplica<State> {
     })
   }
 
-  #publishReset(): void {
-    if (!this.#isReplaced) return
+  #publishReset(version: Version): void {
     this.#isReplaced = false
-    const { version } = this
     const displaced = this.#displaced
     this.#displaced = []
     const copies = (): Displaced[] => lazyArray((array) => displaced.forEach((copy) => array.push(copy())))

@@ -125,7 +125,11 @@ export class TopicConsumer<T> implements WorkLoop {
     this.#storeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#storeProgress())
     replica.listen(() => this.#onChange(), this.#ended.signal)
     // `from` was a position in the lineage that has ended. In the other lineage, it could lie behind unseen entries.
-    replica.onReplaced((cause) => cause === 'superseded' && this.#hasSeenEntries && (this.#from = undefined), this.#ended.signal)
+    replica.onReplaced((cause) => {
+      if (cause !== 'superseded') return
+      if (this.#hasSeenEntries) this.#from = undefined
+      this.#drops = undefined
+    }, this.#ended.signal)
     replica.signal.addEventListener('abort', () => void this.close({ timeout: 0 }), { signal: this.#ended.signal })
     this.#run().catch((error: unknown) => this.#fail(error))
   }
@@ -164,7 +168,11 @@ export class TopicConsumer<T> implements WorkLoop {
     const lease = (this.#lease = this.#init.takeLease())
     const { lineage } = replica.group
     const limits = { timeout: NO_TIMEOUT_MS, signal: lease.signal }
-    const { result: isActive } = await replica.execute<boolean>('claim', [cursor, lease.id, number, this.#from ?? null], limits)
+    const from = this.#from
+    const { result: isActive } = await replica.execute<boolean>('claim', [cursor, lease.id, number, from ?? null], limits)
+    this.#noteDrop()
+    // The claim has followed a drop, and has put the cursor at a position of the old topic.
+    if (isActive && from !== this.#from && from === this.#cursor?.position) await replica.execute('seek', [cursor, 0], limits)
     if (isActive) {
       await lease.ready()
       if (!this.#isClosing) await this.#deliver(lease, lineage)
@@ -180,7 +188,7 @@ export class TopicConsumer<T> implements WorkLoop {
     let hasWarned = false
     await this.#until(() => {
       if (this.#isClosing || !replica.isOnline) return this.#isClosing
-      if ((this.#drops ??= replica.drops) !== replica.drops) this.#from = undefined
+      this.#noteDrop()
       if (this.#state.hasRoomFor(this.#key)) return this.#state.ownerOf(this.#cursor) === undefined || this.#isOwner()
       if (hasWarned) return false
       hasWarned = true
@@ -192,6 +200,11 @@ export class TopicConsumer<T> implements WorkLoop {
       )
       return false
     })
+  }
+
+  #noteDrop(): void {
+    const { drops } = this.#init.replica
+    if ((this.#drops ??= drops) !== drops) this.#from = undefined
   }
 
   #isOwner(): boolean {

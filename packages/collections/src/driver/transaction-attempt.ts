@@ -63,10 +63,13 @@ export class Attempt<R> implements Drafts {
   ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
     this.#assertRunning()
     const maps = this.maps as unknown as MapDraft<K, V>[]
-    const known = maps.findLast((draft) => draft.replica === replica)
-    if (known !== undefined) return known
-    if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
-    return maps[maps.push(new MapDraft(replica, contention)) - 1] as MapDraft<K, V>
+    let draft = maps.findLast((each) => each.replica === replica)
+    if (draft === undefined) {
+      if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
+      maps.push((draft = new MapDraft(replica, contention)))
+    }
+    if (draft.mismatch !== undefined) throw draft.mismatch
+    return draft
   }
 
   add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {

@@ -139,7 +139,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
 
   constructor(context: HandleContext<MapEntries<K, V>>, limits: GivenLimits) {
     super(context)
-    this.#limits = new LimitKeeper(context.replica, limits)
+    this.#limits = new LimitKeeper(context.replica, limits, this.closed)
   }
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {

@@ -55,7 +55,8 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
       )
     try {
       // A replica that has not caught up does not know which entry is the oldest.
-      if (from === undefined) await replica.until(() => replica.isOnline || state.log.end > 0 || to === 0, { signal })
+      if (from === undefined)
+        await replica.until(() => replica.isOnline || (state.log.end > 0 && !replica.mayShowDropped) || to === 0, { signal })
       // `version` includes all entries below `known`. If the replica no longer includes it, the positions have changed.
       let [version, known] = [replica.version, state.log.end]
       const hasLeftLineage = (): boolean => version.index > 0 && version.lineage !== replica.group.lineage
@@ -67,6 +68,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
       for (let [position, missed] = [from ?? state.log.start, 0]; position < to;) {
         if (slice.isOver) await slice.next()
         signal.throwIfAborted()
+        if (replica.mayShowDropped) await replica.until(() => !replica.mayShowDropped, { signal })
         if (replica.mismatch !== undefined) throw replica.mismatch
         if (hasLeftLineage()) await replica.membership.reaches(version, { signal })
         if (isRestored()) throw restoredError(replica.name, position, replica.drops !== drops)

@@ -16,6 +16,7 @@ import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { writeInBulk } from '../driver/jobs/bulk.ts'
 import { type AddReply, CapacityLine } from '../driver/jobs/capacity.ts'
 import { scheduleTimes } from '../driver/jobs/cron.ts'
+import { QueueLimitKeeper } from '../driver/jobs/limit-keeper.ts'
 import { ResultWaiters } from '../driver/jobs/results.ts'
 import { traceAdd } from '../driver/jobs/tracing.ts'
 import { JobWorker } from '../driver/jobs/worker.ts'
@@ -104,14 +105,12 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   readonly #settings: QueueSettings
   readonly #workers = new Set<JobWorker>()
   #line: CapacityLine | undefined
-  #isConfiguring = false
+  readonly #limits: QueueLimitKeeper | undefined
 
   constructor(context: HandleContext<WorkQueueState<T, R>>, settings: QueueSettings) {
     super(context)
     this.#settings = settings
-    if (settings.controls.length === 0) return
-    this.#configure()
-    this.replica.onReplaced(() => this.#workers.size > 0 && this.#keepLimits(), this.closed)
+    if (settings.controls.length > 0) this.#limits = new QueueLimitKeeper(this.replica, settings.controls, this.closed)
   }
 
   add(data: T, options?: AddOptions): Promise<Added> {
@@ -172,6 +171,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       add: (data, options) => {
         warnUnknownOptions(this.replica.logger, ADD, options)
         const job = this.#plan(data, check.options('options', options))
+        this.beforeWrite()
         drafts.add(this.replica, { method: 'add', args: this.#addArguments(job, job.spec) })
         return job.id
       },
@@ -194,7 +194,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       timeout: check.duration('timeout', timeout, { min: 1, default: undefined }),
       onFailure: check.callback('onFailure', onFailure as WorkOptions<unknown>['onFailure']),
       retention: this.#settings.retention,
-      registering: () => this.#keepLimits(),
+      registering: () => this.beforeWrite(),
       ended: () => void this.#workers.delete(worker),
     })
     this.#workers.add(worker)
@@ -298,25 +298,8 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return Promise.all(Array.from(this.#workers, (worker) => worker.close({ timeout }))).then(() => {})
   }
 
-  /** Stores the limits that the definition names, ahead of this handle's other commands. */
-  #configure(): void {
-    const { replica, closed } = this
-    this.#isConfiguring = true
-    replica.executeUntilApplied('configure', [this.#settings.controls, wallTime(replica.clock)], closed).then(
-      () => (this.#isConfiguring = false),
-      (error: unknown) => {
-        // A database that refuses the queue also refuses the handle's other writes, which then try again.
-        if (MosaikError.is(error, 'ERR_MACHINE_MISMATCH') || MosaikError.is(error, 'ERR_FULL')) this.#isConfiguring = false
-        else if (!MosaikError.is(error, 'ERR_CLOSED'))
-          replica.logger.error("collection %s: the queue's limits could not be set:\n%o", replica.publicName, error)
-      },
-    )
-  }
-
-  /** Stores the limits again if the queue lacks one, as after a drop. A limit that another program has lifted is `Infinity`. */
-  #keepLimits(): void {
-    const { controls } = this.replica.machine.state.queue.index
-    if (!this.#isConfiguring && this.#settings.controls.some(({ control }) => controls[control] === undefined)) this.#configure()
+  protected override beforeWrite(): void {
+    this.#limits?.beforeWrite()
   }
 
   /** Returns the last arguments of a write: the retention for a group below level 2, the named limits, and the time. */
@@ -334,7 +317,6 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
 
   /** Checks a job's data and options, and converts the data to the form in which it is sent. */
   #specOf(data: T, options: JobOptions): JobSpec {
-    this.#keepLimits()
     return jobSpec(this.replica.machine.state.queue.elements.data.accept(data), options, this.#settings)
   }
 

@@ -152,8 +152,8 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   /** What prevents a drop, such as `a lock is held`. */
   readonly use: string | undefined
   readonly applyStamped: CollectionMachine<State>['merging']['apply']
-  /** Called before the write with this stamp drops the collection. Records the removal of all entries. */
-  beforeDrop(session: string, number: number, coverage: Coverage | undefined): void
+  /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
+  beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void
   /** Whether a command brings a missing collection into existence. */
   creates(command: CollectionCommand): boolean
   /** Checks the collection's part of the transaction at `index`, and changes nothing. Throws `ERR_INVALID_DATUM`. */

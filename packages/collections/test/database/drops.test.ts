@@ -16,13 +16,15 @@ it(
   'a queue gets its limits when a collection of another kind has made way',
   inWorld(async (world) => {
     const db = await world.database()
-    await db.writer(defineMap('jobs')).insert(1, 1)
+    const map = db.writer(defineMap('jobs'))
+    await map.insert(1, 1)
+    await map.close()
     const jobs = db.writer(Jobs)
     await expect(jobs.add(0)).rejects.toMatchObject(failure('ERR_MACHINE_MISMATCH'))
     await db.drop(Jobs)
     jobs.work(() => world.sleep(5_000), { concurrency: 5 })
     await expectLimit(world, db)
-    expect(world.warnings).toEqual([])
+    expect(world.warnings).toEqual([expect.stringContaining('another kind or capacity')])
   }),
 )
 
@@ -139,4 +141,68 @@ it.each(['before', 'after'])('waits for a change fail if another kind takes the 
     if (when === 'after') await take()
     expect(await waits).toMatchObject(Array(2).fill({ reason: failure('ERR_MACHINE_MISMATCH') }))
   })(),
+)
+
+it(
+  'limits return if a write reaches the log behind a drop that its node has not applied',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    const [jobs, cache] = [b.writer(Jobs), b.writer(defineMap('cache', {}, { maxEntries: 1 }))]
+    await Promise.all([cache.insert(0, 0), world.sleep(1_000)])
+    await Promise.all([a.drop(Jobs), a.drop('cache'), jobs.pause(), jobs.resume(), cache.insert(1, 1), cache.insert(2, 2)])
+    await world.sleep(1_000)
+    expect([...cache.keys()]).toEqual([2])
+    a.writer(defineWorkQueue('jobs')).work(() => world.sleep(5_000), { concurrency: 5 })
+    await expectLimit(world, a)
+  }),
+)
+
+it(
+  'a consumer whose claim follows a drop reads the new topic from its start',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    const [events, seen] = [b.writer(Events), []]
+    await events.append('old')
+    const dropped = a.drop(Events)
+    events.consume('audit', ({ value }) => void seen.push(value), { from: 1 })
+    await Promise.all([dropped, world.sleep(1_000)])
+    for (const value of ['x', 'y']) await events.append(value)
+    await world.wait(() => seen.includes('y'))
+    expect(seen).toEqual(['x', 'y'])
+  }),
+)
+
+it(
+  'a transaction runs again if the kind that it has met was dropped before',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    await b.writer(defineVec('orders')).pushBack(1)
+    world.sim.shapePath(world.nodeOf(a).endpoint, world.nodeOf(b).endpoint, { latency: 40 })
+    await a.drop('orders')
+    expect(names(b)).toEqual(['orders'])
+    expect((await b.writer(Orders).update(1, () => 1)).result).toBe(1)
+  }),
+)
+
+it(
+  'the reset of a drop has the version of the drop',
+  inWorld(async (world) => {
+    const db = await world.database()
+    const orders = db.writer(Orders)
+    await orders.insert(1, 1)
+    const first = orders.changes()[Symbol.asyncIterator]().next()
+    const [{ version }] = await Promise.all([db.drop(Orders), orders.insert(2, 2)])
+    expect((await first).value).toEqual({ type: 'reset', version })
+  }),
+)
+
+it(
+  "a queue that a node only hosts takes no series from the node's open collections",
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    await Promise.all(Array.from({ length: 100 }, (_, i) => a.writer(defineWorkQueue(`queue ${i}`)).schedule('s', { every: '1h' }, 1)))
+    await b.writer(Orders).when.current()
+    b.writer(Events)
+    expect(world.nodeOf(b).endpoint.metrics.text()).toContain('name="events"')
+  }),
 )

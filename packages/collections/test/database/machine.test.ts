@@ -2,7 +2,8 @@ import { canonical } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { addressed } from '../../src/database/machine/commands.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
-import { addressText, identityOf } from '../../src/database/machine/slots.ts'
+import { addressText, identityOf, MAX_COLLECTIONS } from '../../src/database/machine/slots.ts'
+import { RemovalLog, Renewals } from '../../src/logic/map/renewals.ts'
 import { packInto } from '../../src/machines/sections.ts'
 
 const commandTo = (name, kind, ...command) => addressed(addressText({ name, kind }), canonical(command))
@@ -65,4 +66,24 @@ it('a drop covers the same writes as a clear, also the value that a counter bega
   const cleared = coveredBy(commandTo('m', 'map', 'clear'))
   expect(cleared.size).toBe(3)
   expect(coveredBy(addressed('', canonical(['drop', identityOf('m')])))).toEqual(cleared)
+})
+
+it('a Map that gets a new machine after a drop still knows that it has removed its entries', () => {
+  const removals = new RemovalLog()
+  const write = { session: 's', number: 1 }
+  new Renewals(removals, 'sessions').removed(undefined, write)
+  const reviewed = (id) => {
+    const review = new Renewals(removals, id).review()
+    const isUnseen = () => true
+    review.lone('key', write, isUnseen, isUnseen)
+    return review.commit()
+  }
+  expect([reviewed('sessions'), reviewed('other')]).toEqual([['key'], []])
+})
+
+it('only the collections that a transaction writes count towards their limit', () => {
+  const { state } = new DatabaseMachine()
+  for (let i = 0; i < MAX_COLLECTIONS; i++) state.slots.existing.set(`${i}`, undefined)
+  const missing = [state.slots.at(addressText({ name: 'm', kind: 'map' }))]
+  expect([state.refusalOf(missing, []), state.refusalOf(missing)?.code]).toEqual([undefined, 'ERR_FULL'])
 })

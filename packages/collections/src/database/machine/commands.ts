@@ -145,7 +145,9 @@ function transact(state: DatabaseState, commands: readonly DatabaseCommand[]): C
     if (part.refusal !== undefined) refusals.push(part.refusal)
   }
   const isCreating = parts.some(({ slot }) => !slot.exists)
-  const final = (isCreating ? state.refusalOf([...bySlot.keys()]) : undefined) ?? refusals.find(({ code }) => code === 'ERR_LEASE_LOST')
+  const written = (): Slot[] => parts.flatMap(({ slot, part }) => (part.writes === undefined ? [] : [slot]))
+  const final =
+    (isCreating ? state.refusalOf([...bySlot.keys()], written()) : undefined) ?? refusals.find(({ code }) => code === 'ERR_LEASE_LOST')
   // After a conflict the body runs again, and may no longer write what was refused.
   const reply = final ?? (parts.some(({ part }) => part.isConflict) ? false : (refusals[0] ?? true))
   for (const { slot, part } of parts) {

@@ -62,8 +62,6 @@ export class Slot implements CollectionAddress {
   readonly types: LateType[] = []
   /** Private, because commands refer to their slot, and errors that are logged refer to commands. */
   readonly #machine: KindMachine<unknown>
-  /** Index of the last drop that this member has applied from the log. It is not replicated. */
-  droppedAt = 0
   /** The collection's number among all that the database has created, from 1. It is 0 while the collection does not exist. */
   serial = 0
   /** Log index of the last change that readers see. `Infinity` stands for the database's last entry, directly after a merge. */
@@ -78,7 +76,7 @@ export class Slot implements CollectionAddress {
     this.address = address
     this.identity = identityOf(name, this.version)
     const type = (): LateType => this.types[this.types.push(new LateType()) - 1] as LateType
-    this.#machine = FACTORIES[kind]({ id: '' as StoreId, capacity: this.capacity, shared }, type)
+    this.#machine = FACTORIES[kind]({ id: address as StoreId, capacity: this.capacity, shared }, type)
   }
 
   get machine(): KindMachine<unknown> {

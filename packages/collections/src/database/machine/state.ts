@@ -70,13 +70,14 @@ export class DatabaseState implements SharedState {
     this.undated.clear()
   }
 
-  /** Returns why a command cannot create those of `slots` that are missing, if it cannot. */
-  refusalOf(slots: readonly Slot[]): Refusal | undefined {
+  /** Returns why a command cannot create those of `slots` that are missing, if it cannot. It only reads those that are not `written`. */
+  refusalOf(slots: readonly Slot[], written: readonly Slot[] = slots): Refusal | undefined {
     const missing = slots.filter(({ exists }) => !exists)
     if (missing.length > 1 && new Set(missing.map(({ identity }) => identity)).size < missing.length)
       return { code: 'ERR_MACHINE_MISMATCH', refused: 'the transaction uses one name for two kinds of collection; rename one' }
     const mismatch = missing.map((slot) => this.slots.mismatchOf(slot)).find(Boolean)
-    if (mismatch !== undefined || missing.length === 0 || this.slots.existing.size + missing.length <= MAX_COLLECTIONS) return mismatch
+    const created = written.filter(({ exists }) => !exists).length
+    if (mismatch !== undefined || created === 0 || this.slots.existing.size + created <= MAX_COLLECTIONS) return mismatch
     return { code: 'ERR_FULL', refused: `the database already has ${MAX_COLLECTIONS} collections; drop some, or use another database` }
   }
 
@@ -105,8 +106,7 @@ export class DatabaseState implements SharedState {
   }
 
   drop(slot: Slot): void {
-    slot.machine.beforeDrop(this.#session, this.#number, this.#coverage)
-    slot.droppedAt = this.context.index
+    slot.machine.beforeDrop(this.context.index, this.#session, this.#number, this.#coverage)
     this.empty(slot, this.context.index)
   }
 

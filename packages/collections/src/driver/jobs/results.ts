@@ -36,6 +36,8 @@ export class ResultWaiters {
    */
   readonly #endings = new Map<string, Job | undefined>()
   readonly #ended: AbortSignal
+  /** Whether the replica applies old entries again. They may complete an earlier job with an awaited id. */
+  #isRewound = false
 
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
     const { listeners } = replica.machine.state.queue
@@ -51,16 +53,14 @@ export class ResultWaiters {
     addListener(listeners, onJob, closed)
     addListener(awaitedJobsOf(replica).byHandle, this.#waiters, closed)
     replica.listen(() => {
+      if (this.#isRewound) return this.#lookAgain(!replica.isOnline)
       for (const [id, job] of this.#endings) {
         if (job?.state === 'completed') this.#settle(id, job)
         else void this.#confirm(id, job, 'it was removed')
       }
       this.#endings.clear()
     }, closed)
-    replica.onReplaced(() => {
-      this.#endings.clear()
-      for (const id of [...this.#waiters.keys()]) this.#look(id)
-    }, closed)
+    replica.onReplaced((cause) => this.#lookAgain(this.#isRewound || cause === 'rewound'), closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
       for (const id of [...this.#waiters.keys()]) for (const waiter of this.#take(id)) waiter.reject(this.#ended.reason)
@@ -78,7 +78,14 @@ export class ResultWaiters {
     return waiter.promise
   }
 
+  #lookAgain(isRewound: boolean): void {
+    this.#isRewound = isRewound
+    this.#endings.clear()
+    if (!isRewound) for (const id of [...this.#waiters.keys()]) this.#look(id)
+  }
+
   #look(id: string): void {
+    if (this.#isRewound) return
     const job = findJob(this.#replica.machine.state.queue.entries, id)
     if (job?.state === 'completed' && !this.#replica.isOnline) this.#settle(id, job)
     else if (job === undefined || isFinished(job))

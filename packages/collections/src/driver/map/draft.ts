@@ -36,6 +36,8 @@ export type Turn = readonly [node: string, patience: number]
 export class MapDraft<K, V> {
   readonly replica: CollectionReplica<MapEntries<K, V>>
   readonly contention: Contention<K, V>
+  /** What the body has seen instead of a Map. */
+  readonly mismatch: Error | undefined
   readonly reads: Map<string, Stored<V> | undefined> = new Map()
   /** The `lifetime` is null if the entry keeps the one that it has. */
   readonly writes: Map<string, { readonly value: Stored<V> | undefined; readonly lifetime: CheckedLifetime | null }> = new Map()
@@ -51,11 +53,13 @@ export class MapDraft<K, V> {
   constructor(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>) {
     this.replica = replica
     this.contention = contention
-    this.#entries = replica.state
+    this.#entries = replica.machine.state
+    this.mismatch = replica.mismatch
   }
 
   /** Whether the replica still has the values that the body has read. */
   get isValid(): boolean {
+    if ((this.mismatch === undefined) !== (this.replica.mismatch === undefined)) return false
     return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
   }
 

@@ -107,9 +107,9 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   }
 
   /** An entry that is dropped before its lease has ended stays removed. */
-  dropping(): void {
+  dropping(at: number): void {
     for (const owned of [this.#held, this.#lost])
-      for (const [text, { lease }] of owned) if (this.#entries.leased.leaseOf(text) === lease) owned.delete(text)
+      for (const [text, { lease, index }] of owned) if (index < at && this.#entries.leased.leaseOf(text) === lease) owned.delete(text)
   }
 
   replaced(): void {

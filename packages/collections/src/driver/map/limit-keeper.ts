@@ -13,10 +13,13 @@ export class LimitKeeper<K, V> {
   readonly #given: GivenLimits
   #isSending = false
   #hasWarned = false
+  /** The replica's `drops` at the handle's last write. */
+  #drops: number | undefined
 
-  constructor(replica: CollectionReplica<MapEntries<K, V>>, given: GivenLimits) {
+  constructor(replica: CollectionReplica<MapEntries<K, V>>, given: GivenLimits, closed: AbortSignal) {
     this.#replica = replica
     this.#given = given
+    if (given.some((limit) => limit !== null)) replica.listen(() => this.#review(), closed)
   }
 
   beforeWrite(): void {
@@ -29,7 +32,15 @@ export class LimitKeeper<K, V> {
       const text = `the Map ${publicName} evicts entries beyond maxEntries ${limits[0]} or maxBytes ${limits[1]}, which another definition has set; name these limits in this one too, or lift them with Infinity`
       return warnOnce(logger, text)
     }
-    if (!this.#isSending && ((entries ?? limits[0]) !== limits[0] || (bytes ?? limits[1]) !== limits[1])) void this.#send()
+    if (this.#isSending) return
+    this.#drops = this.#replica.drops
+    if ((entries ?? limits[0]) !== limits[0] || (bytes ?? limits[1]) !== limits[1]) void this.#send()
+  }
+
+  /** A write may have reached the log behind a drop that this replica had not applied yet. */
+  #review(): void {
+    const { drops, exists, isOnline } = this.#replica
+    if (exists && isOnline && drops !== (this.#drops ?? drops)) this.beforeWrite()
   }
 
   async #send(): Promise<void> {
@@ -45,5 +56,6 @@ export class LimitKeeper<K, V> {
         warnOnce(replica.logger, `the limits of the Map ${replica.publicName} do not apply yet: ${(error as Error).message}`)
     }
     this.#isSending = false
+    this.#review()
   }
 }

@@ -82,8 +82,8 @@ export interface HistoryListener<V> {
   changed(change: EntryChange<V>): void
   /** An entry has kept its value, but got another `ttl`. */
   retimed?(text: string): void
-  /** A database is about to drop the Map. */
-  dropping?(): void
+  /** A database is about to drop the Map, with the log entry at `index`. */
+  dropping?(index: number): void
   /** A merge has changed the entries with the keys `texts`, or a snapshot has replaced all entries. */
   replaced(texts?: readonly string[]): void
 }

@@ -30,11 +30,11 @@ export interface RenewalReview {
 
 /** The latest removals of one Map, or of all Maps of a database. */
 export class RemovalLog {
-  #newer = new Map<Renewals, Removal[]>()
-  #older = new Map<Renewals, Removal[]>()
+  #newer = new Map<string, Removal[]>()
+  #older = new Map<string, Removal[]>()
   #size = 0
 
-  add(owner: Renewals, removal: Removal): void {
+  add(owner: string, removal: Removal): void {
     if (this.#newer.get(owner)?.push(removal) === undefined) this.#newer.set(owner, [removal])
     this.#size += (removal.text?.length ?? 0) + 32
     if (this.#size < GENERATION_SIZE) return
@@ -43,7 +43,7 @@ export class RemovalLog {
     this.#size = 0
   }
 
-  of(owner: Renewals): Removal[] {
+  of(owner: string): Removal[] {
     return [...(this.#older.get(owner) ?? []), ...(this.#newer.get(owner) ?? [])]
   }
 }
@@ -55,9 +55,12 @@ export class RemovalLog {
 export class Renewals {
   readonly #renewals = new Map<string, Renewal>()
   readonly #removals: RemovalLog
+  /** Names the Map in `#removals`. A dropped Map may have another machine by the time of a merge. */
+  readonly #id: string
 
-  constructor(removals: RemovalLog = new RemovalLog()) {
+  constructor(removals: RemovalLog = new RemovalLog(), id: string = '') {
     this.#removals = removals
+    this.#id = id
   }
 
   /** Records that `expire` has changed the stamp of one of `entries`. */
@@ -73,7 +76,7 @@ export class Renewals {
   removed(text: string | undefined, write: WriteId | undefined): void {
     if (write === undefined) return
     if (text === undefined) this.#renewals.clear()
-    this.#removals.add(this, { text, session: write.session, number: write.number })
+    this.#removals.add(this.#id, { text, session: write.session, number: write.number })
   }
 
   /** Whether the entry with this stamp has outlasted a merge only by renewals, and has not been written since. */
@@ -82,7 +85,7 @@ export class Renewals {
   }
 
   review(): RenewalReview {
-    const removals = new Map(this.#removals.of(this).map((removal) => [removal.text, removal]))
+    const removals = new Map(this.#removals.of(this.#id).map((removal) => [removal.text, removal]))
     const revived: Renewal[] = []
     const removed: string[] = []
     return {

@@ -140,6 +140,9 @@ function operatorCommands(queue: JobQueue): Record<string, Method> {
   const configure = customMethod([controlsArgument(), WALL], (controls, _wall) =>
     controls.map((control) => queue.setControl(control)).includes(true),
   )
+  const complement = customMethod([controlsArgument(), WALL], (controls, _wall) =>
+    controls.map((each) => queue.index.controls[each.control] === undefined && queue.setControl(each)).includes(true),
+  )
   const resume = customMethod([WALL], (_wall) => queue.resume())
   const restore = customMethod([itemsArgument(queue.elements), flag('isFirst'), WALL], (entries, isFirst, _wall) => {
     if (isFirst) queue.clear()
@@ -155,6 +158,7 @@ function operatorCommands(queue: JobQueue): Record<string, Method> {
       bulk((id) => queue.remove(id)),
     ),
     configure: atLevel(2, configure),
+    complement: atLevel(2, complement),
     resume: atLevel(2, resume),
     restore: extended(restore, 2),
     load: atLevel(2, restore),

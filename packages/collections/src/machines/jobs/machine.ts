@@ -61,7 +61,10 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     size: () => queue.index.uncompleted + queue.index.count('completed'),
     heapBytes: () => queue.entries.heapBytes + queue.index.memory,
     // A service sets its schedules at every start, so `schedule` must work while it is full.
-    grows: ({ method, args }) => (method === 'add' ? findJob(queue.entries, args[0]) === undefined : ['restore', 'load'].includes(method)),
+    grows: ({ method, args }) =>
+      method === 'add'
+        ? findJob(queue.entries, args[0]) === undefined
+        : ['restore', 'load'].includes(method) && (args[0] as unknown[]).length > 0,
     source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
     receiver: (replaced, misfit, stamps) => {
       const index = new JobIndex()

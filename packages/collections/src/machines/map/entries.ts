@@ -79,11 +79,11 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   #addedEntries = 0
   #addedBytes = 0
 
-  constructor(types: MapTypes<K, V>, shared?: SharedState) {
+  constructor(types: MapTypes<K, V>, shared?: SharedState, id?: string) {
     const [key, value] = [keyElementOf(types.key), storedElementOf(types.value)]
     super(new RecordTree(), key, value)
     this.history = new MapHistory(shared?.history)
-    this.renewals = new Renewals(shared?.removals)
+    this.renewals = new Renewals(shared?.removals, id)
     this.key = key
     this.keyToPut = keyToPut(key, () => this.tree)
     this.keyToFind = keyToFind(key, () => this.tree)

@@ -48,7 +48,8 @@ export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>):
     size: () => state.log.size,
     heapBytes: () => state.log.heapBytes,
     bufferBytes: () => state.log.bytes,
-    grows: ({ method, args }) => (method === 'append' ? !makesRoom(state, args) : method.startsWith('restore')),
+    grows: ({ method, args }) =>
+      method === 'append' ? !makesRoom(state, args) : method.startsWith('restore') && (args[0] as unknown[]).length > 0,
     source: () => entrySource(state.log),
     receiver: (replaced, misfit, stamps) => entryReceiver(state, replaced, misfit, stamps),
     time: state.time,

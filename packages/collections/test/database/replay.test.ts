@@ -1,0 +1,98 @@
+import { fileLog } from '@mosaik/raft'
+import { expect, it } from 'vitest'
+import { defineMap, defineTopic, defineVec, defineWorkQueue, openDatabase } from '../../src/index.ts'
+import { inWorld } from './kit.ts'
+
+const [Orders, Jobs, Events] = [defineMap('orders'), defineWorkQueue('jobs'), defineTopic('events')]
+const OPTIONS = { consensus: 'fast', retention: { entries: 32, resubmitBytes: 0 } }
+
+/** Runs a test with a database on a disk. `replay` fails one write to it, so that the member applies its log again. */
+const onDisk = (test) =>
+  inWorld(async (world) => {
+    const node = await world.node()
+    const disk = world.sim.disk('disk')
+    const storage = fileLog('/log', { disk: disk.mount({ clock: node.endpoint.clock }) })
+    const db = openDatabase(node.collections, 'shop', { ...OPTIONS, storage })
+    const other = db.writer(defineMap('other'))
+    const snapshot = async () => {
+      for (let i = 0; i < 70; i++) await other.insert(0, i)
+      await world.sleep(2_000)
+    }
+    const replay = async () => {
+      disk.plan({ call: 1, error: 'EIO' })
+      await expect(other.insert(1, 1)).rejects.toMatchObject({ code: 'ERR_STORAGE' })
+      await world.sleep(30_000)
+      expect(db.isOnline).toBe(true)
+    }
+    await test({ world, db, snapshot, replay })
+  })
+
+it(
+  'a replayed drop does not remove a later leased entry',
+  onDisk(async ({ db, replay }) => {
+    const orders = db.writer(Orders)
+    await orders.insert('mine', 1, { lease: true })
+    await db.drop(Orders)
+    await orders.insert('mine', 2, { lease: true })
+    await replay()
+    expect([...orders]).toEqual([['mine', 2]])
+  }),
+)
+
+it(
+  "a topic's read yields nothing of a dropped topic that the replay passes",
+  onDisk(async ({ db, snapshot, replay }) => {
+    const events = db.writer(Events)
+    for (const value of ['a', 'b', 'c']) await events.append(`old ${value}`)
+    await snapshot()
+    await db.drop(Events)
+    await events.append('first')
+    const entries = events.read()[Symbol.asyncIterator]()
+    await entries.next()
+    const next = entries.next()
+    await replay()
+    await events.append('second')
+    expect((await next).value.value).toBe('second')
+  }),
+)
+
+it(
+  'a result is not that of an earlier job which the replay passes',
+  onDisk(async ({ db, snapshot, replay }) => {
+    const jobs = db.writer(Jobs)
+    const worker = jobs.work(() => 'old')
+    await jobs.result((await jobs.add(1, { id: 'x' })).id)
+    await worker.close()
+    await snapshot()
+    await jobs.remove('x')
+    const result = jobs.result((await jobs.add(2, { id: 'x' })).id)
+    await replay()
+    jobs.work(() => 'new')
+    expect(await result).toBe('new')
+  }),
+)
+
+it(
+  'a replay does not bring back the limit of an older definition',
+  onDisk(async ({ world, db, replay }) => {
+    db.writer(defineWorkQueue('jobs', {}, { concurrency: 8 })).work(() => world.sleep(5_000), { concurrency: 8 })
+    const jobs = db.writer(defineWorkQueue('jobs', {}, { concurrency: 1 }))
+    await world.sleep(1_000)
+    await replay()
+    await Promise.all([jobs.add(1), jobs.add(2), world.sleep(1_000)])
+    expect(jobs.counts.active).toBe(1)
+  }),
+)
+
+it(
+  'a member that joins does not fail on the kind that its snapshot still has',
+  onDisk(async ({ world, db, snapshot }) => {
+    await db.writer(defineVec('orders')).pushBack(1)
+    await snapshot()
+    await db.drop('orders')
+    await db.writer(Orders).insert(1, 1)
+    const orders = openDatabase((await world.node()).collections, 'shop', OPTIONS).reader(Orders)
+    for await (const _ of orders.watch()) if (orders.size > 0) break
+    expect([...orders]).toEqual([[1, 1]])
+  }),
+)
