@@ -3,7 +3,7 @@ import type { Run } from '@mosaik/cli'
 import { deadline } from '@mosaik/core'
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
-import { createMonitor, type Monitor, VISITOR } from './monitor/index.ts'
+import { createMonitor, type Monitor, type Overview, VISITOR } from './monitor/index.ts'
 
 /** Timeout for finding the first peer, ms. */
 const FIND_PEER_MS = 15_000
@@ -58,6 +58,16 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
 export function withMonitor(network: Network): NetworkClient {
   const monitor = createMonitor(network, { ask: inspect, compare: withRates })
   return { network, monitor, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
+}
+
+/** Polls the nodes that are in a group. When many commands start at once, they may at first find only each other. */
+export async function refreshMembers({ network: { discovery }, monitor }: NetworkClient, signal: AbortSignal): Promise<Overview> {
+  const found = (within: AbortSignal): Promise<unknown> =>
+    discovery.catalog.until((catalog) => [...catalog].some((entry) => !entry.hasTag(VISITOR)), { signal: within })
+  const late = (): Error =>
+    new MosaikError('ERR_NOT_FOUND', `only other mosaik commands were found within ${FIND_PEER_MS / 1000} s; start the program first`)
+  await deadline(discovery.endpoint.clock, FIND_PEER_MS, found, late, { signal })
+  return monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
 }
 
 /**

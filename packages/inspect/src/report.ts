@@ -260,6 +260,8 @@ export interface CollectionReport {
 export interface DatabaseReport extends Omit<CollectionReport, 'kind' | 'details'> {
   /** The largest collections. All databases of a report share a limit of 256. */
   readonly collections: readonly CollectionReport[]
+  /** True if the list may be incomplete. */
+  readonly isCutShort?: boolean
 }
 
 /**

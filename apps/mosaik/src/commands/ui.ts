@@ -2,7 +2,7 @@ import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { findCollection } from '../data/collections/find.ts'
+import { accessible, withFullName } from '../data/collections/find.ts'
 import type { AnyKindName } from '../data/collections/kinds.ts'
 import { homeOf, openFound } from '../data/collections/open.ts'
 import { referenceOf } from '../monitor/collections.ts'
@@ -47,7 +47,7 @@ export const ui: ProgramCommand<UiFlags> = {
         if (found?.name === undefined)
           throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because no node reports its name')
         const kind = found.kind as AnyKindName
-        const allowed = findCollection({ name: found.name, kind, group: undefined, secret: undefined }, [found])
+        const allowed = await withFullName(client, accessible(found, undefined), signal)
         const handle = await openFound(client, allowed, { secret: undefined, isLive: true, signal })
         return { kind, handle, ...(found.database && { database: homeOf(client, handle) }) }
       },

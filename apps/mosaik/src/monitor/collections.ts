@@ -3,7 +3,7 @@ import type { CollectionReport } from '@mosaik/inspect'
 import { formatCount, formatDate, formatDuration, plural } from '../terminal/units.ts'
 import { getOrCreateList } from './groups.ts'
 import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
-import type { CollectionState, GroupState, ReplicaState } from './types.ts'
+import type { CollectionState, GroupState, Overview, ReplicaState } from './types.ts'
 
 /** Number of jobs in each state. The page uses this type, and so cannot take it from `@mosaik/node`. */
 export type JobCounts = NonNullable<NonNullable<CollectionState['details']>['jobs']>
@@ -49,6 +49,14 @@ export function unreportedCount(database: CollectionState, { collections }: { re
   return Math.max(0, database.size - collections.filter(({ group, version }) => group === database.group && version > 0).length)
 }
 
+/** Whether reports may leave out collections of a database, also ones that are open and unwritten. */
+export function isCutShort(database: CollectionState, overview: Pick<Overview, 'collections' | 'nodes'>): boolean {
+  const reports = overview.nodes.flatMap(({ report }) => report?.databases ?? [])
+  return (
+    unreportedCount(database, overview) > 0 || reports.some(({ group, isCutShort: isCut }) => group === database.group && isCut === true)
+  )
+}
+
 function statesOf(
   observed: readonly ObservedNode[],
   groups: readonly GroupState[],
@@ -72,9 +80,18 @@ function statesOf(
     .toSorted(byName)
 }
 
-function collectionState(replicas: readonly Replica[], leader: PeerId | undefined, nameOf: NameOf): CollectionState {
+/** Returns what a database requires all definitions of a collection to agree on. */
+export function shapeOf({ kind, definition }: Pick<CollectionState, 'kind' | 'definition'>): string {
+  const { capacity } = definition.options
+  return kind === 'priority-queue' && capacity !== undefined ? `${kind} of capacity ${capacity}` : kind
+}
+
+function collectionState(all: readonly Replica[], leader: PeerId | undefined, nameOf: NameOf): CollectionState {
   const isLeaders = ({ by }: Replica): number => Number(by.peerId === leader)
-  const [best] = replicas.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
+  const [best] = all.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
+  const { same: replicas = [], other = [] } = Object.groupBy(all, ({ report }) =>
+    shapeOf(report) === shapeOf(best.report) ? 'same' : 'other',
+  )
   const { id, kind, group, size, bytes, writeRate, version, details, database } = best.report
   // Commands that write send this definition's retention. The default one could remove what another node wants to keep.
   // A member of a database that has not opened a queue knows none of its settings.
@@ -106,6 +123,7 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
     ...(details !== undefined && { details }),
     definition,
     strangers: [],
+    ...(other.length > 0 && { misfits: other.map(({ by, report }) => ({ node: nameOf(by.peerId), shape: shapeOf(report) })) }),
   }
 }
 

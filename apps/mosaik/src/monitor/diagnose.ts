@@ -1,3 +1,4 @@
+import { shapeOf } from './collections.ts'
 import type { PeerId } from '@mosaik/node'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
 import { groupAdvice, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
@@ -128,6 +129,17 @@ function options({ collections: own, databases, groups: all }: Overview): readon
       help: 'give all programs the same options: programs with different options never share the collection',
     }
   })
+  for (const { misfits, ...collection } of own) {
+    if (misfits === undefined) continue
+    const others = formatList(misfits.map(({ node, shape }) => `a ${shape} on ${node}`))
+    const text = `${collection.name ?? 'a collection'} is a ${shapeOf(collection)} in its database, but is defined as ${others}`
+    findings.push({
+      check: 'options',
+      verdict: 'problem',
+      text,
+      help: 'give all programs the same definition, or give one another version',
+    })
+  }
   const held = new Set(collections.map(({ group }) => group))
   const plain = Map.groupBy(all.filter(({ id, name }) => name !== undefined && !held.has(id)), ({ name }) => name) // prettier-ignore
   for (const [name, those] of plain) {

@@ -306,6 +306,8 @@ export interface CollectionState {
    * to this collection's group.
    */
   readonly strangers: readonly GroupId[]
+  /** The nodes that have this collection of a database open with another kind or capacity, and so cannot use it. */
+  readonly misfits?: readonly { readonly node: string; readonly shape: string }[]
 }
 
 export interface ReplicaState {

@@ -1,5 +1,5 @@
 import { sleep } from '@mosaik/core'
-import { defineCell, defineLocks, defineMap, definePriorityQueue, defineVec, defineWorkQueue } from '@mosaik/node'
+import { defineCell, defineLocks, defineMap, definePriorityQueue, defineTopic, defineVec, defineWorkQueue } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { inWorld } from './rig.ts'
 
@@ -67,4 +67,62 @@ it('names the database that could not be searched for a collection', () =>
     const db = (await node()).database('shop', { secret: 'sesame' })
     await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant-${i}`)).insert(1, 1)))
     await expect(save({ only: ['tenant-299'] })).rejects.toThrow('--collection-secret')
+  }))
+
+it('a full database refuses new queues with limits, and a restore makes room before it loads a queue', () =>
+  inWorld(async ({ world, save, restore }) => {
+    const db = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop')
+    const [mails, cache] = [db.writer(defineWorkQueue('a')), db.writer(defineMap('b'))]
+    await Promise.all([mails.add(1), cache.insert(0, 0)])
+    const backup = await save()
+    await cache.insert(1, 'x'.repeat(2 ** 21))
+    await sleep(world.clock, 2_000)
+    await expect(db.writer(defineWorkQueue('c', {}, { concurrency: 1 })).add(1)).rejects.toMatchObject({ code: 'ERR_FULL' })
+    await restore(backup)
+    expect(db.list().map(({ name, entries }) => `${name} ${entries}`)).toEqual(['a 1', 'b 1'])
+  }))
+
+it('backup and restore know the open collections that reports leave out', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const before = (await node('before')).database('shop')
+    await before.writer(definePriorityQueue('top', {}, { capacity: 10 })).insert(1, 'a', 1)
+    const db = (await node()).database('shop')
+    await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant ${i}`)).insert(1, 1)))
+    const top = db.writer(definePriorityQueue('top', {}, { capacity: 20 }))
+    expect((await save({ only: ['top'] })).collections).toMatchObject([{ name: 'top', entries: 0 }])
+    await db.writer(defineLocks('doors')).acquire('front')
+    const others = []
+    await restore(await save({}, 'before'), { onOthers: (names) => others.push(...names) })
+    expect([top.size, others.length]).toEqual([1, 300])
+  }))
+
+it('a restore outlasts the members that it has begun with', () =>
+  inWorld(async ({ world, node, save, restore }) => {
+    const first = await node()
+    const db = first.database('shop')
+    const maps = Array.from({ length: 2_000 }, (_, i) => db.writer(defineMap(`tenant ${i}`)))
+    await Promise.all(maps.map((map) => map.insert(1, 'saved')))
+    await db.writer(defineTopic('z')).append(1)
+    const backup = await save()
+    await Promise.all(maps.map((map) => map.insert(1, 'later')))
+    const began = Promise.withResolvers()
+    let isOver = false
+    const restored = restore(backup, { onRestored: began.resolve }).finally(() => (isOver = true))
+    await began.promise
+    const second = (await node()).database('shop')
+    await second.ready()
+    await first.close()
+    await sleep(world.clock, 200)
+    expect(isOver).toBe(false)
+    await restored
+    expect(second.reader(defineMap('tenant 1999')).get(1)).toBe('saved')
+  }))
+
+it('takes a missing name in the form that tells it from a database', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const network = await node()
+    const db = network.database('shop', { secret: 'own' })
+    await network.collections.writer(defineMap('shop', {}, { secret: 'own' })).insert(1, 1)
+    await restore(await save({ secrets: ['own'] }), { database: 'shop', secrets: ['own'], names: ['/shop'] })
+    expect(db.list()).toMatchObject([{ name: 'shop', entries: 1 }])
   }))

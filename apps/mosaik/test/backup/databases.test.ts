@@ -187,7 +187,7 @@ it('a command that writes moves on when its member has left', () =>
     const [first, second] = [ann, bob].map((each) => each.database('shop'))
     for (const db of [first, second]) await db.writer(Orders).insert(0, 0)
     const asking = { member: ann.local.id, group: first.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, [bob.local.id]).open('shop', { name: 'orders' })
+    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, () => [bob.local.id]).open('shop', { name: 'orders' })
     await ann.close()
     await remote.writer(Orders).insert(1, 1)
     expect(second.reader(Orders).get(1)).toBe(1)
@@ -199,7 +199,7 @@ it('a write through a member that closes its database has an unknown outcome', (
     const db = ann.database('shop')
     await db.writer(Orders).insert(0, 0)
     const asking = { member: ann.local.id, group: db.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, []).open('shop', { name: 'orders' })
+    const remote = await new RemoteDatabase(client.discovery.endpoint, asking).open('shop', { name: 'orders' })
     for (const other of [await node(), await node()]) other.database('shop')
     await db.group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length === 3)
     await db.writer(Orders).insert(0, 1)
@@ -246,6 +246,7 @@ it('a failure to open one collection leaves the database open for the others', (
 it('the live page opens a collection again when another kind has taken its name', () =>
   inWorld(async ({ world, node }) => {
     const db = (await node()).database('shop')
+    await db.ready()
     let define = defineMap
     const cache = createCollectionCache({ clock: world.clock, open: async () => ({ handle: db.reader(define('x')) }) })
     using _before = await cache.acquire('shop-x')
@@ -280,7 +281,7 @@ it('a command that writes moves on when its member is cut off from the others', 
     const [client, [ann, bob, eve]] = [await node(), members]
     await client.discovery.catalog.until(({ size }) => size === 3)
     const asking = { member: ann.local.id, group: first.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, [bob.local.id]).open('shop', { name: 'orders' })
+    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, () => [bob.local.id]).open('shop', { name: 'orders' })
     world.partition([ann], [bob, eve])
     await first.reader(Orders).when.offline()
     await remote.writer(Orders).insert(1, 1)

@@ -36,10 +36,11 @@ export class NodeReporter {
     const { clock } = discovery.endpoint
     const [links, disks] = await Promise.all([this.#links(), this.#disks(groups.describe())])
     const functions = this.#functions()
-    const databases = (collections.describeDatabases?.() ?? []).map(({ largest, ...database }, _, all) => ({
-      ...this.#replica(database),
-      collections: largest(Math.floor(MAX_ITEMS.collections / all.length)).map((collection) => this.#collection(collection)),
-    }))
+    const databases = (collections.describeDatabases?.() ?? []).map(({ largest, ...database }, _, all) => {
+      const limit = Math.floor(MAX_ITEMS.collections / all.length)
+      const listed = largest(limit).map((collection) => this.#collection(collection))
+      return { ...this.#replica(database), collections: listed, ...(listed.length === limit && { isCutShort: true }) }
+    })
     const memory = collections.describeMemory?.()
     const warnings = (discovery.endpoint.warnings?.() ?? []).map((warning) => withoutCallDetails(warning, this.#areNamesShown))
     return {

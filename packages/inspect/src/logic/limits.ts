@@ -39,6 +39,7 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
     ...(report.databases !== undefined && {
       databases: cut('databases', report.databases).map(({ collections, ...database }) => ({
         ...database,
+        ...(share < 1 && { isCutShort: true }),
         collections: collections
           .slice(0, Math.floor(share * collections.length))
           .map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS))),

@@ -201,7 +201,8 @@ function readMember(member: ReportFields): MemberReport | undefined {
 
 function readDatabase(database: ReportFields): DatabaseReport | undefined {
   const replica = readReplica(database)
-  return replica && { ...replica, collections: database.list('collections', MAX_ITEMS.collections, readCollection) }
+  const collections = database.list('collections', MAX_ITEMS.collections, readCollection)
+  return replica && { ...replica, collections, ...(database.flag('isCutShort') && { isCutShort: true }) }
 }
 
 function readCollection(collection: ReportFields): CollectionReport | undefined {

@@ -19,7 +19,7 @@ import {
   whyNotReplaceable,
 } from '../collections/replace.ts'
 import { lifetimesOf } from '../collections/sections.ts'
-import type { Failure, SavedCollection } from './file.ts'
+import { type Failure, isSavedKind, type SavedCollection } from './file.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 import { assertRestored, itemsToRestore, refusedError } from './whole.ts'
 
@@ -35,6 +35,13 @@ export interface RestoreOptions extends TargetOptions {
 /** One run of a restore. */
 interface Restore extends RestoreOptions {
   readonly targets: RestoreTargets
+}
+
+interface Step {
+  readonly saved: SavedCollection
+  readonly target: CollectionState
+  /** Bytes by which the collection shrinks. */
+  readonly freed: number
 }
 
 export interface RestoreResult extends Differences {
@@ -78,56 +85,67 @@ export async function restoreCollections(
   collections: readonly SavedCollection[],
   given: RestoreOptions,
 ): Promise<void> {
-  let options: Restore = { ...given, targets: new RestoreTargets(client, given) }
-  const overview = await refreshGroups(client, options.signal)
-  const targets: (readonly [SavedCollection, CollectionState])[] = []
-  const taken = new Set<string>()
+  let options: Restore = { ...given, targets: new RestoreTargets(client, await refreshGroups(client, given.signal), given) }
+  const steps = await planSteps(collections, options)
+  await using holds = new AsyncDisposableStack()
+  for (const own of Map.groupBy(steps, ({ target }) => target.group).values()) {
+    const [{ target }] = own as [Step]
+    if (target.database === undefined) continue
+    const { database } = await options.targets.joined(target)
+    const hold = holds.use(await abortable(holdDatabase(database), options.signal))
+    options = { ...options, signal: AbortSignal.any([options.signal, hold.signal]) }
+    const restored = new Set(own.map((each) => `${each.target.definition.options.version} ${each.target.name}`))
+    const others = database.list().filter(({ kind, entries }) => isSavedKind(kind) && entries > 0)
+    options.onOthers?.(others.flatMap(({ name, version }) => (restored.has(`${version} ${name}`) ? [] : [name])))
+  }
+  let done = 0
+  const interruptible = <T>({ saved }: Step, work: Promise<T>): Promise<T> =>
+    work.catch((cause: unknown) => {
+      const state = `${formatCount(done)} of ${plural(steps.length, 'collection')} restored, and ${collectionTitle(saved)} may be partly restored`
+      throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
+    })
+  // Emptying a queue ends its running attempts, which could otherwise write to collections that are already restored.
+  for (const step of steps.filter(({ target }) => target.kind === 'work-queue' && target.database !== undefined && target.size > 0))
+    await interruptible(step, emptyQueue(client, step.target, options))
+  for (const step of steps) {
+    const { saved, target } = step
+    options.onRestored(
+      saved,
+      await interruptible(
+        step,
+        hasEntries(saved) ? restoreOne(client, saved, target, options) : restoreWhole(client, saved, target, options),
+      ),
+    )
+    done++
+  }
+}
+
+/** Checks all collections. Those that shrink come first, since the others may need the room below the memory limit. */
+async function planSteps(collections: readonly SavedCollection[], options: Restore): Promise<Step[]> {
+  const steps = new Map<string, Step>()
   const failures: Failure[] = []
   for (const saved of collections) {
     try {
-      const target = await options.targets.find(saved, collections, overview)
-      if (taken.has(referenceOf(target)))
+      const target = await options.targets.find(saved, collections)
+      if (steps.has(referenceOf(target)))
         throw new MosaikError('ERR_NOT_ALLOWED', 'another collection of the file has the same target; restore only one')
-      taken.add(referenceOf(target))
-      await (hasEntries(saved) ? compare(saved, target, options) : checkWhole(target, options))
-      targets.push([saved, target])
+      const current = hasEntries(saved) ? (await compare(saved, target, options)).current : (await checkWhole(target, options)).items
+      steps.set(referenceOf(target), { saved, target, freed: Math.max(0, current.length - saved.items.length) })
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
     }
   }
-  if (failures.length > 0) {
-    const lines = failures.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
-    const which = `${formatCount(failures.length)} of ${plural(collections.length, 'collection')}`
-    throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
-  }
-  await using holds = new AsyncDisposableStack()
-  for (const [group, any] of new Map(targets.map(([, target]) => [target.group, target]))) {
-    if (any.database === undefined) continue
-    const { database: joined } = await options.targets.joined(any)
-    const hold = holds.use(await abortable(holdDatabase(joined), options.signal))
-    options = { ...options, signal: AbortSignal.any([options.signal, hold.signal]) }
-    const restored = new Set(
-      targets.flatMap(([, target]) => (target.group === group ? [`${target.definition.options.version} ${target.name}`] : [])),
-    )
-    options.onOthers?.(
-      joined.list().flatMap(({ name, version, entries }) => (entries === 0 || restored.has(`${version} ${name}`) ? [] : [name])),
-    )
-  }
-  // Restoring a queue ends its running attempts, which could otherwise write to collections that are already restored.
-  const rank = ([{ kind }, { database }]: (typeof targets)[number]): number => Number(kind !== 'work-queue' || database === undefined)
-  targets.sort((a, b) => rank(a) - rank(b))
-  for (const [done, [saved, target]] of targets.entries()) {
-    try {
-      options.onRestored(
-        saved,
-        await (hasEntries(saved) ? restoreOne(client, saved, target, options) : restoreWhole(client, saved, target, options)),
-      )
-    } catch (cause) {
-      const state = `${formatCount(done)} of ${plural(targets.length, 'collection')} restored, and ${collectionTitle(saved)} may be partly restored`
-      throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
-    }
-  }
+  if (failures.length === 0) return [...steps.values()].sort((a, b) => b.freed - a.freed)
+  const lines = failures.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
+  const which = `${formatCount(failures.length)} of ${plural(collections.length, 'collection')}`
+  throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
+}
+
+async function emptyQueue(client: NetworkClient, target: CollectionState, { targets, signal }: Restore): Promise<void> {
+  const { secret } = await targets.joined(target)
+  await using handle = (await openFound(client, target, { secret, signal, isLive: true })) as Restorable
+  await handle.restoreItems([], true)
 }
 
 /**
@@ -178,31 +196,33 @@ async function restoreOne(client: NetworkClient, saved: SavedEntries, target: Co
 
 /**
  * Checks that a WorkQueue or Topic can be read, and that it is empty unless the user has passed `--replace`. Schedules
- * and cursors do not count, since a program creates them when it starts. Returns the secret that opens the collection.
+ * and cursors do not count, since a program creates them when it starts. Returns its contents.
  */
-async function checkWhole(target: CollectionState, options: Restore): Promise<string | undefined> {
+async function checkWhole(target: CollectionState, options: Restore): Promise<CollectionCopy> {
   if (!options.replace && target.size > 0)
     throw new MosaikError(
       'ERR_NOT_ALLOWED',
       `the collection already has ${plural(target.size, 'entry', 'entries')}; give --replace to remove them`,
     )
-  return (await options.targets.copy(target, options.signal)).secret
+  return await options.targets.copy(target, options.signal)
 }
 
 /** Restores a WorkQueue or Topic. Without `--replace`, a queue keeps the schedules that are not in the file. */
 async function restoreWhole(
   client: NetworkClient,
   saved: SavedCollection,
-  { group, database }: CollectionState,
+  { group, database, size }: CollectionState,
   options: Restore,
 ): Promise<RestoreResult> {
   // Look again, since the program may have written to the collection while other collections were restored.
   const target =
     database !== undefined
-      ? await options.targets.find(saved, [saved], client.monitor.overview.value)
+      ? await options.targets.find(saved, [saved])
       : (await refreshGroups(client, options.signal)).collections.find((each) => each.group === group)
   if (target === undefined) throw new MosaikError('ERR_NOT_FOUND', 'no program has the collection open any more')
-  const secret = await checkWhole(target, options)
+  const { secret, items, extra } = await checkWhole(target, options)
+  const result = { written: saved.entries, removed: target.size || size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
+  if ([items, extra, saved.items, saved.extra].every((each) => (each?.length ?? 0) === 0)) return result
   await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(itemsToRestore(saved), 'written')) {
@@ -218,7 +238,7 @@ async function restoreWhole(
     await handle.when.reaches({ lineage: copy.lineage, index: copy.index }, { signal })
     assertRestored(saved, copy, handle)
   }
-  return { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
+  return result
 }
 
 /**

@@ -1,12 +1,12 @@
 import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
-import { unreportedCount } from '../../monitor/collections.ts'
+import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, stateIn } from '../collections/copy.ts'
-import { isCalled } from '../collections/find.ts'
+import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
+import { calledIn } from '../collections/find.ts'
 import { splitSnapshot } from '../collections/sections.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedKind } from './file.ts'
-import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select } from './selection.ts'
+import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select, withoutSlash } from './selection.ts'
 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
@@ -112,10 +112,8 @@ async function copyDatabases(
         if (isSavedKind(each.kind)) copies.set(stateIn(database, each), { ...origin, ...splitSnapshot(each.kind, each.items, now) })
       // A collection that is open but unwritten is saved as empty, so that a restore also takes it back to this version.
       const existing = new Set(collections.map(({ id }) => id))
-      for (const each of reported.filter(({ id }) => !existing.has(id))) {
-        const name = [each.name ?? [], only, only.map(withoutSlash)].flat().find((word) => isCalled(each, word))
-        if (name !== undefined) copies.set({ ...each, name }, { ...origin, count: 0, items: new Uint8Array() })
-      }
+      for (const each of await openedIn(client, database, { secret: origin.secret, signal }))
+        if (isSavedKind(each.kind) && !existing.has(each.id)) copies.set(each, { ...origin, count: 0, items: new Uint8Array() })
     } catch (error) {
       signal.throwIfAborted()
       missing.push({ title, reason: (error as Error).message })
@@ -124,17 +122,13 @@ async function copyDatabases(
   return copies
 }
 
-function withoutSlash(word: string): string {
-  return word.replace(/^\//, '')
-}
-
 /** Whether `only` may select a collection that the database's reports leave out. */
 async function mayHold(client: NetworkClient, database: CollectionState, overview: Overview, options: SaveOptions): Promise<boolean> {
   const { only, secrets, signal } = options
-  if (unreportedCount(database, overview) === 0) return false
+  if (!isCutShort(database, overview)) return false
   for (const word of only) {
-    const isHeld = await copyDatabase(client, database, { name: withoutSlash(word), keys: 'none' }, { secrets, signal, stale: true }).then(
-      ({ collections }) => collections.length > 0,
+    const isHeld = await calledIn(client, database, withoutSlash(word), { secrets, signal, stale: true }).then(
+      (found) => found.length > 0,
       // A database that cannot be read matters only for a name that is found nowhere else.
       () => ![...overview.collections, ...overview.databases].some((each) => matches(each, word)),
     )

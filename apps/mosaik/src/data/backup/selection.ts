@@ -4,7 +4,7 @@ import { commandNameOf, isCalled } from '../collections/find.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
 import { sanitize } from '../../terminal/text.ts'
-import type { NetworkClient } from '../../connect.ts'
+import { type NetworkClient, refreshMembers } from '../../connect.ts'
 
 /**
  * Delay before the nodes are polled a second and last time, ms. It gives an election time to finish, and a busy node
@@ -61,18 +61,22 @@ export function collectionTitle({ kind, name, group, definition, database }: Can
  * Requests a report from every node that belongs to a group. Retries once if a group has no leader, or if none of its
  * members responded.
  */
-export async function refreshGroups({ monitor, network }: NetworkClient, signal: AbortSignal): Promise<Overview> {
-  const look = (): Promise<Overview> => monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
-  const first = await look()
+export async function refreshGroups(client: NetworkClient, signal: AbortSignal): Promise<Overview> {
+  const first = await refreshMembers(client, signal)
   if (first.groups.every(({ health }) => health !== 'stopped' && health !== 'unknown')) return first
-  await sleep(network.discovery.endpoint.clock, RETRY_DELAY_MS, { signal })
-  return look()
+  await sleep(client.network.discovery.endpoint.clock, RETRY_DELAY_MS, { signal })
+  return refreshMembers(client, signal)
 }
 
 export function matches(candidate: Candidate, word: string): boolean {
   if (isOfDatabase(candidate, word.replace(/(?<=.)\/$/, '')) || hasName(candidate, word)) return true
   if (candidate.kind !== 'database' && /^\/./.test(word) && hasName(candidate, word.slice(1))) return true
   return word.length >= MIN_PREFIX && candidate.group.startsWith(word)
+}
+
+/** Returns the name in `/NAME`, which a filter uses for a collection that is called like a database. */
+export function withoutSlash(word: string): string {
+  return word.replace(/^\//, '')
 }
 
 /** Whether the candidate is the database `name`, or one of its collections. */

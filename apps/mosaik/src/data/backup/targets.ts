@@ -1,14 +1,15 @@
 import { storedCollection } from '@mosaik/collections/internal'
-import { uniqueId } from '@mosaik/core'
+import { shortId, uniqueId } from '@mosaik/core'
 import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, stateIn } from '../collections/copy.ts'
+import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
 import { databasesCalled, isCalled } from '../collections/find.ts'
 import { concatItems } from '../collections/items.ts'
 import { joinDatabase } from '../collections/open.ts'
 import { splitSnapshot } from '../collections/sections.ts'
 import type { SavedCollection } from './file.ts'
+import { withoutSlash } from './selection.ts'
 
 export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
   /** The database that gets all collections, or false for standalone ones. By default each keeps its form. */
@@ -20,26 +21,30 @@ export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
 interface Joined {
   readonly database: Database
   readonly secret: string | undefined
+  /** The collections that programs have open, by id. */
+  readonly opened: ReadonlyMap<string, CollectionState>
 }
 
 /** Finds and reads the collections into which a restore writes. It joins a database once, and then reads its own replica. */
 export class RestoreTargets {
   readonly #client: NetworkClient
+  readonly #overview: Overview
   readonly #options: TargetOptions
   readonly #joined = new Map<CollectionState['group'], Promise<Joined>>()
 
-  constructor(client: NetworkClient, options: TargetOptions) {
+  constructor(client: NetworkClient, overview: Overview, options: TargetOptions) {
     this.#client = client
+    this.#overview = overview
     this.#options = options
   }
 
   /** Finds the target of a saved collection. In a database, it need not exist yet. */
-  async find(saved: SavedCollection, all: readonly SavedCollection[], overview: Overview): Promise<CollectionState> {
+  async find(saved: SavedCollection, all: readonly SavedCollection[]): Promise<CollectionState> {
     const own =
       saved.database &&
       (saved.database.name !== undefined && uniqueId(saved.database.name) === saved.database.id ? saved.database.name : saved.database.id)
     const name = this.#options.database ?? own ?? false
-    const target = name === false ? standaloneTarget(saved, all, overview) : await this.#inDatabase(saved, name, overview)
+    const target = name === false ? standaloneTarget(saved, all, this.#overview) : await this.#inDatabase(saved, name)
     if (saved.definition.hasSecret && !target.definition.hasSecret)
       throw refused(
         `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret`,
@@ -66,15 +71,21 @@ export class RestoreTargets {
     const { secrets, signal } = this.#options
     // The question finds the secret, and fails at once if the database has no majority.
     const { secret } = await copyDatabase(this.#client, database, { name: '' }, { secrets, signal, stale: false })
-    return { database: await joinDatabase(this.#client, database, secret, signal), secret }
+    const opened = new Map((await openedIn(this.#client, database, { secret, signal })).map((each) => [each.id, each]))
+    return { database: await joinDatabase(this.#client, database, secret, signal), secret, opened }
   }
 
-  async #inDatabase(saved: SavedCollection, databaseName: string, overview: Overview): Promise<CollectionState> {
-    const databases = databasesCalled(databaseName, overview)
+  async #inDatabase(saved: SavedCollection, databaseName: string): Promise<CollectionState> {
+    const databases = databasesCalled(databaseName, this.#overview)
     const database = databases.length === 1 ? databases[0] : databases.find(({ group }) => group === saved.group)
     if (database === undefined)
       throw refused(`${databases.length} databases have that name, with different secrets or tickets; give all programs the same`)
-    const name = [saved.name ?? [], this.#options.names ?? []].flat().find((each) => isCalled(saved, each))
+    if (databases.some(({ group }) => group !== database.group && this.#joined.has(group)))
+      throw refused(
+        `two databases have that name, with different secrets; restore one at a time, this one with --only ${shortId(saved.group)}`,
+      )
+    const { names = [] } = this.#options
+    const name = [saved.name ?? [], names, names.map(withoutSlash)].flat().find((each) => isCalled(saved, each))
     if (name === undefined)
       throw refused(
         'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',
@@ -82,12 +93,13 @@ export class RestoreTargets {
     if (!this.#joined.has(database.group)) this.#joined.set(database.group, this.#join(database))
     const { id, kind } = saved
     const { version } = saved.definition.options
-    const existing = storedCollection((await this.joined(database)).database, name, version)
+    const joined = await this.joined(database)
+    const existing = storedCollection(joined.database, name, version)
     if (existing !== undefined && existing.kind !== kind)
       throw refused(`the database has it with the kind ${existing.kind}; drop that collection first`)
     if (existing !== undefined) return stateIn(database, { ...existing, id })
     // A program that has the collection open could not use it in another shape.
-    const wanted = overview.collections.find((each) => each.id === id && each.group === database.group) ?? saved
+    const wanted = joined.opened.get(id) ?? saved
     if (wanted.kind !== kind)
       throw refused(`a program has it open with the kind ${wanted.kind}; give that definition another name or version`)
     const capacity = kind === 'priority-queue' ? wanted.definition.options.capacity : undefined

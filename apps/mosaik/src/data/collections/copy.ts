@@ -63,6 +63,29 @@ export function copyDatabase(
   return fromReplica(client, database, options, (asking) => new RemoteDatabase(client.network.discovery.endpoint, asking).copy(selection))
 }
 
+/**
+ * Returns the collections that members of a database have open, as empty ones with their definitions: all, or those of one
+ * name. Reports list only the largest collections, and cut names short. A member that does not respond is left out.
+ */
+export async function openedIn(
+  { network }: NetworkClient,
+  database: CollectionState,
+  { name, secret, signal }: { readonly name?: string; readonly secret: string | undefined; readonly signal: AbortSignal },
+): Promise<CollectionState[]> {
+  const asking = { group: database.group, key: databaseKeyOf(database.id, secret), stale: true, signal }
+  const responses = await Promise.allSettled(
+    database.replicas.map(({ peerId: member }) => new RemoteDatabase(network.discovery.endpoint, { ...asking, member }).opened(name)),
+  )
+  signal.throwIfAborted()
+  // The definition that names the most options comes last, and so stays.
+  const all = responses.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+  all.sort((a, b) => Object.keys(a.options).length - Object.keys(b.options).length)
+  return Array.from(new Map(all.map((each) => [each.id, each])).values(), ({ options, ...each }) => ({
+    ...stateIn(database, { ...each, size: 0, version: undefined, capacity: undefined }),
+    definition: { ...database.definition, options },
+  }))
+}
+
 /** Describes a collection of a database as a report would. */
 export function stateIn(
   database: CollectionState,

@@ -11,10 +11,10 @@ import {
   defineWorkQueue,
   MosaikError,
 } from '@mosaik/node'
-import type { NetworkClient } from '../../connect.ts'
-import { copyDatabase, stateIn } from './copy.ts'
+import { type NetworkClient, refreshMembers } from '../../connect.ts'
+import { copyDatabase, type CopyOptions, openedIn, stateIn } from './copy.ts'
 import type { Collection, Definition } from '@mosaik/node'
-import { unreportedCount } from '../../monitor/collections.ts'
+import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
 import { sanitize } from '../../terminal/text.ts'
@@ -56,19 +56,33 @@ export function definitionOf(wanted: CollectionQuery, { collections }: Overview)
 
 /** Finds a collection as `definitionOf` does, with the same errors, but returns its reported state. */
 export function findCollection(wanted: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
-  const { name, kind, secret } = wanted
-  const found = choose(wanted, collections)
+  return accessible({ ...choose(wanted, collections), name: wanted.name }, wanted.secret)
+}
+
+/** Returns `found`. Throws `ERR_INVALID_OPTION` if this program cannot become a member with `secret`. */
+export function accessible(found: CollectionState, secret: string | undefined): CollectionState {
+  const { name = '', kind } = found
   const { hasSecret, validators } = found.definition
   const title = `${kind} ${JSON.stringify(sanitize(name))}`
   if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot present; use a program of your own`)
   if (hasSecret && secret === undefined) throw refused(`the ${title} has a secret; give it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw refused(`the ${title} has no secret; leave out --collection-secret`)
-  return { ...found, name }
+  return found
+}
+
+/** Replaces a name that a report has cut short, if a database needs the full one. */
+export async function withFullName(client: NetworkClient, found: CollectionState, signal: AbortSignal): Promise<CollectionState> {
+  const database = client.monitor.overview.value.databases.find(({ group }) => group === found.group)
+  if (database === undefined || isCalled(found, found.name ?? '')) return found
+  const { collections } = await copyDatabase(client, database, { keys: 'none' }, { secrets: [], stale: true, signal })
+  const named = [...collections, ...(await openedIn(client, database, { secret: undefined, signal }))].find(({ id }) => id === found.id)
+  if (named === undefined) throw new MosaikError('ERR_NOT_FOUND', 'the database no longer has the collection')
+  return { ...found, name: named.name }
 }
 
 /** Like `findCollection`, but among the results of `searchCollections`. */
 export async function locateCollection(client: NetworkClient, wanted: CollectionQuery, signal: AbortSignal): Promise<CollectionState> {
-  const overview = await client.monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
+  const overview = await refreshMembers(client, signal)
   return findCollection(wanted, await searchCollections(client, overview, wanted, signal))
 }
 
@@ -86,11 +100,10 @@ export async function searchCollections(
   const candidates = overview.collections.filter((each) => within === undefined || databases.some(({ group }) => group === each.group))
   const options = { secrets: secret === undefined ? [] : [secret], stale: true, signal }
   let failure: string | undefined
-  for (const database of databases.filter((each) => unreportedCount(each, overview) > 0)) {
+  for (const database of databases.filter((each) => isCutShort(each, overview))) {
     try {
-      const { collections } = await copyDatabase(client, database, { name, keys: 'none' }, options)
-      for (const each of collections)
-        if (!candidates.some(({ id, group }) => id === each.id && group === database.group)) candidates.push(stateIn(database, each))
+      for (const each of await calledIn(client, database, name, options))
+        if (!candidates.some(({ id, group }) => id === each.id && group === database.group)) candidates.push(each)
     } catch (error) {
       if (within !== undefined || signal.aborted) throw error
       failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
@@ -98,6 +111,23 @@ export async function searchCollections(
   }
   if (failure === undefined || candidates.some((each) => isCalled(each, name))) return candidates
   throw new MosaikError('ERR_NOT_FOUND', `no node reports a collection ${JSON.stringify(sanitize(name))}, and ${failure}`)
+}
+
+/** Asks a database for its collections with this name, also those that are open and unwritten. */
+export async function calledIn(
+  client: NetworkClient,
+  database: CollectionState,
+  name: string,
+  options: CopyOptions,
+): Promise<CollectionState[]> {
+  const { collections, secret } = await copyDatabase(client, database, { name, keys: 'none' }, options)
+  const opened = await openedIn(client, database, { name, secret, signal: options.signal })
+  const existing = collections.map((each) => {
+    const same = opened.find(({ id, kind }) => id === each.id && kind === each.kind)
+    const state = stateIn(database, each)
+    return { ...state, definition: { ...state.definition, options: { ...same?.definition.options, ...state.definition.options } } }
+  })
+  return [...existing, ...opened.filter(({ id }) => !collections.some((each) => each.id === id))]
 }
 
 /** Returns the databases with this name. There are several if their secrets or tickets differ. Throws `ERR_NOT_FOUND`. */

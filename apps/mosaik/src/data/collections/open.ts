@@ -1,10 +1,10 @@
 import type { Run } from '@mosaik/cli'
 import { RemoteDatabase } from '@mosaik/collections/internal'
-import { deadline, uniqueId } from '@mosaik/core'
+import { deadline, type PeerId, uniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { Collection, Collections, Database, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
-import type { CollectionState } from '../../monitor/index.ts'
+import { type CollectionState, VISITOR } from '../../monitor/index.ts'
 import { fromReplica } from './copy.ts'
 import { definitionFor, isCalled } from './find.ts'
 
@@ -42,14 +42,17 @@ export async function openFound(client: NetworkClient, found: CollectionState, a
   // A report cuts a long name short. The id then stands for it.
   const definition = definitionFor(found, secret, isCalled(found, name) ? name : undefined, types)
   if (database === undefined) return openCollection(client, definition, access)
+  const { catalog } = client.network.discovery
+  const members = (): PeerId[] =>
+    [...catalog.value].flatMap((entry) =>
+      entry.groups.has(found.group) && entry.unreachableSince === undefined && !entry.hasTag(VISITOR) ? [entry.peerId] : [],
+    )
   const ask = async (): Promise<Database> => {
     const { copy } = await fromReplica(
       client,
       found,
       { secrets: secret === undefined ? [] : [secret], stale: false, signal },
       async (asking) => {
-        const { replicas } = client.monitor.overview.value.databases.find(({ group }) => group === found.group) ?? found
-        const members = replicas.map(({ peerId }) => peerId)
         const opened = await new RemoteDatabase(client.network.discovery.endpoint, asking, members).open(database.id, {
           name,
           ...(keys && { keys }),

@@ -1,0 +1,76 @@
+import { sleep } from '@mosaik/core'
+import { defineMap, definePriorityQueue, defineWorkQueue } from '@mosaik/node'
+import { simWorld } from '@mosaik/node/testing'
+import { expect, it } from 'vitest'
+import { withMonitor } from '../../src/connect.ts'
+import { locateCollection, withFullName } from '../../src/data/collections/find.ts'
+import { openFound } from '../../src/data/collections/open.ts'
+import { VISITOR } from '../../src/monitor/index.ts'
+import { createScene } from './scene.ts'
+import { simulate } from './simulated.ts'
+
+const { signal } = new AbortController()
+
+async function visitorOf(world, network) {
+  const visitor = await world.node('shop', { discovery: { tags: [VISITOR], bootstrap: network.local.addresses } })
+  await visitor.discovery.catalog.until((catalog) => catalog.get(network.local.id)?.groups.size > 0)
+  return withMonitor(visitor)
+}
+
+it('commands use the definitions that reports leave out', () =>
+  simulate(async ({ node, mosaik }) => {
+    const db = (await node('ann')).database('shop')
+    await Promise.all(Array.from({ length: 256 }, (_, i) => db.writer(defineMap(`tenant ${i}`)).insert(1, 'x'.repeat(5_000))))
+    db.writer(defineWorkQueue('jobs', {}, { capacity: 1, backoff: { initial: '1s', max: undefined }, retention: { entries: Infinity } }))
+    await mosaik('jobs jobs add 1')
+    await expect(mosaik('jobs jobs add 2')).rejects.toMatchObject({ code: 'ERR_FULL' })
+  }))
+
+it('a command that writes follows a rolling release', () =>
+  simulate(async ({ node }, world) => {
+    const ann = await node('ann')
+    await ann.database('shop').writer(defineMap('orders')).insert(0, 0)
+    using client = await visitorOf(world, ann)
+    const found = await locateCollection(client, { name: 'orders', kind: 'map' }, signal)
+    const orders = await openFound(client, found, { isLive: false, signal })
+    const db = (await node('bob')).database('shop')
+    await db.ready()
+    await ann.close()
+    await sleep(world.clock, 1_000)
+    await orders.insert(1, 1)
+    expect(db.reader(defineMap('orders')).size).toBe(2)
+  }))
+
+it('the live page finds the full name of a collection', () =>
+  simulate(async ({ node }, world) => {
+    const [ann, name] = [await node('ann'), 'long'.repeat(20)]
+    await ann.database('shop').writer(defineMap(name)).insert(0, 0)
+    using client = await visitorOf(world, ann)
+    const [reported] = (await client.monitor.refresh()).collections
+    expect([reported.name === name, (await withFullName(client, reported, signal)).name]).toEqual([false, name])
+  }))
+
+it.each([true, false])('doctor finds a definition that does not fit its database (written: %s)', (isWritten) =>
+  simulate(async ({ node, mosaik }) => {
+    const open = async (label, capacity) => (await node(label)).database('shop').writer(definePriorityQueue('top', {}, { capacity }))
+    const top = await open('ann', 10)
+    await (isWritten ? top.insert(1, 'a', 1) : top.when.online())
+    await (await open('bob', 20)).when.online()
+    const findings = []
+    await expect(mosaik('doctor', { onValue: ({ text }) => void findings.push(text) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
+    expect(findings).toContain(
+      'top is a priority-queue of capacity 10 in its database, but is defined as a priority-queue of capacity 20 on bob',
+    )
+  }),
+)
+
+it('many commands that start at once all find the service', async () => {
+  await using world = simWorld({ seed: 1, lan: true })
+  const { node, mosaik } = createScene((name, discovery) => world.node(name, { discovery }))
+  await world.run(async () => {
+    const jobs = (await node('ann')).database('shop').writer(defineWorkQueue('jobs'))
+    await jobs.when.online()
+    await Promise.all(Array.from({ length: 24 }, (_, i) => mosaik(`jobs jobs add ${i}`)))
+    expect(jobs.counts.waiting).toBe(24)
+  })
+})
