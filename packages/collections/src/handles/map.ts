@@ -133,13 +133,16 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   readonly #drivers = driversOf(this.replica)
   readonly #writer: DraftWriter = {
     withLease: (options, send) => this.#withLease(true, options, send),
-    removing: (commit, isRemoved) => this.#leased?.removing(commit, () => isRemoved, true),
+    sent: (commit, isRemoved) => {
+      this.#leased?.removing(commit, () => isRemoved, true)
+      this.#limits.afterWrite(commit)
+    },
   }
   readonly #limits: LimitKeeper<K, V>
 
   constructor(context: HandleContext<MapEntries<K, V>>, limits: GivenLimits) {
     super(context)
-    this.#limits = new LimitKeeper(context.replica, limits, this.closed)
+    this.#limits = new LimitKeeper(context.replica, limits)
   }
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
@@ -229,7 +232,9 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   }
 
   protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
-    return this.#drivers.contention.execute(command, options, this.#drivers.transactions.isInBody)
+    const write = this.#drivers.contention.execute(command, options, this.#drivers.transactions.isInBody)
+    this.#limits.afterWrite(write)
+    return write
   }
 
   protected override writable(drafts: Drafts): MapDraft<K, V> {

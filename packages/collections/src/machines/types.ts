@@ -152,6 +152,8 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   /** What prevents a drop, such as `a lock is held`. */
   readonly use: string | undefined
   readonly applyStamped: CollectionMachine<State>['merging']['apply']
+  /** Has the position of the command that is being applied. */
+  readonly scope: { readonly context: ApplyContext }
   /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
   beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void
   /** Whether a command brings a missing collection into existence. */

@@ -206,3 +206,15 @@ it(
     expect(world.nodeOf(b).endpoint.metrics.text()).toContain('name="events"')
   }),
 )
+
+it(
+  'an idle handle does not impose its limits on a Map that another has created again',
+  inWorld(async (world) => {
+    const db = await world.database()
+    await db.writer(defineMap('cache', {}, { maxEntries: 1 })).insert(0, 0)
+    await db.drop('cache')
+    const cache = db.writer(defineMap('cache', {}, { maxEntries: Infinity }))
+    await Promise.all([cache.insert(1, 1), cache.insert(2, 2), world.sleep(1_000)])
+    expect(cache.size).toBe(2)
+  }),
+)

@@ -1,6 +1,6 @@
 import { fileLog } from '@mosaik/raft'
 import { expect, it } from 'vitest'
-import { defineMap, defineTopic, defineVec, defineWorkQueue, openDatabase } from '../../src/index.ts'
+import { defineMap, defineOnce, defineTopic, defineVec, defineWorkQueue, openDatabase } from '../../src/index.ts'
 import { inWorld } from './kit.ts'
 
 const [Orders, Jobs, Events] = [defineMap('orders'), defineWorkQueue('jobs'), defineTopic('events')]
@@ -94,5 +94,41 @@ it(
     const orders = openDatabase((await world.node()).collections, 'shop', OPTIONS).reader(Orders)
     for await (const _ of orders.watch()) if (orders.size > 0) break
     expect([...orders]).toEqual([[1, 1]])
+  }),
+)
+
+it(
+  'a member that joins takes neither a dropped value nor an earlier result for the current one',
+  onDisk(async ({ world, db, snapshot }) => {
+    const [Seed, jobs] = [defineOnce('seed'), db.writer(Jobs)]
+    const worker = jobs.work(() => 'old')
+    await Promise.all([db.writer(Seed).write('old'), jobs.result((await jobs.add(1, { id: 'x' })).id)])
+    await worker.close()
+    await snapshot()
+    await Promise.all([db.drop(Seed), jobs.remove('x'), jobs.add(2, { id: 'x' })])
+    const joined = openDatabase((await world.node()).collections, 'shop', OPTIONS)
+    const waits = Promise.all([joined.reader(Seed).value(), joined.reader(Jobs).result('x')])
+    await joined.ready()
+    jobs.work(() => 'new')
+    await db.writer(Seed).write('new')
+    expect(await waits).toEqual(['new', 'new'])
+  }),
+)
+
+it(
+  'a result that arrives during a replay is not lost with its job',
+  inWorld(async (world) => {
+    const Brief = defineWorkQueue('brief', {}, { retention: { entries: 0 } })
+    const jobs = (await world.database(OPTIONS)).writer(Brief)
+    const [node, disk] = [await world.node(), world.sim.disk('disk')]
+    const storage = fileLog('/log', { disk: disk.mount({ clock: node.endpoint.clock }) })
+    const waiting = openDatabase(node.collections, 'shop', { ...OPTIONS, storage, preference: 'observer' }).reader(Brief)
+    const added = await jobs.add(1)
+    await waiting.when.reaches(added)
+    const result = waiting.result(added.id)
+    await world.sleep(1_000)
+    disk.plan({ call: 1, error: 'EIO' })
+    jobs.work(() => waiting.when.offline().then(() => 42))
+    expect(await result).toBe(42)
   }),
 )

@@ -2,6 +2,7 @@ import { AbortTracker, MosaikError, type Waiter as Linked } from '@mosaik/core'
 import { isFinished, type Job } from '../../logic/jobs/job.ts'
 import type { JobListener } from '../../machines/jobs/queue.ts'
 import { findJob, type WorkQueueState } from '../../machines/jobs/state.ts'
+import type { KindMachine } from '../../machines/types.ts'
 import { addListener, type CollectionReplica } from '../replica.ts'
 
 interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
@@ -36,31 +37,32 @@ export class ResultWaiters {
    */
   readonly #endings = new Map<string, Job | undefined>()
   readonly #ended: AbortSignal
-  /** Whether the replica applies old entries again. They may complete an earlier job with an awaited id. */
+  /** The highest index that the replica had applied. Entries that it applies again may end an earlier job with an awaited id. */
+  #applied: number
   #isRewound = false
 
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
     const { listeners } = replica.machine.state.queue
+    const { scope } = replica.machine as KindMachine<unknown>
     this.#replica = replica
+    this.#applied = replica.group.position.value.index
     this.#aborts = new AbortTracker(replica.clock, (waiter, reason) => {
       this.#take(waiter.id, [waiter])
       waiter.reject(reason)
     })
     const onJob: JobListener = (id, _, job) => {
-      if (!this.#waiters.has(id)) return
+      if (!this.#waiters.has(id) || (this.#isRewound && scope.context.index <= this.#applied)) return
       if (job === undefined ? !this.#endings.has(id) : isFinished(job)) this.#endings.set(id, job)
     }
     addListener(listeners, onJob, closed)
     addListener(awaitedJobsOf(replica).byHandle, this.#waiters, closed)
-    replica.listen(() => {
-      if (this.#isRewound) return this.#lookAgain(!replica.isOnline)
-      for (const [id, job] of this.#endings) {
-        if (job?.state === 'completed') this.#settle(id, job)
-        else void this.#confirm(id, job, 'it was removed')
-      }
+    replica.listen(() => this.#onApplied(), closed)
+    replica.onReplaced((cause) => {
+      this.#isRewound ||= cause === 'rewound'
+      if (this.#isRewound) return
       this.#endings.clear()
+      for (const id of [...this.#waiters.keys()]) this.#look(id)
     }, closed)
-    replica.onReplaced((cause) => this.#lookAgain(this.#isRewound || cause === 'rewound'), closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
       for (const id of [...this.#waiters.keys()]) for (const waiter of this.#take(id)) waiter.reject(this.#ended.reason)
@@ -78,16 +80,24 @@ export class ResultWaiters {
     return waiter.promise
   }
 
-  #lookAgain(isRewound: boolean): void {
-    this.#isRewound = isRewound
+  #onApplied(): void {
+    const { group, membership, isOnline } = this.#replica
+    if (this.#isRewound && !isOnline) return
+    const others = this.#isRewound ? [...this.#waiters.keys()].filter((id) => !this.#endings.has(id)) : []
+    this.#isRewound = false
+    this.#applied = group.position.value.index
+    for (const [id, job] of this.#endings) {
+      if (job?.state === 'completed' && !membership.isReplaying) this.#settle(id, job)
+      else void this.#confirm(id, job, 'it was removed')
+    }
     this.#endings.clear()
-    if (!isRewound) for (const id of [...this.#waiters.keys()]) this.#look(id)
+    for (const id of others) this.#look(id)
   }
 
   #look(id: string): void {
     if (this.#isRewound) return
     const job = findJob(this.#replica.machine.state.queue.entries, id)
-    if (job?.state === 'completed' && !this.#replica.isOnline) this.#settle(id, job)
+    if (job?.state === 'completed' && !this.#replica.isOnline && !this.#replica.membership.isReplaying) this.#settle(id, job)
     else if (job === undefined || isFinished(job))
       void this.#confirm(id, job, 'it was never added, or was removed by `remove` or by a retention')
   }
@@ -97,10 +107,12 @@ export class ResultWaiters {
    * only if a strong read shows nothing newer. A result that this replica has does not wait long for a leader.
    */
   async #confirm(id: string, seen: Job | undefined, whyMissing: string): Promise<void> {
+    const { group, membership } = this.#replica
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
-      if (seen?.state === 'completed') await this.#replica.group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
-      else await this.#replica.membership.confirmCurrent(this.#ended)
+      const isCompleted = seen?.state === 'completed'
+      if (isCompleted) await group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
+      if (!isCompleted || (membership.isReplaying && group.leader !== undefined)) await membership.confirmCurrent(this.#ended)
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }

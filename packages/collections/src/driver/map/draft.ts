@@ -26,7 +26,7 @@ export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: strin
 /** A handle through which a transaction writes. Its lease holds the leased entries that are written through it. */
 export interface DraftWriter {
   withLease(options: CallOptions, send: (lease: string | null) => Write<boolean>): Write<boolean>
-  removing(commit: Write<boolean>, isRemoved: (text: string) => boolean): void
+  sent(commit: Write<boolean>, isRemoved: (text: string) => boolean): void
 }
 
 /** See `Contender`. */
@@ -113,7 +113,7 @@ export class MapDraft<K, V> {
     const { writes, increments } = this
     const send = (lease: string | null): Write<boolean> => {
       const committed = commit(this.#commands(turn, lease))
-      for (const writer of this.#writers) writer.removing(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
+      for (const writer of this.#writers) writer.sent(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
       return committed
     }
     const isLeased = this.#leasing && [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)

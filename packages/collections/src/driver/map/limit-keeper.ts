@@ -13,13 +13,12 @@ export class LimitKeeper<K, V> {
   readonly #given: GivenLimits
   #isSending = false
   #hasWarned = false
-  /** The replica's `drops` at the handle's last write. */
-  #drops: number | undefined
+  /** Whether a write has created the Map anew while the limits were being sent. */
+  #isDue = false
 
-  constructor(replica: CollectionReplica<MapEntries<K, V>>, given: GivenLimits, closed: AbortSignal) {
+  constructor(replica: CollectionReplica<MapEntries<K, V>>, given: GivenLimits) {
     this.#replica = replica
     this.#given = given
-    if (given.some((limit) => limit !== null)) replica.listen(() => this.#review(), closed)
   }
 
   beforeWrite(): void {
@@ -32,15 +31,20 @@ export class LimitKeeper<K, V> {
       const text = `the Map ${publicName} evicts entries beyond maxEntries ${limits[0]} or maxBytes ${limits[1]}, which another definition has set; name these limits in this one too, or lift them with Infinity`
       return warnOnce(logger, text)
     }
-    if (this.#isSending) return
-    this.#drops = this.#replica.drops
-    if ((entries ?? limits[0]) !== limits[0] || (bytes ?? limits[1]) !== limits[1]) void this.#send()
+    if (!this.#isSending && ((entries ?? limits[0]) !== limits[0] || (bytes ?? limits[1]) !== limits[1])) void this.#send()
   }
 
-  /** A write may have reached the log behind a drop that this replica had not applied yet. */
-  #review(): void {
-    const { drops, exists, isOnline } = this.#replica
-    if (exists && isOnline && drops !== (this.#drops ?? drops)) this.beforeWrite()
+  /** Sends the limits again if `write` has reached the log behind a drop that this replica had not applied yet. */
+  afterWrite(write: Promise<unknown>): void {
+    if (this.#given[0] === null && this.#given[1] === null) return
+    const replica = this.#replica
+    const { drops, exists } = replica
+    const review = (): void => {
+      if ((exists && drops === replica.drops) || !replica.exists || replica.machine.state.bounds !== undefined) return
+      this.#isDue = this.#isSending
+      this.beforeWrite()
+    }
+    write.then(review, () => {}) // the caller gets the error
   }
 
   async #send(): Promise<void> {
@@ -56,6 +60,8 @@ export class LimitKeeper<K, V> {
         warnOnce(replica.logger, `the limits of the Map ${replica.publicName} do not apply yet: ${(error as Error).message}`)
     }
     this.#isSending = false
-    this.#review()
+    if (!this.#isDue) return
+    this.#isDue = false
+    this.beforeWrite()
   }
 }
