@@ -132,7 +132,7 @@ function options({ collections: own, databases, groups: all }: Overview): readon
   for (const { misfits, ...collection } of own) {
     if (misfits === undefined) continue
     const others = formatList(misfits.map(({ node, shape }) => `a ${shape} on ${node}`))
-    const text = `${collection.name ?? 'a collection'} is a ${shapeOf(collection)} in its database, but is defined as ${others}`
+    const text = `${collection.name ?? 'a collection'} is defined as ${others}, but is a ${shapeOf(collection)} elsewhere in its database`
     findings.push({
       check: 'options',
       verdict: 'problem',

@@ -1,4 +1,4 @@
-import { sleep } from '@mosaik/core'
+import { sleep, uniqueId } from '@mosaik/core'
 import { defineCell, defineLocks, defineMap, definePriorityQueue, defineTopic, defineVec, defineWorkQueue } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { inWorld } from './rig.ts'
@@ -125,4 +125,49 @@ it('takes a missing name in the form that tells it from a database', () =>
     await network.collections.writer(defineMap('shop', {}, { secret: 'own' })).insert(1, 1)
     await restore(await save({ secrets: ['own'] }), { database: 'shop', secrets: ['own'], names: ['/shop'] })
     expect(db.list()).toMatchObject([{ name: 'shop', entries: 1 }])
+  }))
+
+it.each([true, false])('a restore shrinks a topic that fills the memory (in a database: %s)', (isInDatabase) =>
+  inWorld(async ({ world, save, restore }) => {
+    const network = await world.node('shop', { memoryLimit: '1MiB', logger: false })
+    const events = (isInDatabase ? network.database('shop') : network.collections).writer(defineTopic('events'))
+    await events.append('saved')
+    const backup = await save()
+    await events.append('x'.repeat(2 ** 21))
+    await sleep(world.clock, 2_000)
+    await restore(backup)
+    expect([...events.snapshot()]).toEqual(['saved'])
+  }),
+)
+
+it('a restore ends a job that has started since its checks, and says so if it is interrupted', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const db = (await node()).database('shop')
+    const [stock, jobs] = [db.writer(defineMap('stock')), db.writer(defineWorkQueue('jobs'))]
+    await stock.insert('bolts', 1)
+    const backup = await save()
+    await stock.insert('nuts', 1)
+    const restored = Promise.withResolvers()
+    const outcome = Promise.withResolvers()
+    jobs.work(async (job) => {
+      await restored.promise
+      outcome.resolve(db.transaction((tx) => [tx.in(stock).increment('bolts'), tx.complete(job)]).catch((error) => error))
+    })
+    const [map, queue] = backup.collections
+    const late = {
+      ...queue,
+      // The checks read this when they have found the queue empty.
+      get items() {
+        void jobs.add(1, { id: 'late' })
+        return queue.items
+      },
+    }
+    const stop = new AbortController()
+    const onRestored = () => (restored.resolve(), stop.abort(new Error('stopped')))
+    const other = { ...map, name: 'stock2', id: uniqueId('stock2') }
+    await expect(restore({ collections: [map, other, late] }, { signal: stop.signal, onRestored })).rejects.toThrow(
+      'not yet refilled: jobs jobs',
+    )
+    expect(await outcome.promise).toMatchObject({ code: 'ERR_LEASE_LOST' })
+    expect([...stock]).toEqual([['bolts', 1]])
   }))

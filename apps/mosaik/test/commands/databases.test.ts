@@ -52,14 +52,16 @@ it('the live page finds the full name of a collection', () =>
 
 it.each([true, false])('doctor finds a definition that does not fit its database (written: %s)', (isWritten) =>
   simulate(async ({ node, mosaik }) => {
-    const open = async (label, capacity) => (await node(label)).database('shop').writer(definePriorityQueue('top', {}, { capacity }))
-    const top = await open('ann', 10)
+    const open = (db, capacity) => db.writer(definePriorityQueue('top', {}, { capacity }))
+    const db = (await node('ann')).database('shop')
+    const top = open(db, 10)
     await (isWritten ? top.insert(1, 'a', 1) : top.when.online())
-    await (await open('bob', 20)).when.online()
+    if (isWritten) await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant ${i}`)).insert(1, 'x'.repeat(999))))
+    await open((await node('bob')).database('shop'), 20).when.online()
     const findings = []
     await expect(mosaik('doctor', { onValue: ({ text }) => void findings.push(text) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
     expect(findings).toContain(
-      'top is a priority-queue of capacity 10 in its database, but is defined as a priority-queue of capacity 20 on bob',
+      'top is defined as a priority-queue of capacity 20 on bob, but is a priority-queue of capacity 10 elsewhere in its database',
     )
   }),
 )

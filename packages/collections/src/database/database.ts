@@ -106,12 +106,6 @@ export class NodeDatabase extends OpenHandles implements Database {
   get description(): DatabaseDescription {
     const { name, version, isOnline } = this
     const { group, machine, displaced } = this.#replica
-    const largest = (limit: number): CollectionDescription[] =>
-      this.#slots()
-        .map((slot) => ({ slot, bytes: slot.machine.bytes }))
-        .sort((a, b) => b.bytes - a.bytes)
-        .slice(0, limit)
-        .map(({ slot }) => this.#describe(slot))
     const writes = (): number => this.#slots().reduce((sum, slot) => sum + slot.machine.writes, 0)
     const { size, bytes } = machine
     return {
@@ -127,7 +121,7 @@ export class NodeDatabase extends OpenHandles implements Database {
       isOnline,
       ...(displaced && { displaced }),
       options: this.#guards,
-      largest,
+      largest: (limit) => this.#largest(limit).map((slot) => this.#describe(slot)),
     }
   }
 
@@ -206,6 +200,18 @@ export class NodeDatabase extends OpenHandles implements Database {
   #slots(): Slot[] {
     const { existing } = this.#replica.state.slots
     return [...existing.values(), ...this.#hosting.opened().filter(({ exists }) => !exists)]
+  }
+
+  /** Collections that are open with another kind or capacity come first, so that `doctor` sees them. */
+  #largest(limit: number): Slot[] {
+    const { slots } = this.#replica.state
+    const all = this.#slots()
+    const clashing = new Set(all.filter((slot) => slots.mismatchOf(slot) !== undefined).map(({ identity }) => identity))
+    return all
+      .map((slot) => ({ slot, rank: clashing.has(slot.identity) ? Number.MAX_SAFE_INTEGER : slot.machine.bytes }))
+      .sort((a, b) => b.rank - a.rank)
+      .slice(0, limit)
+      .map(({ slot }) => slot)
   }
 
   #describe(slot: Slot): CollectionDescription {

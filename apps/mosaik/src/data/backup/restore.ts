@@ -1,6 +1,6 @@
 import { holdDatabase } from '@mosaik/collections/internal'
 import { abortable, type Codec } from '@mosaik/core'
-import { type Collection, MosaikError } from '@mosaik/node'
+import { type Collection, MosaikError, type WorkQueueReader } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { referenceOf } from '../../monitor/collections.ts'
@@ -99,14 +99,16 @@ export async function restoreCollections(
     options.onOthers?.(others.flatMap(({ name, version }) => (restored.has(`${version} ${name}`) ? [] : [name])))
   }
   let done = 0
+  const emptied = new Set<SavedCollection>()
   const interruptible = <T>({ saved }: Step, work: Promise<T>): Promise<T> =>
     work.catch((cause: unknown) => {
       const state = `${formatCount(done)} of ${plural(steps.length, 'collection')} restored, and ${collectionTitle(saved)} may be partly restored`
-      throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
+      const others = [...emptied].filter((each) => each !== saved).map(collectionTitle)
+      const note = others.length === 0 ? '' : ` (emptied, and not yet refilled: ${others.join(', ')})`
+      throw new MosaikError('ERR_INTERRUPTED', `${state}${note}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
     })
-  // Emptying a queue ends its running attempts, which could otherwise write to collections that are already restored.
-  for (const step of steps.filter(({ target }) => target.kind === 'work-queue' && target.database !== undefined && target.size > 0))
-    await interruptible(step, emptyQueue(client, step.target, options))
+  for (const step of steps.filter(({ target }) => target.kind === 'work-queue' && target.database !== undefined))
+    if (await interruptible(step, endAttempts(client, step.saved, options))) emptied.add(step.saved)
   for (const step of steps) {
     const { saved, target } = step
     options.onRestored(
@@ -116,6 +118,7 @@ export async function restoreCollections(
         hasEntries(saved) ? restoreOne(client, saved, target, options) : restoreWhole(client, saved, target, options),
       ),
     )
+    emptied.delete(saved)
     done++
   }
 }
@@ -142,10 +145,16 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
   throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
 }
 
-async function emptyQueue(client: NetworkClient, target: CollectionState, { targets, signal }: Restore): Promise<void> {
+/** Empties a database's queue if it has running attempts, which could write to restored collections. Returns whether it had any. */
+async function endAttempts(client: NetworkClient, saved: SavedCollection, options: Restore): Promise<boolean> {
+  const { targets, signal } = options
+  const target = await targets.find(saved, [saved])
+  assertMayReplace(target, options)
   const { secret } = await targets.joined(target)
-  await using handle = (await openFound(client, target, { secret, signal, isLive: true })) as Restorable
-  await handle.restoreItems([], true)
+  await using queue = (await openFound(client, target, { secret, signal, isLive: true })) as Restorable & WorkQueueReader<unknown, unknown>
+  if (queue.counts.active === 0) return false
+  await queue.restoreItems([], true)
+  return true
 }
 
 /**
@@ -199,12 +208,16 @@ async function restoreOne(client: NetworkClient, saved: SavedEntries, target: Co
  * and cursors do not count, since a program creates them when it starts. Returns its contents.
  */
 async function checkWhole(target: CollectionState, options: Restore): Promise<CollectionCopy> {
-  if (!options.replace && target.size > 0)
+  assertMayReplace(target, options)
+  return await options.targets.copy(target, options.signal)
+}
+
+function assertMayReplace(target: CollectionState, { replace }: Restore): void {
+  if (!replace && target.size > 0)
     throw new MosaikError(
       'ERR_NOT_ALLOWED',
       `the collection already has ${plural(target.size, 'entry', 'entries')}; give --replace to remove them`,
     )
-  return await options.targets.copy(target, options.signal)
 }
 
 /** Restores a WorkQueue or Topic. Without `--replace`, a queue keeps the schedules that are not in the file. */
@@ -227,7 +240,11 @@ async function restoreWhole(
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(itemsToRestore(saved), 'written')) {
     options.signal.throwIfAborted()
-    await handle.restoreItems(batch, isFirst)
+    await handle.restoreItems(batch, isFirst).catch(async (error: unknown) => {
+      if (!isFirst || target.size === 0 || !MosaikError.is(error, 'ERR_FULL')) throw error
+      await handle.restoreItems([], true) // only a write without items passes at the memory limit
+      await handle.restoreItems(batch, true)
+    })
     isFirst = false
     options.onProgress(collectionTitle(saved), Math.min((done += batch.length), saved.entries), saved.entries)
   }
