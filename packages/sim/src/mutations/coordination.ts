@@ -104,7 +104,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'outdated-holder-keeps-lock',
-    file: 'collections/src/machines/locks.ts',
+    file: 'collections/src/machines/locks-state.ts',
     find: 'grant.token < token && !grant.isOutdated',
     replacement: 'grant.token < 0',
     invariant: 'merges-fence',
