@@ -55,8 +55,13 @@ export function priorityQueueMachine<P, K, V>(
     entries: () => mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
     heapBytes: () => state.trees.heapBytes,
-    grows: (command) =>
-      ['insert', 'extend', 'updateValue', 'compareExchangeValue'].includes(command.method) && command.args.at(-1) !== undefined,
+    grows: ({ method: name, args }) => {
+      if (name !== 'insert' && name !== 'extend') return ['updateValue', 'compareExchangeValue'].includes(name) && args.at(-1) !== undefined
+      return ((name === 'insert' ? [args] : args[0]) as [P, K, V][]).some(([priority, key, value]) => {
+        const old = state.trees.byKey.get(keyText(elements.key.dataOf(key)))
+        return old === undefined || heapSizeOf(priority) + heapSizeOf(value) > heapSizeOf(old.priority) + heapSizeOf(old.value)
+      })
+    },
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
       const aside = new QueueIndexes<P, V>()

@@ -218,3 +218,22 @@ it(
     expect(cache.size).toBe(2)
   }),
 )
+
+it(
+  'a result is not lost if its queue is dropped in the same batch',
+  inWorld(async (world) => {
+    const [a, b] = await world.three(NO_FORK)
+    const jobs = a.writer(Jobs)
+    const added = await jobs.add(1)
+    await b.reader(Jobs).when.reaches(added)
+    const result = b.reader(Jobs).result(added.id)
+    const heal = world.partition(world.nodeOf(b))
+    await world.sleep(10_000)
+    const worker = jobs.work(() => 42)
+    await jobs.result(added.id)
+    await worker.close()
+    await a.drop(Jobs)
+    heal()
+    expect(await result).toBe(42)
+  }),
+)

@@ -24,7 +24,7 @@ const onDisk = (test) =>
       await world.sleep(30_000)
       expect(db.isOnline).toBe(true)
     }
-    await test({ world, db, snapshot, replay })
+    await test({ world, node, disk, db, snapshot, replay })
   })
 
 it(
@@ -130,5 +130,39 @@ it(
     disk.plan({ call: 1, error: 'EIO' })
     jobs.work(() => waiting.when.offline().then(() => 42))
     expect(await result).toBe(42)
+  }),
+)
+
+it(
+  'a replica that replays without a leader returns a result that it has',
+  onDisk(async ({ world, node, disk, db, snapshot }) => {
+    const jobs = db.writer(Jobs)
+    jobs.work(() => 42)
+    await jobs.result((await jobs.add(1, { id: 'x' })).id)
+    await snapshot()
+    for (let i = 0; i < 2; i++) await world.database(OPTIONS)
+    await db.group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length === 3)
+    disk.plan({ call: 1, error: 'EIO' })
+    await Promise.allSettled([jobs.remove('none'), jobs.when.offline()])
+    world.partition(node)
+    await world.sleep(3_000)
+    expect([await jobs.result('x'), db.isOnline]).toEqual([42, false])
+  }),
+)
+
+it(
+  'a write that is called during a replay brings back the limits of a dropped Map',
+  onDisk(async ({ world, db, snapshot }) => {
+    const Cache = defineMap('cache', {}, { maxEntries: 1 })
+    await db.writer(Cache).insert(0, 0)
+    await snapshot()
+    const joined = openDatabase((await world.node()).collections, 'shop', { ...OPTIONS, preference: 'observer' })
+    await db.drop(Cache)
+    const cache = joined.writer(Cache)
+    for await (const _ of cache.changes()) break
+    expect([cache.size, cache.isOnline]).toEqual([1, false])
+    await cache.extend(Object.entries({ a: 1, b: 2 }))
+    await world.sleep(1_000)
+    expect(cache.size).toBe(1)
   }),
 )

@@ -59,9 +59,8 @@ export class ResultWaiters {
     replica.listen(() => this.#onApplied(), closed)
     replica.onReplaced((cause) => {
       this.#isRewound ||= cause === 'rewound'
-      if (this.#isRewound) return
-      this.#endings.clear()
-      for (const id of [...this.#waiters.keys()]) this.#look(id)
+      if (cause === 'superseded') this.#endings.clear()
+      if (!this.#isRewound) for (const id of this.#unended()) this.#look(id)
     }, closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
@@ -83,7 +82,7 @@ export class ResultWaiters {
   #onApplied(): void {
     const { group, membership, isOnline } = this.#replica
     if (this.#isRewound && !isOnline) return
-    const others = this.#isRewound ? [...this.#waiters.keys()].filter((id) => !this.#endings.has(id)) : []
+    const others = this.#isRewound ? this.#unended() : []
     this.#isRewound = false
     this.#applied = group.position.value.index
     for (const [id, job] of this.#endings) {
@@ -94,8 +93,11 @@ export class ResultWaiters {
     for (const id of others) this.#look(id)
   }
 
+  #unended(): string[] {
+    return [...this.#waiters.keys()].filter((id) => !this.#endings.has(id))
+  }
+
   #look(id: string): void {
-    if (this.#isRewound) return
     const job = findJob(this.#replica.machine.state.queue.entries, id)
     if (job?.state === 'completed' && !this.#replica.isOnline && !this.#replica.membership.isReplaying) this.#settle(id, job)
     else if (job === undefined || isFinished(job))
@@ -110,9 +112,10 @@ export class ResultWaiters {
     const { group, membership } = this.#replica
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
-      const isCompleted = seen?.state === 'completed'
-      if (isCompleted) await group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
-      if (!isCompleted || (membership.isReplaying && group.leader !== undefined)) await membership.confirmCurrent(this.#ended)
+      if (seen?.state === 'completed') {
+        await group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
+        await this.#replica.until(() => !membership.isReplaying || group.leader === undefined, { signal: this.#ended })
+      } else await membership.confirmCurrent(this.#ended)
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }

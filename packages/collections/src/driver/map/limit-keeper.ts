@@ -38,9 +38,10 @@ export class LimitKeeper<K, V> {
   afterWrite(write: Promise<unknown>): void {
     if (this.#given[0] === null && this.#given[1] === null) return
     const replica = this.#replica
-    const { drops, exists } = replica
+    const { drops } = replica
+    const isKnown = replica.exists && !replica.mayShowDropped
     const review = (): void => {
-      if ((exists && drops === replica.drops) || !replica.exists || replica.machine.state.bounds !== undefined) return
+      if ((isKnown && drops === replica.drops) || !replica.exists || replica.machine.state.bounds !== undefined) return
       this.#isDue = this.#isSending
       this.beforeWrite()
     }
