@@ -192,7 +192,7 @@ it('an import that replaces makes room first, also by ending a ttl', async () =>
   const seen = []
   const progress = () => void seen.push([map.get('a'), map.get('b')].join())
   const entries = ['a', 'b'].map((key) => ({ key, value: 'xx' }))
-  await world.run(importReplacing(map, 'map', entries, { signal: new AbortController().signal, progress }))
+  await world.run(importReplacing(map, 'map', entries, { clock: world.clock, signal: new AbortController().signal, progress }))
   expect(seen).toEqual(['x,xx', 'xx,xx'])
 })
 

@@ -92,7 +92,7 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
         handle,
         adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Collection<unknown>>,
       }
-      if (read !== undefined) await importFrom(run, read, kind, handle)
+      if (read !== undefined) await importFrom(run, client, read, kind, handle)
       else if (action === 'export') await exportTo(run, kind, [...open.adapter.entries(handle)])
       else await HANDLERS[action as keyof typeof HANDLERS](open)
     },

@@ -86,6 +86,7 @@ export async function readFor({ options, signal }: Run<TransferFlags>, kind: Col
 
 export async function importFrom(
   run: Run<TransferFlags>,
+  { network }: NetworkClient,
   read: ReadEntries,
   kind: CollectionKindName,
   handle: Collection<unknown>,
@@ -108,7 +109,8 @@ export async function importFrom(
   const screen = createScreen(output, options)
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
   const progress = (done: number, total = entries.length): void => line.show(`${formatCount(done)} of ${plural(total, 'entry', 'entries')}`)
-  const replaced = options.replace === true ? await importReplacing(handle, kind, entries, { signal, progress }) : undefined
+  const { clock } = network.discovery.endpoint
+  const replaced = options.replace === true ? await importReplacing(handle, kind, entries, { clock, signal, progress }) : undefined
   if (replaced === undefined) {
     checkCapacity(read, handle, options.skip)
     await importEntries(handle, adapter, read, { skip: options.skip, signal, progress })

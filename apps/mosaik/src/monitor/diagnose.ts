@@ -1,4 +1,4 @@
-import { shapeOf } from './collections.ts'
+import { isCutShort, shapeOf } from './collections.ts'
 import type { PeerId } from '@mosaik/node'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
 import { groupAdvice, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
@@ -111,7 +111,8 @@ function versions(nodes: readonly NodeState[]): Finding {
  * Finds collections and groups that have the same name on different nodes, but different options. The options are part
  * of a group's id, so those nodes are in separate groups. They never connect, and wait for each other forever.
  */
-function options({ collections: own, databases, groups: all }: Overview): readonly Finding[] {
+function options(overview: Overview): readonly Finding[] {
+  const { collections: own, databases, groups: all } = overview
   const collections = [...own, ...databases]
   const split = Map.groupBy(
     collections.filter(({ strangers }) => strangers.length > 0),
@@ -147,7 +148,8 @@ function options({ collections: own, databases, groups: all }: Overview): readon
     const help = 'if they are meant to be one group, give them the same key, state machine, version and consensus options'
     findings.push({ check: 'options', verdict: 'warning', text: `${those.length} different groups are called ${name}`, help })
   }
-  return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: 'every collection is defined in one way' }]
+  const which = databases.some((each) => isCutShort(each, overview)) ? 'reported collection' : 'collection'
+  return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: `every ${which} is defined in one way` }]
 }
 
 /** Checks how nodes are connected. Relays add latency, and libp2p's own TCP is slower under load than TLS and QUIC. */

@@ -127,18 +127,39 @@ it('takes a missing name in the form that tells it from a database', () =>
     expect(db.list()).toMatchObject([{ name: 'shop', entries: 1 }])
   }))
 
-it.each([true, false])('a restore shrinks a topic that fills the memory (in a database: %s)', (isInDatabase) =>
+it.each([
+  ['topic', defineTopic('it'), (topic, value) => topic.append(value)],
+  ['map', defineMap('it'), (map, value) => map.insert(value.length, value)],
+  ['priority queue', definePriorityQueue('it'), (queue, value) => queue.insert(1, 'key', value)],
+])('a restore shrinks a %s that fills the memory of three members', (_, definition, write) =>
   inWorld(async ({ world, save, restore }) => {
-    const network = await world.node('shop', { memoryLimit: '1MiB', logger: false })
-    const events = (isInDatabase ? network.database('shop') : network.collections).writer(defineTopic('events'))
-    await events.append('saved')
-    const backup = await save()
-    await events.append('x'.repeat(2 ** 21))
+    const nodes = []
+    while (nodes.length < 3) nodes.push(await world.node('shop', { replicas: 3, memoryLimit: '1MiB', logger: false }))
+    const [handle] = nodes.map((each) => each.database('shop').writer(definition))
+    await write(handle, 'saved')
+    const [backup, saved] = [await save(), [...handle.snapshot()]]
+    await write(handle, 'x'.repeat(2 ** 21))
+    if ('remove' in handle) await handle.remove(5) // the Map's saved entry must be written again
+    const slow = nodes.find((each) => !each.database('shop').group.isLeader)
+    for (const other of nodes) if (other !== slow) world.shapePath(slow, other, { latency: 100 })
     await sleep(world.clock, 2_000)
     await restore(backup)
-    expect([...events.snapshot()]).toEqual(['saved'])
+    await handle.when.current()
+    expect([...handle.snapshot()]).toEqual(saved)
   }),
 )
+
+it('a restore does not empty a topic that it could not refill', () =>
+  inWorld(async ({ world, save, restore }) => {
+    const db = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop')
+    const events = db.writer(defineTopic('events'))
+    await events.append('saved')
+    const backup = await save()
+    await events.append('later')
+    await db.writer(defineCell('large')).write('x'.repeat(2 ** 21))
+    await expect(restore(backup)).rejects.toThrow('cannot grow')
+    expect([...events.snapshot()]).toEqual(['saved', 'later'])
+  }))
 
 it('a restore ends a job that has started since its checks, and says so if it is interrupted', () =>
   inWorld(async ({ node, save, restore }) => {

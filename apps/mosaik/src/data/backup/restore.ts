@@ -16,6 +16,7 @@ import {
   inBatches,
   replaceEntries,
   type Replacement,
+  whenRoom,
   whyNotReplaceable,
 } from '../collections/replace.ts'
 import { lifetimesOf } from '../collections/sections.ts'
@@ -195,7 +196,7 @@ async function restoreOne(client: NetworkClient, saved: SavedEntries, target: Co
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
   await using handle = await openFound(client, target, { secret, types, signal, isLive: true })
   const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
-  await replaceEntries(handle, replacement, { signal, onProgress })
+  await replaceEntries(handle, replacement, { clock: client.network.discovery.endpoint.clock, signal, onProgress })
   const copy = await targets.copy(target, signal)
   const left = countDifferences({ ...replacement, current: copy.items })
   const differing = left.written + left.removed
@@ -237,13 +238,17 @@ async function restoreWhole(
   const result = { written: saved.entries, removed: target.size || size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if ([items, extra, saved.items, saved.extra].every((each) => (each?.length ?? 0) === 0)) return result
   await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
+  const patience = { clock: client.network.discovery.endpoint.clock, signal: options.signal }
+  const write = (batch: readonly StoredItem[], empties: boolean): Promise<unknown> =>
+    whenRoom(() => handle.restoreItems(batch, empties), patience)
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(itemsToRestore(saved), 'written')) {
     options.signal.throwIfAborted()
-    await handle.restoreItems(batch, isFirst).catch(async (error: unknown) => {
-      if (!isFirst || target.size === 0 || !MosaikError.is(error, 'ERR_FULL')) throw error
+    await write(batch, isFirst).catch(async (error: unknown) => {
+      const isFull = isFirst && MosaikError.is(error, 'ERR_FULL')
+      if (!isFull || !(await makesRoom(client, group, items.length - saved.items.length, options.signal))) throw error
       await handle.restoreItems([], true) // only a write without items passes at the memory limit
-      await handle.restoreItems(batch, true)
+      await write(batch, true)
     })
     isFirst = false
     options.onProgress(collectionTitle(saved), Math.min((done += batch.length), saved.entries), saved.entries)
@@ -256,6 +261,13 @@ async function restoreWhole(
     assertRestored(saved, copy, handle)
   }
   return result
+}
+
+/** Whether `freed` bytes bring the fullest member of a group below its memory limit. */
+async function makesRoom(client: NetworkClient, group: CollectionState['group'], freed: number, signal: AbortSignal): Promise<boolean> {
+  const { collections, databases } = await refreshGroups(client, signal)
+  const { memory } = [...databases, ...collections].find((each) => each.group === group) ?? {}
+  return memory !== undefined && memory.used - freed < memory.limit
 }
 
 /**

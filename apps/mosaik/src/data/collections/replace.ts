@@ -3,6 +3,7 @@
  * seeing the unchanged entries throughout.
  */
 import { CHARGED_BYTES } from '@mosaik/collections/internal'
+import { type Clock, sleep } from '@mosaik/core'
 import { type CellWriter, type Collection, type MapWriter, MosaikError, type VecWriter } from '@mosaik/node'
 import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
@@ -12,6 +13,8 @@ import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from './
  * writes.
  */
 export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
+
+const ROOM = { waitMs: 3_000, pauseMs: 100 }
 
 export interface Replacement {
   readonly kind: CollectionKindName
@@ -55,8 +58,9 @@ export function whyNotReplaceable({ kind, current, wanted }: Replacement, count:
 export async function replaceEntries(
   handle: Collection<unknown>,
   replacement: Replacement,
-  { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress: (done: number) => void },
+  options: Patience & { readonly onProgress: (done: number) => void },
 ): Promise<void> {
+  const { signal, onProgress } = options
   const { kind } = replacement
   if (kind === 'vec') {
     const [, first] = differences(replacement).next().value ?? []
@@ -69,8 +73,26 @@ export async function replaceEntries(
   for (const step of steps) {
     for (const batch of inBatches(itemsTo(step, replacement), step)) {
       signal.throwIfAborted()
-      await sendOrSplit(batch, (items) => (step === 'removed' ? removeItems(handle, kind, items) : writeItems(handle, replacement, items)))
+      await sendOrSplit(batch, (items) =>
+        step === 'removed' ? removeItems(handle, kind, items) : whenRoom(() => writeItems(handle, replacement, items), options),
+      )
       onProgress((done += batch.length))
+    }
+  }
+}
+
+export interface Patience {
+  readonly clock: Clock
+  readonly signal: AbortSignal
+}
+
+/** Repeats a write that is refused with `ERR_FULL` for a while. A full voter says only after a removal that it has room again. */
+export async function whenRoom<T>(write: () => Promise<T>, { clock, signal }: Patience): Promise<T> {
+  for (const end = clock.monotonic() + ROOM.waitMs; ; await sleep(clock, ROOM.pauseMs, { signal })) {
+    try {
+      return await write()
+    } catch (error) {
+      if (!MosaikError.is(error, 'ERR_FULL') || clock.monotonic() >= end) throw error
     }
   }
 }

@@ -1,7 +1,7 @@
 import { type Collection, type MapReader, MosaikError } from '@mosaik/node'
 import { decodeKey, pack, unpack } from '../collections/items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../collections/kinds.ts'
-import { BATCH, countDifferences, type Differences, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
+import { BATCH, countDifferences, type Differences, type Patience, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
 import type { Checked } from './check.ts'
 
 /** Maximum encoded size, in bytes, of an import that is sent as one atomic write. */
@@ -67,7 +67,7 @@ export async function importReplacing(
   handle: Collection<unknown> & { readonly capacity?: number | undefined },
   kind: CollectionKindName,
   entries: readonly CollectionEntry[],
-  { signal, progress }: { readonly signal: AbortSignal; readonly progress: (done: number, total: number) => void },
+  { clock, signal, progress }: Patience & { readonly progress: (done: number, total: number) => void },
 ): Promise<Differences> {
   const current = pack(kind, KIND_ADAPTERS[kind].entries(handle as never))
   const expiring = new Set<string>()
@@ -79,7 +79,7 @@ export async function importReplacing(
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', `the collection cannot be replaced: ${obstacle}`)
   const { written, removed } = countDifferences(replacement)
   try {
-    await replaceEntries(handle, replacement, { signal, onProgress: (done) => progress(done, written + removed) })
+    await replaceEntries(handle, replacement, { clock, signal, onProgress: (done) => progress(done, written + removed) })
   } catch (cause) {
     throw new MosaikError(
       'ERR_INTERRUPTED',
