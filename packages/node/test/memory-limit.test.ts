@@ -99,9 +99,10 @@ it('a full node replaces a value only with one that is no larger', () =>
   play(async ({ node }) => {
     const topic = node.collections.writer(defineTopic('events', undefined, { retention: { entries: 1 } }))
     const vec = node.collections.writer(defineVec('list'))
-    await topic.append(text(1))
+    const queue = node.collections.writer(definePriorityQueue('queue'))
+    await Promise.all([topic.append(text(1)), queue.insert(1, 'k', text(1))])
     await vec.extend([text(1), text(1_100)])
-    for (const write of [(value) => topic.append(value), (value) => vec.set(0, value)])
+    for (const write of [(value) => topic.append(value), (value) => vec.set(0, value), (value) => queue.updateValue('k', value)])
       expect([await outcome(write(text(2))), await outcome(write(text(1)))]).toEqual(['ERR_FULL', 'written'])
   }))
 

@@ -37,6 +37,7 @@ export async function holdDatabase(database: Database): Promise<AsyncDisposable 
 /** A collection as this node's replica has it. `now` is the replicated time, ms. */
 export interface StoredCollection extends CollectionAddress {
   readonly size: number
+  readonly bytes: number
   readonly now: number
   items(): Iterable<SnapshotItem>
 }
@@ -47,7 +48,7 @@ export function storedCollection(database: Database, name: string, version: numb
   const slot = slots.existing.get(identityOf(name, version))
   if (slot === undefined) return undefined
   const { kind, capacity, machine } = slot
-  return { name, version, kind, capacity, size: machine.size, now: time.now, items: () => machine.source().items() }
+  return { name, version, kind, capacity, size: machine.size, bytes: machine.bytes, now: time.now, items: () => machine.source().items() }
 }
 
 export class NodeDatabase extends OpenHandles implements Database {

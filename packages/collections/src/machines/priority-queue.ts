@@ -20,7 +20,15 @@ import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed } from './merge/by-key.ts'
-import type { KindMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
+import type {
+  CollectionCommand,
+  KindMachine,
+  QueueTuple,
+  MachineOptions,
+  PriorityQueueState,
+  PriorityQueueTypes,
+  RangeArgument,
+} from './types.ts'
 
 const SLOT_BYTES = 56
 
@@ -55,13 +63,7 @@ export function priorityQueueMachine<P, K, V>(
     entries: () => mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
     heapBytes: () => state.trees.heapBytes,
-    grows: ({ method: name, args }) => {
-      if (name !== 'insert' && name !== 'extend') return ['updateValue', 'compareExchangeValue'].includes(name) && args.at(-1) !== undefined
-      return ((name === 'insert' ? [args] : args[0]) as [P, K, V][]).some(([priority, key, value]) => {
-        const old = state.trees.byKey.get(keyText(elements.key.dataOf(key)))
-        return old === undefined || heapSizeOf(priority) + heapSizeOf(value) > heapSizeOf(old.priority) + heapSizeOf(old.value)
-      })
-    },
+    grows: (command) => grows(state, elements, command),
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
       const aside = new QueueIndexes<P, V>()
@@ -126,6 +128,16 @@ class QueueWriter<P, K, V> {
     this.stamper.drop(trees.byKey.droppedStamp)
     return slot
   }
+}
+
+/** Whether a decoded command adds an entry, or makes one larger. */
+function grows<P, K, V>({ trees }: TreeQueue<P, K, V>, { key }: Elements<P, K, V>, { method: name, args }: CollectionCommand): boolean {
+  const isLarger = ([priority, k, value]: readonly unknown[]): boolean => {
+    const old = trees.byKey.get(keyText(key.dataOf(k as K)))
+    return old === undefined || heapSizeOf(priority ?? old.priority) + heapSizeOf(value) > heapSizeOf(old.priority) + heapSizeOf(old.value)
+  }
+  if (name === 'insert' || name === 'extend') return (name === 'insert' ? [args] : (args[0] as unknown[][])).some(isLarger)
+  return ['updateValue', 'compareExchangeValue'].includes(name) && args.at(-1) !== undefined && isLarger([undefined, args[0], args.at(-1)])
 }
 
 function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {

@@ -166,3 +166,18 @@ it(
     expect(cache.size).toBe(1)
   }),
 )
+
+it(
+  'a member that joins does not return the result of a job that only its snapshot has',
+  onDisk(async ({ world, db, snapshot }) => {
+    const jobs = db.writer(Jobs)
+    jobs.work(() => 'old')
+    await jobs.result((await jobs.add(1, { id: 'x' })).id)
+    await snapshot()
+    await jobs.remove('x')
+    const joined = openDatabase((await world.node()).collections, 'shop', OPTIONS).reader(Jobs)
+    for await (const _ of joined.changes()) break
+    expect(joined.get('x').result).toBe('old')
+    await expect(joined.result('x')).rejects.toMatchObject({ code: 'ERR_NOT_FOUND' })
+  }),
+)

@@ -36,6 +36,8 @@ export class ResultWaiters {
    * it afterwards, if the retention has already removed the job.
    */
   readonly #endings = new Map<string, Job | undefined>()
+  /** The last finished form of each awaited job that this replica has applied during the wait. */
+  readonly #latest = new Map<string, Job>()
   readonly #ended: AbortSignal
   /** The highest index that the replica had applied. Entries that it applies again may end an earlier job with an awaited id. */
   #applied: number
@@ -52,6 +54,7 @@ export class ResultWaiters {
     })
     const onJob: JobListener = (id, _, job) => {
       if (!this.#waiters.has(id) || (this.#isRewound && scope.context.index <= this.#applied)) return
+      if (job !== undefined && isFinished(job)) this.#latest.set(id, job)
       if (job === undefined ? !this.#endings.has(id) : isFinished(job)) this.#endings.set(id, job)
     }
     addListener(listeners, onJob, closed)
@@ -59,7 +62,7 @@ export class ResultWaiters {
     replica.listen(() => this.#onApplied(), closed)
     replica.onReplaced((cause) => {
       this.#isRewound ||= cause === 'rewound'
-      if (cause === 'superseded') this.#endings.clear()
+      if (cause === 'superseded') for (const jobs of [this.#endings, this.#latest]) jobs.clear()
       if (!this.#isRewound) for (const id of this.#unended()) this.#look(id)
     }, closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
@@ -110,6 +113,7 @@ export class ResultWaiters {
    */
   async #confirm(id: string, seen: Job | undefined, whyMissing: string): Promise<void> {
     const { group, membership } = this.#replica
+    const wasReplaying = membership.isReplaying
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
       if (seen?.state === 'completed') {
@@ -119,7 +123,9 @@ export class ResultWaiters {
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }
-    const job = findJob(this.#replica.machine.state.queue.entries, id) ?? seen
+    // What a replay has shown may have been removed long before the call.
+    const gone = wasReplaying && !membership.isReplaying ? this.#latest.get(id) : seen
+    const job = findJob(this.#replica.machine.state.queue.entries, id) ?? gone
     if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, asking)
   }
 
@@ -147,7 +153,7 @@ export class ResultWaiters {
   #take(id: string, only?: readonly Waiter[]): readonly Waiter[] {
     const waiters = this.#waiters.get(id) ?? new Set()
     const taken = (only ?? [...waiters]).filter((waiter) => waiters.delete(waiter))
-    if (waiters.size === 0) this.#waiters.delete(id)
+    if (waiters.size === 0) for (const byId of [this.#waiters, this.#latest]) byId.delete(id)
     for (const waiter of taken) if (waiter.signal !== undefined) this.#aborts.release(waiter.signal, waiter)
     return taken
   }
