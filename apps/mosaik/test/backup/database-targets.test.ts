@@ -149,17 +149,37 @@ it.each([
   }),
 )
 
-it('a restore does not empty a topic that it could not refill', () =>
+it.each([
+  ['topic', defineTopic('it'), (topic, value) => topic.append(value)],
+  ['list', defineVec('it'), (list, value) => list.pushFront(value)],
+])('a restore does not empty a %s that it could not refill', (_, definition, write) =>
   inWorld(async ({ world, save, restore }) => {
     const db = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop')
-    const events = db.writer(defineTopic('events'))
-    await events.append('saved')
+    const handle = db.writer(definition)
+    await write(handle, 'saved')
     const backup = await save()
-    await events.append('later')
+    await write(handle, 'later')
     await db.writer(defineCell('large')).write('x'.repeat(2 ** 21))
-    await expect(restore(backup)).rejects.toThrow('cannot grow')
-    expect([...events.snapshot()]).toEqual(['saved', 'later'])
-  }))
+    await expect(restore(backup)).rejects.toThrow('would stay above its memoryLimit')
+    expect([...handle.snapshot()]).toHaveLength(2)
+  }),
+)
+
+it.each([true, false])('a restore empties all queues that fill the memory together (in a database: %s)', (isInDatabase) =>
+  inWorld(async ({ world, save, restore }) => {
+    const network = await world.node('shop', { memoryLimit: '1MiB', logger: false })
+    const queues = ['a', 'b', 'c'].map((name) =>
+      (isInDatabase ? network.database('shop') : network.collections).writer(defineWorkQueue(name)),
+    )
+    for (const queue of queues) await queue.add(0)
+    const backup = await save()
+    await Promise.allSettled(queues.flatMap((queue) => Array.from({ length: 1_000 }, () => queue.add(1))))
+    await expect(queues[0].add(2)).rejects.toMatchObject({ code: 'ERR_FULL' })
+    const removed = queues.map(({ counts }) => counts.waiting).toSorted((a, b) => b - a)
+    expect((await restore(backup)).map((result) => result.removed)).toEqual(removed)
+    expect(queues.map(({ counts }) => counts.waiting)).toEqual([1, 1, 1])
+  }),
+)
 
 it('a restore ends a job that has started since its checks, and says so if it is interrupted', () =>
   inWorld(async ({ node, save, restore }) => {

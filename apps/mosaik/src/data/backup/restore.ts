@@ -21,6 +21,7 @@ import {
 } from '../collections/replace.ts'
 import { lifetimesOf } from '../collections/sections.ts'
 import { type Failure, isSavedKind, type SavedCollection } from './file.ts'
+import { makeRoom, type Step } from './room.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 import { assertRestored, itemsToRestore, refusedError } from './whole.ts'
 
@@ -36,13 +37,6 @@ export interface RestoreOptions extends TargetOptions {
 /** One run of a restore. */
 interface Restore extends RestoreOptions {
   readonly targets: RestoreTargets
-}
-
-interface Step {
-  readonly saved: SavedCollection
-  readonly target: CollectionState
-  /** Bytes by which the collection shrinks. */
-  readonly freed: number
 }
 
 export interface RestoreResult extends Differences {
@@ -108,17 +102,23 @@ export async function restoreCollections(
       const note = others.length === 0 ? '' : ` (emptied, and not yet refilled: ${others.join(', ')})`
       throw new MosaikError('ERR_INTERRUPTED', `${state}${note}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
     })
+  const shrink = (step: Step): Promise<void> => interruptible(step, shrinkOne(client, step, options))
+  const empty = async (step: Step): Promise<void> => void (await shrink(step), emptied.add(step.saved))
+  await makeRoom(client, steps, { shrink, empty, signal: options.signal })
   for (const step of steps.filter(({ target }) => target.kind === 'work-queue' && target.database !== undefined))
-    if (await interruptible(step, endAttempts(client, step.saved, options))) emptied.add(step.saved)
+    if (await interruptible(step, hasAttempts(client, step.saved, options))) await empty(step)
   for (const step of steps) {
-    const { saved, target } = step
-    options.onRestored(
-      saved,
-      await interruptible(
-        step,
-        hasEntries(saved) ? restoreOne(client, saved, target, options) : restoreWhole(client, saved, target, options),
-      ),
+    const { saved, target, planned } = step
+    const result = await interruptible(
+      step,
+      hasEntries(saved) ? restoreOne(client, saved, target, options) : restoreWhole(client, saved, target, options),
     )
+    // A collection that has made room has done a part of its work before.
+    options.onRestored(saved, {
+      ...result,
+      written: Math.max(result.written, planned.written),
+      removed: Math.max(result.removed, planned.removed),
+    })
     emptied.delete(saved)
     done++
   }
@@ -133,8 +133,11 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
       const target = await options.targets.find(saved, collections)
       if (steps.has(referenceOf(target)))
         throw new MosaikError('ERR_NOT_ALLOWED', 'another collection of the file has the same target; restore only one')
-      const current = hasEntries(saved) ? (await compare(saved, target, options)).current : (await checkWhole(target, options)).items
-      steps.set(referenceOf(target), { saved, target, freed: Math.max(0, current.length - saved.items.length) })
+      const { current, written, removed } = hasEntries(saved)
+        ? await compare(saved, target, options)
+        : { current: (await checkWhole(target, options)).items, written: saved.entries, removed: target.size }
+      const freed = Math.max(0, current.length - saved.items.length)
+      steps.set(referenceOf(target), { saved, target, freed, planned: { written, removed } })
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
@@ -146,16 +149,23 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
   throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
 }
 
-/** Empties a database's queue if it has running attempts, which could write to restored collections. Returns whether it had any. */
-async function endAttempts(client: NetworkClient, saved: SavedCollection, options: Restore): Promise<boolean> {
+/** Whether a database's queue has running attempts. They could write to restored collections, unless the queue is emptied. */
+async function hasAttempts(client: NetworkClient, saved: SavedCollection, options: Restore): Promise<boolean> {
   const { targets, signal } = options
   const target = await targets.find(saved, [saved])
   assertMayReplace(target, options)
   const { secret } = await targets.joined(target)
-  await using queue = (await openFound(client, target, { secret, signal, isLive: true })) as Restorable & WorkQueueReader<unknown, unknown>
-  if (queue.counts.active === 0) return false
-  await queue.restoreItems([], true)
-  return true
+  await using queue = (await openFound(client, target, { secret, signal, isLive: true })) as WorkQueueReader<unknown, unknown>
+  return queue.counts.active > 0
+}
+
+/** Does the part of a step that needs no memory. It empties a WorkQueue or Topic, and cuts a list. */
+async function shrinkOne(client: NetworkClient, { saved, target }: Step, options: Restore): Promise<void> {
+  if (hasEntries(saved)) return void (await restoreOne(client, saved, target, options, true))
+  const { targets, signal } = options
+  const { secret } = await targets.copy(target, signal)
+  await using handle = (await openFound(client, target, { secret, signal, isLive: true })) as Restorable
+  await handle.restoreItems([], true)
 }
 
 /**
@@ -188,7 +198,13 @@ async function compare(
  * Restores one collection from the backup. The restore as a whole begins by comparing all collections with the backup,
  * but that may have been minutes ago. So this function first compares its collection again.
  */
-async function restoreOne(client: NetworkClient, saved: SavedEntries, target: CollectionState, options: Restore): Promise<RestoreResult> {
+async function restoreOne(
+  client: NetworkClient,
+  saved: SavedEntries,
+  target: CollectionState,
+  options: Restore,
+  onlyShrinks: boolean = false,
+): Promise<RestoreResult> {
   const { targets, signal } = options
   const { written, removed, secret, ...replacement } = await compare(saved, target, options)
   const result = { written, removed, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
@@ -196,7 +212,8 @@ async function restoreOne(client: NetworkClient, saved: SavedEntries, target: Co
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
   await using handle = await openFound(client, target, { secret, types, signal, isLive: true })
   const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
-  await replaceEntries(handle, replacement, { clock: client.network.discovery.endpoint.clock, signal, onProgress })
+  await replaceEntries(handle, replacement, { clock: client.network.discovery.endpoint.clock, signal, onProgress, onlyShrinks })
+  if (onlyShrinks) return result
   const copy = await targets.copy(target, signal)
   const left = countDifferences({ ...replacement, current: copy.items })
   const differing = left.written + left.removed
@@ -225,7 +242,7 @@ function assertMayReplace(target: CollectionState, { replace }: Restore): void {
 async function restoreWhole(
   client: NetworkClient,
   saved: SavedCollection,
-  { group, database, size }: CollectionState,
+  { group, database }: CollectionState,
   options: Restore,
 ): Promise<RestoreResult> {
   // Look again, since the program may have written to the collection while other collections were restored.
@@ -235,21 +252,15 @@ async function restoreWhole(
       : (await refreshGroups(client, options.signal)).collections.find((each) => each.group === group)
   if (target === undefined) throw new MosaikError('ERR_NOT_FOUND', 'no program has the collection open any more')
   const { secret, items, extra } = await checkWhole(target, options)
-  const result = { written: saved.entries, removed: target.size || size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
+  const result = { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if ([items, extra, saved.items, saved.extra].every((each) => (each?.length ?? 0) === 0)) return result
   await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
   const patience = { clock: client.network.discovery.endpoint.clock, signal: options.signal }
-  const write = (batch: readonly StoredItem[], empties: boolean): Promise<unknown> =>
-    whenRoom(() => handle.restoreItems(batch, empties), patience)
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(itemsToRestore(saved), 'written')) {
     options.signal.throwIfAborted()
-    await write(batch, isFirst).catch(async (error: unknown) => {
-      const isFull = isFirst && MosaikError.is(error, 'ERR_FULL')
-      if (!isFull || !(await makesRoom(client, group, items.length - saved.items.length, options.signal))) throw error
-      await handle.restoreItems([], true) // only a write without items passes at the memory limit
-      await write(batch, true)
-    })
+    const empties = isFirst
+    await whenRoom(() => handle.restoreItems(batch, empties), patience)
     isFirst = false
     options.onProgress(collectionTitle(saved), Math.min((done += batch.length), saved.entries), saved.entries)
   }
@@ -261,13 +272,6 @@ async function restoreWhole(
     assertRestored(saved, copy, handle)
   }
   return result
-}
-
-/** Whether `freed` bytes bring the fullest member of a group below its memory limit. */
-async function makesRoom(client: NetworkClient, group: CollectionState['group'], freed: number, signal: AbortSignal): Promise<boolean> {
-  const { collections, databases } = await refreshGroups(client, signal)
-  const { memory } = [...databases, ...collections].find((each) => each.group === group) ?? {}
-  return memory !== undefined && memory.used - freed < memory.limit
 }
 
 /**

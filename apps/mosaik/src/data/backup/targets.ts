@@ -97,13 +97,13 @@ export class RestoreTargets {
     const existing = storedCollection(joined.database, name, version)
     if (existing !== undefined && existing.kind !== kind)
       throw refused(`the database has it with the kind ${existing.kind}; drop that collection first`)
-    if (existing !== undefined) return stateIn(database, { ...existing, id })
+    if (existing !== undefined) return { ...stateIn(database, { ...existing, id }), bytes: existing.bytes }
     // A program that has the collection open could not use it in another shape.
     const wanted = joined.opened.get(id) ?? saved
     if (wanted.kind !== kind)
       throw refused(`a program has it open with the kind ${wanted.kind}; give that definition another name or version`)
     const capacity = kind === 'priority-queue' ? wanted.definition.options.capacity : undefined
-    return stateIn(database, { id, name, kind, size: 0, version, capacity })
+    return { ...stateIn(database, { id, name, kind, size: 0, version, capacity }), bytes: 0 }
   }
 }
 

@@ -14,7 +14,8 @@ import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from './
  */
 export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
 
-const ROOM = { waitMs: 3_000, pauseMs: 100 }
+/** A follower that lags needs some seconds to apply a removal. */
+const ROOM = { waitMs: 15_000, pauseMs: 100 }
 
 export interface Replacement {
   readonly kind: CollectionKindName
@@ -53,12 +54,13 @@ export function whyNotReplaceable({ kind, current, wanted }: Replacement, count:
 
 /**
  * Replaces the collection's contents by writing the differences. If it fails partway, a second call completes the
- * remaining work. `onProgress` receives the running total of entries written or removed.
+ * remaining work. `onProgress` receives the running total of entries written or removed. With `onlyShrinks`, it
+ * only makes room.
  */
 export async function replaceEntries(
   handle: Collection<unknown>,
   replacement: Replacement,
-  options: Patience & { readonly onProgress: (done: number) => void },
+  options: Patience & { readonly onProgress: (done: number) => void; readonly onlyShrinks?: boolean },
 ): Promise<void> {
   const { signal, onProgress } = options
   const { kind } = replacement
@@ -71,6 +73,7 @@ export async function replaceEntries(
   const steps: readonly Step[] = kind === 'vec' ? ['written'] : ['removed', 'shortened', 'written']
   let done = 0
   for (const step of steps) {
+    if (step === 'written' && options.onlyShrinks === true) return
     for (const batch of inBatches(itemsTo(step, replacement), step)) {
       signal.throwIfAborted()
       await sendOrSplit(batch, (items) =>
