@@ -4,7 +4,7 @@ import { defineMap, defineOnce, defineTopic, defineVec, defineWorkQueue, openDat
 import { inWorld } from './kit.ts'
 
 const [Orders, Jobs, Events] = [defineMap('orders'), defineWorkQueue('jobs'), defineTopic('events')]
-const OPTIONS = { consensus: 'fast', retention: { entries: 32, resubmitBytes: 0 } }
+const OPTIONS = { consensus: { recoveryTimeout: '5m' }, retention: { entries: 32, resubmitBytes: 0 } }
 
 /** Runs a test with a database on a disk. `replay` fails one write to it, so that the member applies its log again. */
 const onDisk = (test) =>
@@ -167,17 +167,22 @@ it(
   }),
 )
 
-it(
-  'a member that joins does not return the result of a job that only its snapshot has',
+it.each([false, true])('a member that joins does not return a result that only its snapshot has (cut off: %s)', (isCutOff) =>
   onDisk(async ({ world, db, snapshot }) => {
     const jobs = db.writer(Jobs)
     jobs.work(() => 'old')
     await jobs.result((await jobs.add(1, { id: 'x' })).id)
     await snapshot()
     await jobs.remove('x')
-    const joined = openDatabase((await world.node()).collections, 'shop', OPTIONS).reader(Jobs)
+    const node = await world.node()
+    const joined = openDatabase(node.collections, 'shop', OPTIONS).reader(Jobs)
     for await (const _ of joined.changes()) break
+    const heal = isCutOff ? world.partition(node) : () => {}
+    if (isCutOff) await joined.group.when.offline()
     expect(joined.get('x').result).toBe('old')
-    await expect(joined.result('x')).rejects.toMatchObject({ code: 'ERR_NOT_FOUND' })
-  }),
+    const result = joined.result('x').catch((error) => error.code)
+    await world.sleep(2_000)
+    heal()
+    expect(await result).toBe('ERR_NOT_FOUND')
+  })(),
 )

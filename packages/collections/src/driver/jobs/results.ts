@@ -117,7 +117,8 @@ export class ResultWaiters {
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
       if (seen?.state === 'completed') {
-        await group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
+        // A node that has just started needs some seconds to find the leader.
+        await group.query(null, { consistency: 'strong', timeout: wasReplaying ? '10s' : '1s' }).catch(() => {})
         await this.#replica.until(() => !membership.isReplaying || group.leader === undefined, { signal: this.#ended })
       } else await membership.confirmCurrent(this.#ended)
     } catch (error) {
