@@ -185,9 +185,9 @@ it('a restore ends a job that has started since its checks, and says so if it is
   inWorld(async ({ node, save, restore }) => {
     const db = (await node()).database('shop')
     const [stock, jobs] = [db.writer(defineMap('stock')), db.writer(defineWorkQueue('jobs'))]
-    await stock.insert('bolts', 1)
+    await Promise.all([stock.insert('bolts', 1), jobs.add(0, { id: 'saved' })])
     const backup = await save()
-    await stock.insert('nuts', 1)
+    await Promise.all([stock.insert('nuts', 1), jobs.remove('saved')])
     const restored = Promise.withResolvers()
     const outcome = Promise.withResolvers()
     jobs.work(async (job) => {
@@ -195,11 +195,12 @@ it('a restore ends a job that has started since its checks, and says so if it is
       outcome.resolve(db.transaction((tx) => [tx.in(stock).increment('bolts'), tx.complete(job)]).catch((error) => error))
     })
     const [map, queue] = backup.collections
+    let reads = 0
     const late = {
       ...queue,
       // The checks read this when they have found the queue empty.
       get items() {
-        void jobs.add(1, { id: 'late' })
+        if (reads++ === 0) void jobs.add(1)
         return queue.items
       },
     }
@@ -211,4 +212,17 @@ it('a restore ends a job that has started since its checks, and says so if it is
     )
     expect(await outcome.promise).toMatchObject({ code: 'ERR_LEASE_LOST' })
     expect([...stock]).toEqual([['bolts', 1]])
+  }))
+
+it('a full observer does not keep a topic from being restored', () =>
+  inWorld(async ({ world, node, save, restore }) => {
+    const Events = defineTopic('events')
+    const events = (await node()).collections.writer(Events)
+    await events.append('saved')
+    const backup = await save()
+    const { collections } = await world.node('shop', { memoryLimit: '1MiB', logger: false })
+    await collections.reader(Events).when.reaches(await events.append('later'))
+    await collections.writer(defineCell('large')).write('x'.repeat(2 ** 21))
+    await restore(backup)
+    expect([...events.snapshot()]).toEqual(['saved'])
   }))

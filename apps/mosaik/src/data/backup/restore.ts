@@ -21,7 +21,7 @@ import {
 } from '../collections/replace.ts'
 import { lifetimesOf } from '../collections/sections.ts'
 import { type Failure, isSavedKind, type SavedCollection } from './file.ts'
-import { makeRoom, type Step } from './room.ts'
+import { freedBy, isRefilled, type Step, stepsToShrink } from './room.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 import { assertRestored, itemsToRestore, refusedError } from './whole.ts'
 
@@ -80,8 +80,10 @@ export async function restoreCollections(
   collections: readonly SavedCollection[],
   given: RestoreOptions,
 ): Promise<void> {
-  let options: Restore = { ...given, targets: new RestoreTargets(client, await refreshGroups(client, given.signal), given) }
+  const overview = await refreshGroups(client, given.signal)
+  let options: Restore = { ...given, targets: new RestoreTargets(client, overview, given) }
   const steps = await planSteps(collections, options)
+  const shrinking = stepsToShrink(steps, overview)
   await using holds = new AsyncDisposableStack()
   for (const own of Map.groupBy(steps, ({ target }) => target.group).values()) {
     const [{ target }] = own as [Step]
@@ -102,11 +104,13 @@ export async function restoreCollections(
       const note = others.length === 0 ? '' : ` (emptied, and not yet refilled: ${others.join(', ')})`
       throw new MosaikError('ERR_INTERRUPTED', `${state}${note}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
     })
-  const shrink = (step: Step): Promise<void> => interruptible(step, shrinkOne(client, step, options))
-  const empty = async (step: Step): Promise<void> => void (await shrink(step), emptied.add(step.saved))
-  await makeRoom(client, steps, { shrink, empty, signal: options.signal })
+  const shrink = async (step: Step): Promise<void> => {
+    await interruptible(step, shrinkOne(client, step, options))
+    if (isRefilled(step)) emptied.add(step.saved)
+  }
+  for (const step of shrinking) await shrink(step)
   for (const step of steps.filter(({ target }) => target.kind === 'work-queue' && target.database !== undefined))
-    if (await interruptible(step, hasAttempts(client, step.saved, options))) await empty(step)
+    if (await interruptible(step, hasAttempts(client, step.saved, options))) await shrink(step)
   for (const step of steps) {
     const { saved, target, planned } = step
     const result = await interruptible(
@@ -136,14 +140,13 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
       const { current, written, removed } = hasEntries(saved)
         ? await compare(saved, target, options)
         : { current: (await checkWhole(target, options)).items, written: saved.entries, removed: target.size }
-      const freed = Math.max(0, current.length - saved.items.length)
-      steps.set(referenceOf(target), { saved, target, freed, planned: { written, removed } })
+      steps.set(referenceOf(target), { saved, target, freed: freedBy(saved, target, current), planned: { written, removed } })
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
     }
   }
-  if (failures.length === 0) return [...steps.values()].sort((a, b) => b.freed - a.freed)
+  if (failures.length === 0) return [...steps.values()].sort((a, b) => Math.max(0, b.freed) - Math.max(0, a.freed))
   const lines = failures.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
   const which = `${formatCount(failures.length)} of ${plural(collections.length, 'collection')}`
   throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
