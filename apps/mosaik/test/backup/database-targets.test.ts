@@ -226,3 +226,15 @@ it('a full observer does not keep a topic from being restored', () =>
     await restore(backup)
     expect([...events.snapshot()]).toEqual(['saved'])
   }))
+
+it('a restore replaces a flood of small jobs with a large one', () =>
+  inWorld(async ({ world, save, restore }) => {
+    const jobs = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop').writer(defineWorkQueue('jobs'))
+    await jobs.add('x'.repeat(200_000), { id: 'large' })
+    const backup = await save()
+    await jobs.remove('large')
+    await Promise.all(Array.from({ length: 1_500 }, () => jobs.add(1)))
+    await expect(jobs.add(2)).rejects.toMatchObject({ code: 'ERR_FULL' })
+    await restore(backup)
+    expect(Array.from(jobs.jobs(), ({ id }) => id)).toEqual(['large'])
+  }))

@@ -15,9 +15,13 @@ export interface Step {
   readonly planned: Differences
 }
 
-/** Estimates `Step.freed`. The saved entries take as much memory for each stored byte as the current ones. */
-export function freedBy({ items }: SavedCollection, { bytes = 0 }: CollectionState, current: Uint8Array): number {
-  return current.length === 0 ? -items.length : bytes * (1 - items.length / current.length)
+/** The memory that an entry of a Map takes beyond its stored bytes. A Map's `bytes` also count leased entries, which stay. */
+const MAP_ENTRY_BYTES = 48
+
+/** Estimates `Step.freed`: the difference in stored bytes, and what the entries that go take beyond those. */
+export function freedBy({ items, entries }: SavedCollection, { kind, size, bytes = 0 }: CollectionState, current: Uint8Array): number {
+  const overhead = kind === 'map' ? MAP_ENTRY_BYTES : Math.max(0, bytes - current.length) / Math.max(1, size)
+  return current.length - items.length + overhead * Math.max(0, size - entries)
 }
 
 /** Whether making room removes entries that must be written again. */
