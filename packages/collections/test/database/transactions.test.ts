@@ -230,3 +230,16 @@ it(
     expect(db.list()).toHaveLength(512)
   }),
 )
+
+it(
+  'a handler that its timeout wakes can no longer complete the job',
+  inWorld(async (world) => {
+    const { db, stock, mails } = open(await world.database())
+    const outcome = Promise.withResolvers()
+    const complete = (job) => db.transaction((tx) => [tx.in(stock).increment('n'), tx.complete(job)]).catch((error) => error)
+    mails.work((job) => new Promise(() => job.signal.addEventListener('abort', () => outcome.resolve(complete(job)))), { timeout: '1s' })
+    const { id } = await mails.add(1, { attempts: 1 })
+    expect(await outcome.promise).toMatchObject(failure('ERR_LEASE_LOST'))
+    expect([mails.get(id).state, stock.size]).toEqual(['failed', 0])
+  }),
+)

@@ -44,6 +44,7 @@ export class JobAttempt {
   transactions: Set<Promise<unknown>> | undefined
   /** Whether such a transaction is known to have committed. */
   hasCommitted = false
+  hasFailed = false
   /** Created on first use, because most handlers never read their signal. */
   #controller: AbortController | undefined
 

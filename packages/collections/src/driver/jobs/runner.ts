@@ -160,6 +160,7 @@ export class AttemptRunner {
     const isOwn = (isFatal || outcome !== 'failed') && (error as Error).cause === undefined
     this.#sendProgressOf(attempt)
     registration.reportFailure(job, storedText((isOwn && (error as Error).message) || message), storedText(stack), delay)
+    attempt.hasFailed = true
     void this.#callHook(attempt, error, delay === null)
     this.#end(attempt, outcome)
   }
