@@ -94,8 +94,9 @@ export class DatabaseTransactions {
         const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
         if (completions.has(attempt))
           throw invalid(`the transaction completes the job ${JSON.stringify(job.id)} twice; call tx.complete once`)
-        // A failure that the worker has queued, such as a timeout, must reach the log first.
-        if (attempt.hasFailed) void registration.reported()
+        // What the worker has to report, such as progress or a timeout, must reach the log first.
+        attempt.reportProgress()
+        void registration.reported()
         drafts.add(replica, { method: 'report', args: registration.reportArguments([[job.id, job.serial, 'complete', results]], []) }, true)
         completions.add(attempt)
       },

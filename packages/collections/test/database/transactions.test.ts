@@ -231,15 +231,36 @@ it(
   }),
 )
 
-it(
-  'a handler that its timeout wakes can no longer complete the job',
+it.each([
+  ['timeout', 'failed'],
+  ['close', 'waiting'],
+])('a handler that a %s wakes can no longer complete the job', (cause, state) =>
   inWorld(async (world) => {
     const { db, stock, mails } = open(await world.database())
     const outcome = Promise.withResolvers()
     const complete = (job) => db.transaction((tx) => [tx.in(stock).increment('n'), tx.complete(job)]).catch((error) => error)
-    mails.work((job) => new Promise(() => job.signal.addEventListener('abort', () => outcome.resolve(complete(job)))), { timeout: '1s' })
+    const handler = (job) => new Promise(() => job.signal.addEventListener('abort', () => outcome.resolve(complete(job))))
+    const worker = mails.work(handler, { timeout: '1s' })
     const { id } = await mails.add(1, { attempts: 1 })
+    await world.sleep(500)
+    if (cause === 'close') await worker.close({ timeout: 0 })
     expect(await outcome.promise).toMatchObject(failure('ERR_LEASE_LOST'))
-    expect([mails.get(id).state, stock.size]).toEqual(['failed', 0])
+    expect([mails.get(id).state, stock.size]).toEqual([state, 0])
+  })(),
+)
+
+it(
+  'a job that a transaction completes keeps its last progress',
+  inWorld(async (world) => {
+    const { db, mails } = open(await world.database())
+    mails.work(async (job) => {
+      job.progress(0.1)
+      await world.sleep(50)
+      job.progress(1)
+      await db.transaction((tx) => tx.complete(job))
+    })
+    const { id } = await mails.add(1)
+    await mails.result(id)
+    expect(mails.get(id).progress).toBe(1)
   }),
 )

@@ -44,7 +44,6 @@ export class JobAttempt {
   transactions: Set<Promise<unknown>> | undefined
   /** Whether such a transaction is known to have committed. */
   hasCommitted = false
-  hasFailed = false
   /** Created on first use, because most handlers never read their signal. */
   #controller: AbortController | undefined
 
@@ -60,6 +59,12 @@ export class JobAttempt {
     return (
       now?.state === 'completed' && now.order === this.job.order && now.attempt === this.job.attempt && now.startedAt === this.job.startedAt
     )
+  }
+
+  /** Queues the progress that has not been sent yet. */
+  reportProgress(): void {
+    if (this.progress !== undefined) this.registration.report([this.job.id, this.job.serial, 'progress', this.progress], 0)
+    this.progress = undefined
   }
 
   /** Calls `then` once no transaction is pending: at once, if none is. */

@@ -107,7 +107,7 @@ export class AttemptRunner {
     const { job, registration } = attempt
     try {
       const { results, size } = reportedResult(job, result, this.#init.replica.machine.state.queue.elements)
-      this.#sendProgressOf(attempt)
+      attempt.reportProgress()
       registration.report([job.id, job.serial, 'complete', results], size)
     } catch (error) {
       // Another attempt would repeat the handler's effects, and then fail in the same way.
@@ -135,7 +135,7 @@ export class AttemptRunner {
   #onThrown(attempt: JobAttempt, error: unknown): void {
     const request = requestOf(error)
     if (typeof request !== 'number') return this.#fail(attempt, 'failed', error, request === 'fatal')
-    this.#sendProgressOf(attempt)
+    attempt.reportProgress()
     attempt.registration.giveBack(attempt.job, request)
     this.#end(attempt, 'postponed')
   }
@@ -158,9 +158,8 @@ export class AttemptRunner {
     const { message, stack = '' } = renderError(error)
     // The errors that the worker or `fatal` has created say all in their message, which programs may compare.
     const isOwn = (isFatal || outcome !== 'failed') && (error as Error).cause === undefined
-    this.#sendProgressOf(attempt)
+    attempt.reportProgress()
     registration.reportFailure(job, storedText((isOwn && (error as Error).message) || message), storedText(stack), delay)
-    attempt.hasFailed = true
     void this.#callHook(attempt, error, delay === null)
     this.#end(attempt, outcome)
   }
@@ -196,6 +195,7 @@ export class AttemptRunner {
     if (this.#isRunning(attempt)) this.#running.delete(attempt.job.id)
     else if (!this.#ending.delete(attempt)) return false
     this.#progressed.delete(attempt)
+    attempt.progress = undefined
     attempt.cancelTimeout?.()
     this.#counters[outcome].add()
     if (this.isIdle) this.#onIdle()
@@ -211,14 +211,8 @@ export class AttemptRunner {
 
   #sendProgress(): void {
     this.#progressSentAt = this.#init.replica.clock.monotonic()
-    for (const attempt of this.#progressed) this.#sendProgressOf(attempt)
+    for (const attempt of this.#progressed) attempt.reportProgress()
     this.#progressed.clear()
-  }
-
-  #sendProgressOf(attempt: JobAttempt): void {
-    const { job, registration, progress } = attempt
-    if (progress !== undefined) registration.report([job.id, job.serial, 'progress', progress], 0)
-    attempt.progress = undefined
   }
 }
 

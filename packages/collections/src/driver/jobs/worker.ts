@@ -152,9 +152,10 @@ export class JobWorker implements WorkLoop {
     if (this.#ending.signal.aborted) return
     const { replica, ended } = this.#init
     this.#ending.abort()
+    // The jobs are handed back before the handlers hear of it, so that none can still be completed.
+    const left = this.#registration?.lease.signal.aborted === false ? this.#registration.leave() : undefined
     const message = 'the worker was closed before the handler ended, so the job is handed back; close({ timeout }) allows more time'
     this.#runner.abortAll('closed', new MosaikError('ERR_CLOSED', message))
-    const left = this.#registration?.lease.signal.aborted === false ? this.#registration.leave() : undefined
     const finish = (): void => {
       cancel()
       this.#done.resolve()
