@@ -76,3 +76,9 @@ it('many commands that start at once all find the service', async () => {
     expect(jobs.counts.waiting).toBe(24)
   })
 })
+
+it('a transfer says that the database has only one voter', () =>
+  simulate(async ({ node, mosaik }) => {
+    await (await node('ann')).database('shop').ready()
+    await expect(mosaik('group shop transfer')).rejects.toThrow('only one voter')
+  }))

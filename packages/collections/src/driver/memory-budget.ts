@@ -74,7 +74,10 @@ export class MemoryBudget {
     const voter = holder.group.office.fullVoter
     if ((!this.#isFull && voter === undefined) || !holder.grows(command)) return
     const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
-    throw new MosaikError('ERR_FULL', `the collection ${holder.publicName} cannot grow: ${cause}`)
+    throw new MosaikError(
+      'ERR_FULL',
+      `the ${'isDatabase' in holder.machine ? 'database' : 'collection'} ${holder.publicName} cannot grow: ${cause}`,
+    )
   }
 
   #review(): void {

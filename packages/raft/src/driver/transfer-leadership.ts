@@ -39,8 +39,14 @@ function standingOf(peer: PeerId, { view }: DriverContext): Member['standing'] |
 
 function tooLate(to: PeerId | undefined, context: DriverContext): MosaikError {
   const standing = to === undefined ? 'voter' : standingOf(to, context)
-  const why =
-    standing === 'voter' ? context.missing() : standing === undefined ? 'that peer is not a connected member' : 'that peer is not a voter'
+  const isAlone = to === undefined && context.view.members.value.filter((member) => member.standing === 'voter').length === 1
+  const why = isAlone
+    ? 'the group has only one voter; start another member first'
+    : standing === 'voter'
+      ? context.missing()
+      : standing === undefined
+        ? 'that peer is not a connected member'
+        : 'that peer is not a voter'
   return new MosaikError('ERR_TIMEOUT', `leadership was not handed to ${to ?? 'another member'} within ${TRANSFER_TIMEOUT_MS} ms: ${why}`)
 }
 
