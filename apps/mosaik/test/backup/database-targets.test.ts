@@ -238,3 +238,20 @@ it('a restore replaces a flood of small jobs with a large one', () =>
     await restore(backup)
     expect(Array.from(jobs.jobs(), ({ id }) => id)).toEqual(['large'])
   }))
+
+it.each(['leased entries stay', 'the file has many more jobs'])('a restore on a full voter changes nothing if %s', (cause) =>
+  inWorld(async ({ world, save, restore }) => {
+    const db = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop')
+    const [jobs, map] = [db.writer(defineWorkQueue('jobs')), db.writer(defineMap('map'))]
+    const isLeased = cause === 'leased entries stay'
+    await Promise.all([map.insert('plain', 1), ...Array.from({ length: isLeased ? 1 : 1_000 }, () => jobs.add(1))])
+    if (isLeased) await map.extend(Array.from({ length: 1_000 }, (_, i) => [i, i]), { lease: true }) // prettier-ignore
+    const backup = await save()
+    if (!isLeased) await Promise.all([jobs.removeAll({ state: 'waiting' }), map.insert('later', 'x'.repeat(400_000))])
+    await jobs.add(2, { id: 'live' })
+    const used = db.list().reduce((sum, { bytes }) => sum + bytes, 0)
+    await db.writer(defineCell('filler')).write('x'.repeat(2 ** 20 - used))
+    await expect(restore(backup)).rejects.toThrow('nothing was changed')
+    expect(jobs.get('live')).toBeDefined()
+  }),
+)

@@ -137,10 +137,10 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
       const target = await options.targets.find(saved, collections)
       if (steps.has(referenceOf(target)))
         throw new MosaikError('ERR_NOT_ALLOWED', 'another collection of the file has the same target; restore only one')
-      const { current, written, removed } = hasEntries(saved)
+      const { copy, written, removed } = hasEntries(saved)
         ? await compare(saved, target, options)
-        : { current: (await checkWhole(target, options)).items, written: saved.entries, removed: target.size }
-      steps.set(referenceOf(target), { saved, target, freed: freedBy(saved, target, current), planned: { written, removed } })
+        : { copy: await checkWhole(target, options), written: saved.entries, removed: target.size }
+      steps.set(referenceOf(target), { saved, target, freed: freedBy(saved, target, copy), planned: { written, removed } })
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
@@ -179,7 +179,7 @@ async function compare(
   { kind, items: wanted, entries, extra }: SavedEntries,
   target: CollectionState,
   { replace, targets, signal }: Restore,
-): Promise<Replacement & Differences & { readonly secret: string | undefined }> {
+): Promise<Replacement & Differences & { readonly copy: CollectionCopy }> {
   const copy = await targets.copy(target, signal)
   const replacement = { kind, current: copy.items, wanted, lifetimes: lifetimesOf(extra), expiring: lifetimesOf(copy.extra) }
   const obstacle = whyNotReplaceable(replacement, entries, target.definition.options.capacity)
@@ -194,7 +194,7 @@ async function compare(
       `the collection already has ${has}; give --replace to write ${formatCount(written)} and remove ${formatCount(removed)}`,
     )
   }
-  return { ...replacement, written, removed, secret: copy.secret }
+  return { ...replacement, written, removed, copy }
 }
 
 /**
@@ -209,11 +209,11 @@ async function restoreOne(
   onlyShrinks: boolean = false,
 ): Promise<RestoreResult> {
   const { targets, signal } = options
-  const { written, removed, secret, ...replacement } = await compare(saved, target, options)
+  const { written, removed, copy: before, ...replacement } = await compare(saved, target, options)
   const result = { written, removed, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if (written + removed === 0) return result
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
-  await using handle = await openFound(client, target, { secret, types, signal, isLive: true })
+  await using handle = await openFound(client, target, { secret: before.secret, types, signal, isLive: true })
   const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
   await replaceEntries(handle, replacement, { clock: client.network.discovery.endpoint.clock, signal, onProgress, onlyShrinks })
   if (onlyShrinks) return result

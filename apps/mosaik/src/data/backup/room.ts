@@ -3,6 +3,7 @@ import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
 import { formatBytes } from '../../terminal/units.ts'
 import type { Differences } from '../collections/replace.ts'
+import type { SplitSnapshot } from '../collections/sections.ts'
 import type { SavedCollection } from './file.ts'
 
 /** The restore of one collection. */
@@ -15,13 +16,16 @@ export interface Step {
   readonly planned: Differences
 }
 
-/** The memory that an entry of a Map takes beyond its stored bytes. A Map's `bytes` also count leased entries, which stay. */
-const MAP_ENTRY_BYTES = 48
+/** The memory that a job and any other entry take at least, beyond their stored bytes. */
+const OVERHEAD = { job: 650, entry: 48 }
 
-/** Estimates `Step.freed`: the difference in stored bytes, and what the entries that go take beyond those. */
-export function freedBy({ items, entries }: SavedCollection, { kind, size, bytes = 0 }: CollectionState, current: Uint8Array): number {
-  const overhead = kind === 'map' ? MAP_ENTRY_BYTES : Math.max(0, bytes - current.length) / Math.max(1, size)
-  return current.length - items.length + overhead * Math.max(0, size - entries)
+/** Estimates `Step.freed`. Like a restore, `current` leaves out the leased entries of a Map. */
+export function freedBy(saved: SavedCollection, { kind, bytes = 0 }: CollectionState, current: SplitSnapshot): number {
+  const removed = current.count - saved.entries
+  const least = kind === 'work-queue' ? OVERHEAD.job : kind === 'topic' ? 0 : OVERHEAD.entry
+  // The reported bytes tell what the present entries take, except in a Map, where they include the leased ones.
+  const overhead = removed > 0 && kind !== 'map' ? Math.max(0, bytes - current.items.length) / current.count : least
+  return current.items.length - saved.items.length + overhead * removed
 }
 
 /** Whether making room removes entries that must be written again. */
