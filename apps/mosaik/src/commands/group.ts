@@ -91,7 +91,9 @@ export function groupCalled(name: string, { groups, collections, databases }: Ov
     throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${JSON.stringify(sanitize(name))}${suggestNames(name, known)}`)
   }
   if (others.length === 0) return first
-  const ids = found.map(({ id, kind }) => `${id.slice(0, 10)} (${kind})`).join(', ')
+  const ids = found
+    .map(({ id, kind, name: own = name }) => `${id.slice(0, 10)} (${own === name ? kind : `${kind} ${sanitize(own)}`})`)
+    .join(', ')
   throw new MosaikError(
     'ERR_INVALID_OPTION',
     `${found.length} groups are called ${JSON.stringify(sanitize(name))}; give the id of one: ${ids}`,

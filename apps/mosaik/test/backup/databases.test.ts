@@ -268,7 +268,7 @@ it('bench write takes the flag that chooses between two versions', () =>
   simulate(async ({ node, mosaik }) => {
     const db = (await node('ann')).database('shop')
     for (const definition of [Orders, defineMap('orders')]) await db.writer(definition).insert(1, 1)
-    const [flag] = await mosaik('bench write orders --seconds 1').catch(({ message }) => /--group \w+/.exec(message))
+    const [flag] = await mosaik('bench write orders --seconds 1').catch(({ message }) => /--group \w+(?= \(in shop,)/.exec(message))
     expect((await mosaik(`bench write orders --seconds 1 ${flag}`))[0].perSecond).toBeGreaterThan(0)
   }))
 

@@ -180,7 +180,8 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
     const listed = fitting.map((each) => {
       const { database, definition } = each
       const isAlone = database?.name !== undefined && fitting.every((other) => other === each || other.database?.id !== database.id)
-      const place = database === undefined ? 'standalone' : `in a database, ${JSON.stringify(definition.options)}`
+      const place =
+        database === undefined ? 'standalone' : `in ${sanitize(database.name ?? 'a database')}, ${JSON.stringify(definition.options)}`
       return isAlone ? `--database ${sanitize(database.name as string)}` : `--group ${shortId(selectorOf(each))} (${place})`
     })
     throw refused(`${fitting.length} collections are called ${JSON.stringify(sanitize(name))}; choose one with ${listed.join(' or ')}`)
