@@ -255,3 +255,16 @@ it.each(['leased entries stay', 'the file has many more jobs'])('a restore on a 
     expect(jobs.get('live')).toBeDefined()
   }),
 )
+
+it('a restore refills a long list when entries with a ttl have filled the memory', () =>
+  inWorld(async ({ world, save, restore }) => {
+    const db = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop')
+    const [list, sessions] = [db.writer(defineVec('list')), db.writer(defineMap('sessions'))]
+    await list.extend(Array(18_000).keys())
+    const backup = await save()
+    await list.clear()
+    await sessions.extend(Array(3_500).fill(1).entries(), { ttl: '1h' })
+    await expect(list.pushBack(1)).rejects.toMatchObject({ code: 'ERR_FULL' })
+    await restore(backup)
+    expect([[...list].length, sessions.size]).toEqual([18_000, 0])
+  }))

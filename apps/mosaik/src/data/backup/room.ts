@@ -1,10 +1,11 @@
+import { CHARGED_BYTES } from '@mosaik/collections/internal'
 import { MosaikError } from '@mosaik/node'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
 import { formatBytes } from '../../terminal/units.ts'
 import type { Differences } from '../collections/replace.ts'
-import type { SplitSnapshot } from '../collections/sections.ts'
-import type { SavedCollection } from './file.ts'
+import { lifetimesOf, type SplitSnapshot } from '../collections/sections.ts'
+import type { SavedCollection, SavedKind } from './file.ts'
 
 /** The restore of one collection. */
 export interface Step {
@@ -16,16 +17,18 @@ export interface Step {
   readonly planned: Differences
 }
 
-/** The memory that a job and any other entry take at least, beyond their stored bytes. */
-const OVERHEAD = { job: 650, entry: 48 }
+/** The memory that a small entry takes beyond its stored bytes, as measured. */
+const OVERHEAD: Partial<Record<SavedKind, number>> = { topic: 7, vec: 13, map: 48, set: 64, 'priority-queue': 220, 'work-queue': 680 }
 
 /** Estimates `Step.freed`. Like a restore, `current` leaves out the leased entries of a Map. */
-export function freedBy(saved: SavedCollection, { kind, bytes = 0 }: CollectionState, current: SplitSnapshot): number {
+export function freedBy(saved: SavedCollection, { bytes = 0 }: CollectionState, current: SplitSnapshot): number {
   const removed = current.count - saved.entries
-  const least = kind === 'work-queue' ? OVERHEAD.job : kind === 'topic' ? 0 : OVERHEAD.entry
-  // The reported bytes tell what the present entries take, except in a Map, where they include the leased ones.
-  const overhead = removed > 0 && kind !== 'map' ? Math.max(0, bytes - current.items.length) / current.count : least
-  return current.items.length - saved.items.length + overhead * removed
+  const stored = current.items.length - saved.items.length
+  const least = OVERHEAD[saved.kind] ?? 0
+  if (saved.kind === 'map')
+    return stored + least * removed + CHARGED_BYTES.ttl * (lifetimesOf(current.extra).size - lifetimesOf(saved.extra).size)
+  // The reported bytes tell what the present entries take. Those of a Map also count its leased entries.
+  return stored + removed * (removed > 0 ? Math.max(0, bytes - current.items.length) / current.count : least)
 }
 
 /** Whether making room removes entries that must be written again. */
