@@ -256,15 +256,20 @@ it.each(['leased entries stay', 'the file has many more jobs'])('a restore on a 
   }),
 )
 
-it('a restore refills a long list when entries with a ttl have filled the memory', () =>
+it.each([
+  ['entries with a ttl', {}, (map) => map.extend(Array(3_500).fill(1).entries(), { ttl: '1h' })],
+  ['the entries of a bounded Map', { maxEntries: 100_000 }, (map) => map.extend(Array(5_000).fill(1).entries())],
+  ['counters', {}, (map) => Promise.allSettled(Array.from({ length: 3_500 }, (_, i) => map.increment(i)))],
+])('a restore refills a long list when %s have filled the memory', (_, options, fill) =>
   inWorld(async ({ world, save, restore }) => {
     const db = (await world.node('shop', { memoryLimit: '1MiB', logger: false })).database('shop')
-    const [list, sessions] = [db.writer(defineVec('list')), db.writer(defineMap('sessions'))]
+    const [list, sessions] = [db.writer(defineVec('list')), db.writer(defineMap('sessions', {}, options))]
     await list.extend(Array(18_000).keys())
     const backup = await save()
     await list.clear()
-    await sessions.extend(Array(3_500).fill(1).entries(), { ttl: '1h' })
+    await fill(sessions)
     await expect(list.pushBack(1)).rejects.toMatchObject({ code: 'ERR_FULL' })
     await restore(backup)
     expect([[...list].length, sessions.size]).toEqual([18_000, 0])
-  }))
+  }),
+)

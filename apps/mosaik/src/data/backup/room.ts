@@ -21,14 +21,18 @@ export interface Step {
 const OVERHEAD: Partial<Record<SavedKind, number>> = { topic: 7, vec: 13, map: 48, set: 64, 'priority-queue': 220, 'work-queue': 680 }
 
 /** Estimates `Step.freed`. Like a restore, `current` leaves out the leased entries of a Map. */
-export function freedBy(saved: SavedCollection, { bytes = 0 }: CollectionState, current: SplitSnapshot): number {
-  const removed = current.count - saved.entries
-  const stored = current.items.length - saved.items.length
-  const least = OVERHEAD[saved.kind] ?? 0
-  if (saved.kind === 'map')
-    return stored + least * removed + CHARGED_BYTES.ttl * (lifetimesOf(current.extra).size - lifetimesOf(saved.extra).size)
-  // The reported bytes tell what the present entries take. Those of a Map also count its leased entries.
-  return stored + removed * (removed > 0 ? Math.max(0, bytes - current.items.length) / current.count : least)
+export function freedBy(saved: SavedCollection, { size, bytes = 0 }: CollectionState, current: SplitSnapshot): number {
+  const { count, items, leasedBytes = 0, isBounded = false } = current
+  const ttlBytes = ({ extra }: Pick<SplitSnapshot, 'extra'>): number =>
+    saved.kind === 'map' ? CHARGED_BYTES.ttl * lifetimesOf(extra).size : 0
+  // The reported bytes tell what the present entries take. For new ones, there are only typical figures.
+  const overhead =
+    count > saved.entries
+      ? Math.max(0, bytes - leasedBytes - items.length - ttlBytes(current)) / Math.max(size, count)
+      : isBounded
+        ? CHARGED_BYTES.entry
+        : (OVERHEAD[saved.kind] ?? 0)
+  return items.length - saved.items.length + ttlBytes(current) - ttlBytes(saved) + overhead * (count - saved.entries)
 }
 
 /** Whether making room removes entries that must be written again. */
@@ -50,7 +54,7 @@ export function stepsToShrink(steps: readonly Step[], { nodes, groups }: Overvie
     if (own.some(isRefilled) && own.reduce((left, { freed }) => left - freed, used) >= limit)
       throw new MosaikError(
         'ERR_FULL',
-        `nothing was changed, since ${sanitize(name)} would stay above its memoryLimit of ${formatBytes(limit)}; remove other data, or raise the limit`,
+        `nothing was changed, since by an estimate ${sanitize(name)} would stay above its memoryLimit of ${formatBytes(limit)}; clear a large collection first, or raise the limit`,
       )
     for (const step of own) if (step.target.size > 0 && (step.freed > 0 || !isRefilled(step))) shrinking.add(step)
   }

@@ -6,7 +6,7 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import { concatItems, type PackedItems, type StoredItem, unpack } from './items.ts'
 
 /** The first byte of the keys of each section. The keys of entries begin with a lower byte than all of them. */
-const [TIMERS, COUNTERS, LEASED_ENTRIES] = [0x80, 0x83, 0x84]
+const [TIMERS, COUNTERS, LEASED_ENTRIES, LIMITS] = [0x80, 0x83, 0x84, 0x86]
 
 export interface SplitSnapshot {
   /** Number of items in `items`. */
@@ -18,6 +18,9 @@ export interface SplitSnapshot {
    * other kinds, the snapshot's sections. Missing if there are no such items.
    */
   readonly extra?: PackedItems
+  /** For a Map: the stored bytes of the leased entries, and whether it has limits. */
+  readonly leasedBytes?: number
+  readonly isBounded?: boolean
 }
 
 export function isSectionItem([key]: StoredItem): boolean {
@@ -45,9 +48,12 @@ export function splitSnapshot(kind: string, snapshot: PackedItems, databaseTime?
     const [ms, , due = now + ms] = decodeCanonical(value) as [number, number, number?]
     return [key, canonical(Math.max(1, due - now))] as const
   })
+  const kept = leased.size === 0 ? items : concatItems([...unpack(items).filter(isKept)])
   return {
     count: count - leased.size,
-    items: leased.size === 0 ? items : concatItems([...unpack(items).filter(isKept)]),
+    items: kept,
+    leasedBytes: items.length - kept.length,
+    isBounded: section(LIMITS).next().done !== true,
     ...(lifetimes.length > 0 && { extra: concatItems(lifetimes) }),
   }
 }
