@@ -420,3 +420,12 @@ it.each(['1m', '500ms'])('a flood that the leader accepts faster than it commits
     expect(lock.signal.reason).toBeUndefined()
   })(),
 )
+
+it(
+  'a storage that is no log store is refused at once',
+  inWorld(async (world) => {
+    const { collections } = await world.node()
+    for (const open of [(options) => openDatabase(collections, 'shop', options), (options) => collections.writer(Orders, options)])
+      expect(() => open({ storage: 'memory' })).toThrow('give memoryLog()')
+  }),
+)
