@@ -1,7 +1,7 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
-import { findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
+import { chooseAmong, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { hasAdapter } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
 import { shortPeer, VISITOR } from '../monitor/index.ts'
@@ -83,7 +83,8 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const { name = '', collectionSecret: secret } = options
   if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
   const candidates = await searchCollections(client, overview, { name, secret, database: options.database }, signal)
-  const kind = candidates.find((each) => isCalled(each, name))?.kind
+  const chosen = chooseAmong(hasAdapter, { name, group: options.group }, candidates)
+  const kind = (chosen ?? candidates.find((each) => isCalled(each, name)))?.kind
   if (kind === undefined)
     throw new MosaikError(
       'ERR_NOT_FOUND',
@@ -92,6 +93,11 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   if (!hasAdapter(kind))
     throw new MosaikError('ERR_INVALID_OPTION', `bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
   const found = findCollection({ name, kind, secret, group: options.group }, candidates)
+  if (kind === 'once' && found.database !== undefined)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'bench write cannot measure a once collection of a database, since its write would set the value after a drop; name another of its collections',
+    )
   const handle = await openFound(client, found, { secret, signal, isLive: true })
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })

@@ -51,10 +51,10 @@ export async function exportStale(
 ): Promise<void> {
   const kind = collection.kind as CollectionKindName
   const secrets = secret === undefined ? [] : [secret]
-  const { items, staleFrom } = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
+  const { items, withLeased = items, staleFrom } = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
   if (staleFrom !== undefined)
     run.logger.warn('exporting the replica on %s without confirmation by a majority; it may lack acknowledged writes', sanitize(staleFrom))
-  await exportTo(run, kind, Array.from(unpack(items), (item) => decodeItem(kind, item))) // prettier-ignore
+  await exportTo(run, kind, Array.from(unpack(withLeased), (item) => decodeItem(kind, item))) // prettier-ignore
 }
 
 export async function exportTo(

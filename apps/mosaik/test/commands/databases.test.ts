@@ -1,5 +1,5 @@
 import { sleep } from '@mosaik/core'
-import { defineMap, definePriorityQueue, defineWorkQueue } from '@mosaik/node'
+import { defineLocks, defineMap, defineOnce, definePriorityQueue, defineWorkQueue } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
 import { withMonitor } from '../../src/connect.ts'
@@ -81,4 +81,15 @@ it('a transfer says that the database has only one voter', () =>
   simulate(async ({ node, mosaik }) => {
     await (await node('ann')).database('shop').ready()
     await expect(mosaik('group shop transfer')).rejects.toThrow('only one voter')
+  }))
+
+it('bench write chooses among the kinds that it can measure, and leaves a Once alone', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    const [shop, other] = [ann.database('shop'), ann.database('other')]
+    await Promise.all([shop.writer(defineLocks('it')).acquire('x'), other.writer(defineMap('it')).insert(1, 1)])
+    expect((await mosaik('bench write it --seconds 1'))[0].perSecond).toBeGreaterThan(0)
+    await ann.database('third').writer(defineOnce('it')).write(1)
+    await expect(mosaik('bench write it')).rejects.toThrow('--database third')
+    await expect(mosaik('bench write it --database third')).rejects.toThrow('after a drop')
   }))

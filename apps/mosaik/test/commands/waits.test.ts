@@ -70,10 +70,10 @@ it('pub names a consumer that does not subscribe', () =>
     expect(warn.mock.calls).toEqual([[expect.stringContaining('have not subscribed'), 'bob']])
   }))
 
-it('export --stale does not wait for a majority', () =>
+it('export --stale does not wait for a majority, and has the leased entries', () =>
   simulate(async (scene, world) => {
     const [ann, bob, eve] = await voters(scene, world)
-    await eve.stock.insert('nuts', 2)
+    await eve.stock.insert('nuts', 2, { lease: true })
     for (const { network } of [ann, bob]) world.crash(network)
     await eve.stock.when.offline()
     using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)

@@ -22,13 +22,13 @@ const OVERHEAD: Partial<Record<SavedKind, number>> = { topic: 7, vec: 13, map: 4
 
 /** Estimates `Step.freed`. Like a restore, `current` leaves out the leased entries of a Map. */
 export function freedBy(saved: SavedCollection, { size, bytes = 0 }: CollectionState, current: SplitSnapshot): number {
-  const { count, items, leasedBytes = 0, isBounded = false } = current
+  const { count, items, withLeased = items, isBounded = false } = current
   const ttlBytes = ({ extra }: Pick<SplitSnapshot, 'extra'>): number =>
     saved.kind === 'map' ? CHARGED_BYTES.ttl * lifetimesOf(extra).size : 0
   // The reported bytes tell what the present entries take. For new ones, there are only typical figures.
   const overhead =
     count > saved.entries
-      ? Math.max(0, bytes - leasedBytes - items.length - ttlBytes(current)) / Math.max(size, count)
+      ? Math.max(0, bytes - withLeased.length - ttlBytes(current)) / Math.max(size, count)
       : isBounded
         ? CHARGED_BYTES.entry
         : (OVERHEAD[saved.kind] ?? 0)

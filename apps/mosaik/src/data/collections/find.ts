@@ -169,13 +169,17 @@ function selectorOf({ group, id, database }: CollectionState): CollectionState['
   return database === undefined ? group : deriveId(group, id)
 }
 
-function choose({ name, kind, group }: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
-  const named = collections.filter((collection) => isCalled(collection, name))
-  const fitting = named.filter(
-    (collection) => collection.kind === kind && (group === undefined || selectorOf(collection).startsWith(group)),
+/** Returns the collection with this name among `kinds`, if there is one. Throws `ERR_INVALID_OPTION` if several match. */
+export function chooseAmong(
+  kinds: (kind: string) => boolean,
+  { name, group }: Pick<CollectionQuery, 'name' | 'group'>,
+  collections: readonly CollectionState[],
+): CollectionState | undefined {
+  const fitting = collections.filter(
+    (each) => isCalled(each, name) && kinds(each.kind) && (group === undefined || selectorOf(each).startsWith(group)),
   )
   const [found, ...others] = fitting
-  if (found !== undefined && others.length === 0) return found
+  if (others.length === 0) return found
   if (fitting.some(({ database }) => database !== undefined)) {
     const listed = fitting.map((each) => {
       const { database, definition } = each
@@ -186,12 +190,16 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
     })
     throw refused(`${fitting.length} collections are called ${JSON.stringify(sanitize(name))}; choose one with ${listed.join(' or ')}`)
   }
-  if (found !== undefined) {
-    const listed = fitting.map((each) => `${shortId(each.group)} (${each.size} entries, ${JSON.stringify(each.definition.options)})`)
-    throw refused(
-      `${fitting.length} collections are called ${JSON.stringify(sanitize(name))}, with different options; choose one with --group: ${listed.join(', ')}`,
-    )
-  }
+  const listed = fitting.map((each) => `${shortId(each.group)} (${each.size} entries, ${JSON.stringify(each.definition.options)})`)
+  throw refused(
+    `${fitting.length} collections are called ${JSON.stringify(sanitize(name))}, with different options; choose one with --group: ${listed.join(', ')}`,
+  )
+}
+
+function choose({ name, kind, group }: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
+  const named = collections.filter((collection) => isCalled(collection, name))
+  const found = chooseAmong((each) => each === kind, { name, group }, named)
+  if (found !== undefined) return found
   const [other] = named
   if (other !== undefined && group === undefined)
     throw refused(`${JSON.stringify(sanitize(name))} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)

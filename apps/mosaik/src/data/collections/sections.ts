@@ -18,8 +18,8 @@ export interface SplitSnapshot {
    * other kinds, the snapshot's sections. Missing if there are no such items.
    */
   readonly extra?: PackedItems
-  /** For a Map: the stored bytes of the leased entries, and whether it has limits. */
-  readonly leasedBytes?: number
+  /** For a Map: the entries with the leased ones, and whether it has limits. */
+  readonly withLeased?: PackedItems
   readonly isBounded?: boolean
 }
 
@@ -52,7 +52,7 @@ export function splitSnapshot(kind: string, snapshot: PackedItems, databaseTime?
   return {
     count: count - leased.size,
     items: kept,
-    leasedBytes: items.length - kept.length,
+    withLeased: items,
     isBounded: section(LIMITS).next().done !== true,
     ...(lifetimes.length > 0 && { extra: concatItems(lifetimes) }),
   }
