@@ -27,7 +27,7 @@ it('saves an unwritten collection as empty, so that a restore takes it back too'
     await db.transaction((tx) => [tx.in(stock).insert('bolts', 0), tx.in(mails).add('bolts')])
     await restore(backup)
     expect([stock.get('bolts'), mails.counts.waiting]).toEqual([1, 0])
-    await expect(save({ only: ['stock', 'locks'] })).rejects.toThrow('there is no collection "locks"')
+    await expect(save({ only: ['stock', 'locks'] })).rejects.toThrow('"locks" names Locks')
   }))
 
 it('restores a standalone collection whose name is too long for reports', () =>

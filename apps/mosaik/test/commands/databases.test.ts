@@ -93,3 +93,12 @@ it('bench write chooses among the kinds that it can measure, and leaves a Once a
     await expect(mosaik('bench write it')).rejects.toThrow('--database third')
     await expect(mosaik('bench write it --database third')).rejects.toThrow('after a drop')
   }))
+
+it('--group takes the id of a database, and names it after a wrong one', () =>
+  simulate(async ({ node, mosaik }) => {
+    const db = (await node('ann')).database('shop')
+    await db.writer(defineMap('stock')).insert('bolts', 1)
+    const id = db.group.id.slice(0, 10)
+    expect(await mosaik(`map stock get bolts --group ${id}`)).toEqual([1])
+    await expect(mosaik('map stock get bolts --group ffff')).rejects.toThrow(`or give ${id}`)
+  }))

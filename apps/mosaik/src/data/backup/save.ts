@@ -2,6 +2,7 @@ import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
+import { sanitize } from '../../terminal/text.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
 import { calledIn } from '../collections/find.ts'
 import { splitSnapshot } from '../collections/sections.ts'
@@ -28,6 +29,13 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   const copies = await copyDatabases(client, overview, options, missing)
   const candidates = [...reported, ...copies.keys(), ...unreported(overview)]
   const databases = overview.databases.flatMap((each) => [each, ...savedIn(each, overview)])
+  const locks = options.only.find(
+    (word) =>
+      overview.collections.some((each) => each.kind === 'locks' && matches(each, word)) &&
+      ![...candidates, ...databases].some((each) => matches(each, word)),
+  )
+  if (locks !== undefined)
+    throw new MosaikError('ERR_NOT_FOUND', `--only: ${JSON.stringify(sanitize(locks))} names Locks, which a backup does not save`)
   const selected = selectOrExplain([...candidates, ...databases], options, missing)
   for (const candidate of candidates.filter((each) => selected.has(each)) as (CollectionState | Candidate)[]) {
     const title = collectionTitle(candidate)

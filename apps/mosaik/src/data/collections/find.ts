@@ -164,7 +164,7 @@ export function definitionFor(
   return define(name ?? id, types, kind === 'topic' && size > 0 ? { ...options, retention: undefined } : options)
 }
 
-/** Returns the id that `--group` takes. The versions of a collection in one database have the same group. */
+/** Returns an id that `--group` takes besides the group's. The versions of a collection in one database have the same group. */
 function selectorOf({ group, id, database }: CollectionState): CollectionState['group'] {
   return database === undefined ? group : deriveId(group, id)
 }
@@ -176,7 +176,10 @@ export function chooseAmong(
   collections: readonly CollectionState[],
 ): CollectionState | undefined {
   const fitting = collections.filter(
-    (each) => isCalled(each, name) && kinds(each.kind) && (group === undefined || selectorOf(each).startsWith(group)),
+    (each) =>
+      isCalled(each, name) &&
+      kinds(each.kind) &&
+      (group === undefined || [each.group, selectorOf(each)].some((id) => id.startsWith(group))),
   )
   const [found, ...others] = fitting
   if (others.length === 0) return found
@@ -200,6 +203,12 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   const named = collections.filter((collection) => isCalled(collection, name))
   const found = chooseAmong((each) => each === kind, { name, group }, named)
   if (found !== undefined) return found
+  const ids = named.flatMap((each) => (each.kind === kind ? [shortId(each.group)] : []))
+  if (ids.length > 0)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `no ${kind} ${JSON.stringify(sanitize(name))} is in a group ${JSON.stringify(sanitize(group ?? ''))}; leave out --group, or give ${[...new Set(ids)].join(' or ')}`,
+    )
   const [other] = named
   if (other !== undefined && group === undefined)
     throw refused(`${JSON.stringify(sanitize(name))} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
