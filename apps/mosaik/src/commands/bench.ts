@@ -84,7 +84,8 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
   const candidates = await searchCollections(client, overview, { name, secret, database: options.database }, signal)
   const chosen = chooseAmong(hasAdapter, { name, group: options.group }, candidates)
-  const kind = (chosen ?? candidates.find((each) => isCalled(each, name)))?.kind
+  const named = candidates.filter((each) => isCalled(each, name))
+  const kind = (chosen ?? named.find((each) => hasAdapter(each.kind)) ?? named[0])?.kind
   if (kind === undefined)
     throw new MosaikError(
       'ERR_NOT_FOUND',

@@ -66,6 +66,7 @@ it('names the database that could not be searched for a collection', () =>
   inWorld(async ({ node, save }) => {
     const db = (await node()).database('shop', { secret: 'sesame' })
     await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant-${i}`)).insert(1, 1)))
+    await (await node()).collections.writer(defineLocks('tenant-299')).when.online()
     await expect(save({ only: ['tenant-299'] })).rejects.toThrow('--collection-secret')
   }))
 

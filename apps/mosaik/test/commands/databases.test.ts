@@ -89,6 +89,7 @@ it('bench write chooses among the kinds that it can measure, and leaves a Once a
     const [shop, other] = [ann.database('shop'), ann.database('other')]
     await Promise.all([shop.writer(defineLocks('it')).acquire('x'), other.writer(defineMap('it')).insert(1, 1)])
     expect((await mosaik('bench write it --seconds 1'))[0].perSecond).toBeGreaterThan(0)
+    await expect(mosaik('bench write it --group ffff')).rejects.toThrow('leave out --group')
     await ann.database('third').writer(defineOnce('it')).write(1)
     await expect(mosaik('bench write it')).rejects.toThrow('--database third')
     await expect(mosaik('bench write it --database third')).rejects.toThrow('after a drop')
@@ -101,4 +102,13 @@ it('--group takes the id of a database, and names it after a wrong one', () =>
     const id = db.group.id.slice(0, 10)
     expect(await mosaik(`map stock get bolts --group ${id}`)).toEqual([1])
     await expect(mosaik('map stock get bolts --group ffff')).rejects.toThrow(`or give ${id}`)
+  }))
+
+it('a namesake of another kind does not hide a database that could not be searched', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    const db = ann.database('shop', { secret: 'sesame' })
+    await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant-${i}`)).insert(1, 1)))
+    await ann.collections.writer(defineLocks('tenant-299')).when.online()
+    await expect(mosaik('map tenant-299 get 1')).rejects.toThrow('--collection-secret')
   }))

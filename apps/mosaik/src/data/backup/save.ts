@@ -34,7 +34,7 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
       overview.collections.some((each) => each.kind === 'locks' && matches(each, word)) &&
       ![...candidates, ...databases].some((each) => matches(each, word)),
   )
-  if (locks !== undefined)
+  if (locks !== undefined && missing.length === 0)
     throw new MosaikError('ERR_NOT_FOUND', `--only: ${JSON.stringify(sanitize(locks))} names Locks, which a backup does not save`)
   const selected = selectOrExplain([...candidates, ...databases], options, missing)
   for (const candidate of candidates.filter((each) => selected.has(each)) as (CollectionState | Candidate)[]) {
@@ -138,7 +138,7 @@ async function mayHold(client: NetworkClient, database: CollectionState, overvie
     const isHeld = await calledIn(client, database, withoutSlash(word), { secrets, signal, stale: true }).then(
       (found) => found.length > 0,
       // A database that cannot be read matters only for a name that is found nowhere else.
-      () => ![...overview.collections, ...overview.databases].some((each) => matches(each, word)),
+      () => ![...overview.collections.filter(({ kind }) => isSavedKind(kind)), ...overview.databases].some((each) => matches(each, word)),
     )
     if (isHeld) return true
   }

@@ -88,12 +88,12 @@ export async function locateCollection(client: NetworkClient, wanted: Collection
 
 /**
  * Returns the reported collections, and those of the wanted name that a database's reports leave out. It fails if it finds
- * none of that name, and such a database cannot be asked.
+ * none of that name and kind, and such a database cannot be asked.
  */
 export async function searchCollections(
   client: NetworkClient,
   overview: Overview,
-  { name, secret, database: within }: Pick<CollectionQuery, 'name' | 'secret' | 'database'>,
+  { name, kind, secret, database: within }: Pick<CollectionQuery, 'name' | 'secret' | 'database'> & Partial<Pick<CollectionQuery, 'kind'>>,
   signal: AbortSignal,
 ): Promise<readonly CollectionState[]> {
   const databases = within === undefined ? overview.databases : databasesCalled(within, overview)
@@ -109,8 +109,8 @@ export async function searchCollections(
       failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
     }
   }
-  if (failure === undefined || candidates.some((each) => isCalled(each, name))) return candidates
-  throw new MosaikError('ERR_NOT_FOUND', `no node reports a collection ${JSON.stringify(sanitize(name))}, and ${failure}`)
+  if (failure === undefined || candidates.some((each) => isCalled(each, name) && each.kind === (kind ?? each.kind))) return candidates
+  throw new MosaikError('ERR_NOT_FOUND', `no node reports a ${kind ?? 'collection'} ${JSON.stringify(sanitize(name))}, and ${failure}`)
 }
 
 /** Asks a database for its collections with this name, also those that are open and unwritten. */
