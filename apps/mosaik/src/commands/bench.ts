@@ -1,10 +1,10 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
-import { chooseAmong, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
-import { hasAdapter } from '../data/collections/kinds.ts'
+import { chooseAmong, type CollectionQuery, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
+import { type CollectionKindName, hasAdapter } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
-import { shortPeer, VISITOR } from '../monitor/index.ts'
+import { type CollectionState, shortPeer, VISITOR } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -82,18 +82,11 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const known = overview.collections.flatMap(({ name }) => name ?? [])
   const { name = '', collectionSecret: secret } = options
   if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
-  const candidates = await searchCollections(client, overview, { name, secret, database: options.database }, signal)
-  const chosen = chooseAmong(hasAdapter, { name, group: options.group }, candidates)
-  const named = candidates.filter((each) => isCalled(each, name))
-  const kind = (chosen ?? named.find((each) => hasAdapter(each.kind)) ?? named[0])?.kind
-  if (kind === undefined)
-    throw new MosaikError(
-      'ERR_NOT_FOUND',
-      `no running node has a collection ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`,
-    )
-  if (!hasAdapter(kind))
-    throw new MosaikError('ERR_INVALID_OPTION', `bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
-  const found = findCollection({ name, kind, secret, group: options.group }, candidates)
+  const { database, group } = options
+  const found = await searchCollections(client, overview, { name, secret, database }, signal, (candidates) =>
+    measurable({ name, secret, group }, candidates),
+  )
+  const kind = found.kind as CollectionKindName
   if (kind === 'once' && found.database !== undefined)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
@@ -105,4 +98,19 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const screen = createScreen(output, options)
   screen.line(`one at a time: median ${formatLatency(speed.median)}, 99th percentile ${formatLatency(speed.p99)}`)
   screen.line(`${CONCURRENT_WRITES} at a time: ${formatCount(speed.perSecond)} writes per second`)
+}
+
+function measurable({ name, secret, group }: Omit<CollectionQuery, 'kind'>, candidates: readonly CollectionState[]): CollectionState {
+  const known = candidates.flatMap((each) => each.name ?? [])
+  const chosen = chooseAmong(hasAdapter, { name, group }, candidates)
+  const named = candidates.filter((each) => isCalled(each, name))
+  const kind = (chosen ?? named.find((each) => hasAdapter(each.kind)) ?? named[0])?.kind
+  if (kind === undefined)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `no running node has a collection ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`,
+    )
+  if (!hasAdapter(kind))
+    throw new MosaikError('ERR_INVALID_OPTION', `bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
+  return findCollection({ name, kind, secret, group }, candidates)
 }

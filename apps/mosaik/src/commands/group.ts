@@ -63,7 +63,7 @@ export const group: ProgramCommand<GroupFlags> = {
     const { name, collectionSecret: secret } = options
     const found = await Promise.try(() => groupCalled(name, overview)).catch(async (error: unknown) => {
       if (!MosaikError.is(error, 'ERR_NOT_FOUND')) throw error
-      return groupCalled(name, { ...overview, collections: await searchCollections(client, overview, { name, secret }, signal) })
+      return searchCollections(client, overview, { name, secret }, signal, (collections) => groupCalled(name, { ...overview, collections }))
     })
     if (options.action !== 'show') {
       await controlGroup(run, client, found, overview)

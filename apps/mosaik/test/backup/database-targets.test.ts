@@ -67,7 +67,9 @@ it('names the database that could not be searched for a collection', () =>
     const db = (await node()).database('shop', { secret: 'sesame' })
     await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant-${i}`)).insert(1, 1)))
     await (await node()).collections.writer(defineLocks('tenant-299')).when.online()
-    await expect(save({ only: ['tenant-299'] })).rejects.toThrow('--collection-secret')
+    await expect(save({ only: ['tenant-299'] })).rejects.toThrow(/names Locks[^]*--collection-secret/)
+    db.writer(defineLocks('doors'))
+    await expect(save({ only: ['doors'], secrets: ['sesame'] })).rejects.toThrow('names Locks')
   }))
 
 it('a full database refuses new queues with limits, and a restore makes room before it loads a queue', () =>

@@ -110,5 +110,6 @@ it('a namesake of another kind does not hide a database that could not be search
     const db = ann.database('shop', { secret: 'sesame' })
     await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant-${i}`)).insert(1, 1)))
     await ann.collections.writer(defineLocks('tenant-299')).when.online()
-    await expect(mosaik('map tenant-299 get 1')).rejects.toThrow('--collection-secret')
+    for (const command of ['map tenant-299 get 1', 'bench write tenant-299'])
+      await expect(mosaik(command)).rejects.toThrow(/locks[^]*--collection-secret/)
   }))

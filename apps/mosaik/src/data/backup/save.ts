@@ -26,17 +26,11 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   const collections: SavedCollection[] = []
   const missing: Failure[] = []
   const reported = overview.collections.filter(({ kind, database }) => isSavedKind(kind) && database === undefined)
-  const copies = await copyDatabases(client, overview, options, missing)
+  const locks = overview.collections.filter(({ kind }) => kind === 'locks')
+  const copies = await copyDatabases(client, overview, options, { missing, locks })
   const candidates = [...reported, ...copies.keys(), ...unreported(overview)]
   const databases = overview.databases.flatMap((each) => [each, ...savedIn(each, overview)])
-  const locks = options.only.find(
-    (word) =>
-      overview.collections.some((each) => each.kind === 'locks' && matches(each, word)) &&
-      ![...candidates, ...databases].some((each) => matches(each, word)),
-  )
-  if (locks !== undefined && missing.length === 0)
-    throw new MosaikError('ERR_NOT_FOUND', `--only: ${JSON.stringify(sanitize(locks))} names Locks, which a backup does not save`)
-  const selected = selectOrExplain([...candidates, ...databases], options, missing)
+  const selected = selectOrExplain([...candidates, ...databases], locks, options, missing)
   for (const candidate of candidates.filter((each) => selected.has(each)) as (CollectionState | Candidate)[]) {
     const title = collectionTitle(candidate)
     if (!('replicas' in candidate)) {
@@ -76,16 +70,23 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   return { createdAt, collections, missing }
 }
 
-/** A name that matches nothing may be that of a collection in one of the `unreadable` databases. */
-function selectOrExplain(candidates: readonly Candidate[], filter: CollectionFilter, [unreadable]: readonly Failure[]): Set<Candidate> {
+/** A name that matches nothing may be that of `locks`, or of a collection in one of the `unreadable` databases. */
+function selectOrExplain(
+  candidates: readonly Candidate[],
+  locks: readonly Candidate[],
+  filter: CollectionFilter,
+  [unreadable]: readonly Failure[],
+): Set<Candidate> {
   try {
     return new Set(select(candidates, filter))
   } catch (cause) {
-    if (unreadable === undefined || !MosaikError.is(cause, 'ERR_NOT_FOUND')) throw cause
-    const { title, reason } = unreadable
-    throw new MosaikError('ERR_NOT_FOUND', `--only: a collection was not found, and the ${title} could not be searched: ${reason}`, {
-      cause,
-    })
+    if (!MosaikError.is(cause, 'ERR_NOT_FOUND')) throw cause
+    const word = filter.only.find((each) => !candidates.some((candidate) => matches(candidate, each))) as string
+    const isLocks = locks.some((each) => matches(each, word))
+    const message = isLocks ? `--only: ${JSON.stringify(sanitize(word))} names Locks, which a backup does not save` : cause.message
+    const elsewhere =
+      unreadable && `\nThe collection may also be elsewhere, since the ${unreadable.title} could not be searched: ${unreadable.reason}`
+    throw new MosaikError('ERR_NOT_FOUND', message + (elsewhere ?? ''))
   }
 }
 
@@ -94,12 +95,12 @@ function savedIn(database: CollectionState, { collections }: Overview): Collecti
   return collections.filter(({ group, kind }) => group === database.group && isSavedKind(kind))
 }
 
-/** Copies each database that may hold a selected collection. Adds those that cannot be read to `missing`. */
+/** Copies each database that may hold a selected collection. Adds those that cannot be read to `missing`, and their Locks to `locks`. */
 async function copyDatabases(
   client: NetworkClient,
   overview: Overview,
   options: SaveOptions,
-  missing: Failure[],
+  { missing, locks }: { readonly missing: Failure[]; readonly locks: CollectionState[] },
 ): Promise<Map<CollectionState, CollectionCopy>> {
   const { only, exclude, signal, onProgress } = options
   const copies = new Map<CollectionState, CollectionCopy>()
@@ -118,10 +119,12 @@ async function copyDatabases(
       )
       for (const each of collections)
         if (isSavedKind(each.kind)) copies.set(stateIn(database, each), { ...origin, ...splitSnapshot(each.kind, each.items, now) })
+        else locks.push(stateIn(database, each))
       // A collection that is open but unwritten is saved as empty, so that a restore also takes it back to this version.
       const existing = new Set(collections.map(({ id }) => id))
       for (const each of await openedIn(client, database, { secret: origin.secret, signal }))
-        if (isSavedKind(each.kind) && !existing.has(each.id)) copies.set(each, { ...origin, count: 0, items: new Uint8Array() })
+        if (!isSavedKind(each.kind)) locks.push(each)
+        else if (!existing.has(each.id)) copies.set(each, { ...origin, count: 0, items: new Uint8Array() })
     } catch (error) {
       signal.throwIfAborted()
       missing.push({ title, reason: (error as Error).message })

@@ -83,19 +83,20 @@ export async function withFullName(client: NetworkClient, found: CollectionState
 /** Like `findCollection`, but among the results of `searchCollections`. */
 export async function locateCollection(client: NetworkClient, wanted: CollectionQuery, signal: AbortSignal): Promise<CollectionState> {
   const overview = await refreshMembers(client, signal)
-  return findCollection(wanted, await searchCollections(client, overview, wanted, signal))
+  return searchCollections(client, overview, wanted, signal, (candidates) => findCollection(wanted, candidates))
 }
 
 /**
- * Returns the reported collections, and those of the wanted name that a database's reports leave out. It fails if it finds
- * none of that name and kind, and such a database cannot be asked.
+ * Calls `pick` with the reported collections, and those of the wanted name that a database's reports leave out. If `pick`
+ * throws, its error also names a database that could not be asked.
  */
-export async function searchCollections(
+export async function searchCollections<T>(
   client: NetworkClient,
   overview: Overview,
-  { name, kind, secret, database: within }: Pick<CollectionQuery, 'name' | 'secret' | 'database'> & Partial<Pick<CollectionQuery, 'kind'>>,
+  { name, secret, database: within }: Pick<CollectionQuery, 'name' | 'secret' | 'database'>,
   signal: AbortSignal,
-): Promise<readonly CollectionState[]> {
+  pick: (candidates: readonly CollectionState[]) => T,
+): Promise<T> {
   const databases = within === undefined ? overview.databases : databasesCalled(within, overview)
   const candidates = overview.collections.filter((each) => within === undefined || databases.some(({ group }) => group === each.group))
   const options = { secrets: secret === undefined ? [] : [secret], stale: true, signal }
@@ -109,8 +110,14 @@ export async function searchCollections(
       failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
     }
   }
-  if (failure === undefined || candidates.some((each) => isCalled(each, name) && each.kind === (kind ?? each.kind))) return candidates
-  throw new MosaikError('ERR_NOT_FOUND', `no node reports a ${kind ?? 'collection'} ${JSON.stringify(sanitize(name))}, and ${failure}`)
+  try {
+    return pick(candidates)
+  } catch (cause) {
+    if (failure === undefined || !MosaikError.is(cause)) throw cause
+    throw new MosaikError(cause.code as `ERR_${string}`, `${cause.message}\nThe collection may also be elsewhere, since ${failure}`, {
+      cause,
+    })
+  }
 }
 
 /** Asks a database for its collections with this name, also those that are open and unwritten. */
