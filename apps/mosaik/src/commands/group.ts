@@ -61,10 +61,12 @@ export const group: ProgramCommand<GroupFlags> = {
     const asked = { signal, only: ({ groups }: { readonly groups: ReadonlySet<unknown> }) => groups.size > 0 }
     const overview = await client.monitor.refresh(asked)
     const { name, collectionSecret: secret } = options
-    const found = await Promise.try(() => groupCalled(name, overview)).catch(async (error: unknown) => {
-      if (!MosaikError.is(error, 'ERR_NOT_FOUND')) throw error
-      return searchCollections(client, overview, { name, secret }, signal, (collections) => groupCalled(name, { ...overview, collections }))
-    })
+    // A group's id or a database's name needs no search, which could take long while members are missing.
+    const isKnown = overview.groups.some(
+      ({ id, kind, name: own }) => (kind === 'database' && own === name) || (name.length >= 8 && id.startsWith(name)),
+    )
+    const pick = (collections: Overview['collections']): GroupState => groupCalled(name, { ...overview, collections })
+    const found = isKnown ? pick(overview.collections) : await searchCollections(client, overview, { name, secret }, signal, pick)
     if (options.action !== 'show') {
       await controlGroup(run, client, found, overview)
       await sleep(client.network.discovery.endpoint.clock, SAME_REPORT_MS, { signal })

@@ -276,3 +276,11 @@ it.each([
     expect([[...list].length, sessions.size]).toEqual([18_000, 0])
   }),
 )
+
+it('an unreadable database does not fail the backup of a collection that another one has', () =>
+  inWorld(async ({ node, save }) => {
+    const network = await node()
+    for (const db of [network.database('vault', { secret: 'sesame' }), network.database('shop')])
+      await Promise.all(Array.from({ length: 140 }, (_, i) => db.writer(defineMap(`${db.name}-${i}`)).insert(1, 1)))
+    expect(await save({ only: ['shop-139'] })).toMatchObject({ collections: [{ name: 'shop-139' }], missing: [] })
+  }))

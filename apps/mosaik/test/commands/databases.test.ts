@@ -113,3 +113,18 @@ it('a namesake of another kind does not hide a database that could not be search
     for (const command of ['map tenant-299 get 1', 'bench write tenant-299'])
       await expect(mosaik(command)).rejects.toThrow(/locks[^]*--collection-secret/)
   }))
+
+it('group does not choose between a standalone collection and a namesake that reports leave out', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    await Promise.all(
+      Array.from({ length: 300 }, (_, i) =>
+        ann
+          .database('shop')
+          .writer(defineMap(`tenant-${i}`))
+          .insert(1, 1),
+      ),
+    )
+    await ann.collections.writer(defineMap('tenant-299')).when.online()
+    await expect(mosaik('group tenant-299')).rejects.toThrow('2 groups are called')
+  }))

@@ -104,11 +104,12 @@ async function copyDatabases(
 ): Promise<Map<CollectionState, CollectionCopy>> {
   const { only, exclude, signal, onProgress } = options
   const copies = new Map<CollectionState, CollectionCopy>()
+  const holding = await holdersOf(client, overview, options)
   for (const database of overview.databases) {
     const reported = savedIn(database, overview)
     if (exclude.some((word) => matches(database, word))) continue
     const isSelected = only.length === 0 || only.some((word) => [database, ...reported].some((each) => matches(each, word)))
-    if (!isSelected && !(await mayHold(client, database, overview, options))) continue
+    if (!isSelected && !holding.has(database)) continue
     const title = collectionTitle(database)
     try {
       const { collections, now, ...origin } = await copyDatabase(
@@ -133,19 +134,22 @@ async function copyDatabases(
   return copies
 }
 
-/** Whether `only` may select a collection that the database's reports leave out. */
-async function mayHold(client: NetworkClient, database: CollectionState, overview: Overview, options: SaveOptions): Promise<boolean> {
-  const { only, secrets, signal } = options
-  if (!isCutShort(database, overview)) return false
+/** Returns the databases in which `only` may select a collection that their reports leave out. */
+async function holdersOf(client: NetworkClient, overview: Overview, { only, secrets, signal }: SaveOptions): Promise<Set<CollectionState>> {
+  const holders = new Set<CollectionState>()
   for (const word of only) {
-    const isHeld = await calledIn(client, database, withoutSlash(word), { secrets, signal, stale: true }).then(
-      (found) => found.length > 0,
-      // A database that cannot be read matters only for a name that is found nowhere else.
-      () => ![...overview.collections.filter(({ kind }) => isSavedKind(kind)), ...overview.databases].some((each) => matches(each, word)),
-    )
-    if (isHeld) return true
+    const known = [...overview.collections, ...overview.databases].filter((each) => matches(each, word))
+    const unreadable: CollectionState[] = []
+    for (const database of overview.databases.filter((each) => isCutShort(each, overview))) {
+      const found = await calledIn(client, database, withoutSlash(word), { secrets, signal, stale: true }).catch(() => undefined)
+      if (found === undefined) unreadable.push(database)
+      else if (found.length > 0) holders.add(database)
+      known.push(...(found ?? []))
+    }
+    // A database that cannot be read matters only for a name that is found nowhere else.
+    if (known.every(({ kind }) => kind === 'locks')) for (const database of unreadable) holders.add(database)
   }
-  return false
+  return holders
 }
 
 /**

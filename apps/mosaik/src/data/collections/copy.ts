@@ -121,7 +121,10 @@ export async function fromReplica<T extends { readonly index: number }>(
     }
   }
   const which = options.secrets.length === 0 ? 'a' : 'another'
-  throw new MosaikError('ERR_NOT_ALLOWED', `the collection has ${which} secret; give it with --collection-secret`)
+  throw new MosaikError(
+    'ERR_NOT_ALLOWED',
+    `the ${collection.kind === 'database' ? 'database' : 'collection'} has ${which} secret; give it with --collection-secret`,
+  )
 }
 
 async function copyWith<T extends { readonly index: number }>(
