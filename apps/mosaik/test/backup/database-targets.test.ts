@@ -284,3 +284,12 @@ it('an unreadable database does not fail the backup of a collection that another
       await Promise.all(Array.from({ length: 140 }, (_, i) => db.writer(defineMap(`${db.name}-${i}`)).insert(1, 1)))
     expect(await save({ only: ['shop-139'] })).toMatchObject({ collections: [{ name: 'shop-139' }], missing: [] })
   }))
+
+it('filters treat a collection alike whether or not reports list it', () =>
+  inWorld(async ({ node, save }) => {
+    const db = (await node()).database('shop')
+    const names = [...Array.from({ length: 300 }, (_, i) => `tenant ${i}`), '/users', 'shop']
+    await Promise.all(names.map((name) => db.writer(defineMap(name)).insert(1, 1)))
+    expect((await save({ only: ['/users'] })).collections).toMatchObject([{ name: '/users' }])
+    await expect(save({ exclude: ['shop'] })).rejects.toThrow('names both')
+  }))

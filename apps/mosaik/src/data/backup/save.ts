@@ -4,7 +4,7 @@ import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
-import { calledIn } from '../collections/find.ts'
+import { calledIn, isCalled } from '../collections/find.ts'
 import { splitSnapshot } from '../collections/sections.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedKind } from './file.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select, withoutSlash } from './selection.ts'
@@ -26,11 +26,17 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   const collections: SavedCollection[] = []
   const missing: Failure[] = []
   const reported = overview.collections.filter(({ kind, database }) => isSavedKind(kind) && database === undefined)
-  const locks = overview.collections.filter(({ kind }) => kind === 'locks')
-  const copies = await copyDatabases(client, overview, options, { missing, locks })
+  const searched = await searchUnreported(client, overview, options)
+  const copies = await copyDatabases(client, overview, options, searched, missing)
   const candidates = [...reported, ...copies.keys(), ...unreported(overview)]
   const databases = overview.databases.flatMap((each) => [each, ...savedIn(each, overview)])
-  const selected = selectOrExplain([...candidates, ...databases], locks, options, missing)
+  const locks = [...overview.collections, ...searched].filter(({ kind }) => kind === 'locks')
+  const selected = selectOrExplain(
+    [...candidates, ...databases, ...searched.filter(({ kind }) => isSavedKind(kind))],
+    locks,
+    options,
+    missing,
+  )
   for (const candidate of candidates.filter((each) => selected.has(each)) as (CollectionState | Candidate)[]) {
     const title = collectionTitle(candidate)
     if (!('replicas' in candidate)) {
@@ -95,21 +101,24 @@ function savedIn(database: CollectionState, { collections }: Overview): Collecti
   return collections.filter(({ group, kind }) => group === database.group && isSavedKind(kind))
 }
 
-/** Copies each database that may hold a selected collection. Adds those that cannot be read to `missing`, and their Locks to `locks`. */
+/** Copies each database that may hold a selected collection. Adds those that cannot be read to `missing`. */
 async function copyDatabases(
   client: NetworkClient,
   overview: Overview,
   options: SaveOptions,
-  { missing, locks }: { readonly missing: Failure[]; readonly locks: CollectionState[] },
+  searched: readonly CollectionState[],
+  missing: Failure[],
 ): Promise<Map<CollectionState, CollectionCopy>> {
   const { only, exclude, signal, onProgress } = options
   const copies = new Map<CollectionState, CollectionCopy>()
-  const holding = await holdersOf(client, overview, options)
   for (const database of overview.databases) {
     const reported = savedIn(database, overview)
     if (exclude.some((word) => matches(database, word))) continue
     const isSelected = only.length === 0 || only.some((word) => [database, ...reported].some((each) => matches(each, word)))
-    if (!isSelected && !holding.has(database)) continue
+    const mayHold = searched.some(
+      (each) => each === database || (each.group === database.group && only.some((word) => matches(each, word))),
+    )
+    if (!isSelected && !mayHold) continue
     const title = collectionTitle(database)
     try {
       const { collections, now, ...origin } = await copyDatabase(
@@ -120,12 +129,10 @@ async function copyDatabases(
       )
       for (const each of collections)
         if (isSavedKind(each.kind)) copies.set(stateIn(database, each), { ...origin, ...splitSnapshot(each.kind, each.items, now) })
-        else locks.push(stateIn(database, each))
       // A collection that is open but unwritten is saved as empty, so that a restore also takes it back to this version.
       const existing = new Set(collections.map(({ id }) => id))
       for (const each of await openedIn(client, database, { secret: origin.secret, signal }))
-        if (!isSavedKind(each.kind)) locks.push(each)
-        else if (!existing.has(each.id)) copies.set(each, { ...origin, count: 0, items: new Uint8Array() })
+        if (isSavedKind(each.kind) && !existing.has(each.id)) copies.set(each, { ...origin, count: 0, items: new Uint8Array() })
     } catch (error) {
       signal.throwIfAborted()
       missing.push({ title, reason: (error as Error).message })
@@ -134,22 +141,29 @@ async function copyDatabases(
   return copies
 }
 
-/** Returns the databases in which `only` may select a collection that their reports leave out. */
-async function holdersOf(client: NetworkClient, overview: Overview, { only, secrets, signal }: SaveOptions): Promise<Set<CollectionState>> {
-  const holders = new Set<CollectionState>()
-  for (const word of only) {
-    const known = [...overview.collections, ...overview.databases].filter((each) => matches(each, word))
-    const unreadable: CollectionState[] = []
+/**
+ * Asks the databases whose reports are cut short for the names of a filter. Returns the collections that they have, and the
+ * databases that cannot be read and may have one that `only` needs.
+ */
+async function searchUnreported(client: NetworkClient, overview: Overview, options: SaveOptions): Promise<CollectionState[]> {
+  const { only, exclude, secrets, signal } = options
+  const all: CollectionState[] = []
+  // An excluded name needs a search only to tell whether it is ambiguous.
+  for (const word of [...only, ...exclude.filter((each) => overview.databases.some((database) => isCalled(database, each)))]) {
+    const [found, unreadable]: [CollectionState[], CollectionState[]] = [[], []]
     for (const database of overview.databases.filter((each) => isCutShort(each, overview))) {
-      const found = await calledIn(client, database, withoutSlash(word), { secrets, signal, stale: true }).catch(() => undefined)
-      if (found === undefined) unreadable.push(database)
-      else if (found.length > 0) holders.add(database)
-      known.push(...(found ?? []))
+      try {
+        for (const name of new Set([word, withoutSlash(word)]))
+          found.push(...(await calledIn(client, database, name, { secrets, signal, stale: true })))
+      } catch {
+        signal.throwIfAborted()
+        unreadable.push(database)
+      }
     }
-    // A database that cannot be read matters only for a name that is found nowhere else.
-    if (known.every(({ kind }) => kind === 'locks')) for (const database of unreadable) holders.add(database)
+    const known = [...found, ...overview.collections, ...overview.databases].filter((each) => matches(each, word))
+    all.push(...found, ...(known.every(({ kind }) => kind === 'locks') ? unreadable : []))
   }
-  return holders
+  return all
 }
 
 /**

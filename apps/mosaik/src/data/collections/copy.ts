@@ -112,7 +112,10 @@ export async function fromReplica<T extends { readonly index: number }>(
 ): Promise<T & Origin> {
   const { hasSecret, validators } = collection.definition
   if (validators > 0)
-    throw new MosaikError('ERR_NOT_ALLOWED', 'the collection admits only nodes with a ticket, and this program cannot present one')
+    throw new MosaikError(
+      'ERR_NOT_ALLOWED',
+      `the ${nounOf(collection)} admits only nodes with a ticket, and this program cannot present one`,
+    )
   for (const secret of hasSecret ? options.secrets : [undefined]) {
     try {
       return await copyWith(client, collection, secret, options, read)
@@ -121,10 +124,7 @@ export async function fromReplica<T extends { readonly index: number }>(
     }
   }
   const which = options.secrets.length === 0 ? 'a' : 'another'
-  throw new MosaikError(
-    'ERR_NOT_ALLOWED',
-    `the ${collection.kind === 'database' ? 'database' : 'collection'} has ${which} secret; give it with --collection-secret`,
-  )
+  throw new MosaikError('ERR_NOT_ALLOWED', `the ${nounOf(collection)} has ${which} secret; give it with --collection-secret`)
 }
 
 async function copyWith<T extends { readonly index: number }>(
@@ -155,8 +155,8 @@ async function copyWith<T extends { readonly index: number }>(
   }
   if (!options.stale) {
     const why = isSplit
-      ? 'the collection has split into separate Raft logs (lineages), each with its own leader, which have not merged yet'
-      : 'the collection has no majority of its voters'
+      ? `the ${nounOf(collection)} has split into separate Raft logs (lineages), each with its own leader, which have not merged yet`
+      : `the ${nounOf(collection)} has no majority of its voters`
     throw new MosaikError(
       'ERR_OFFLINE',
       `${why}; run "mosaik group" for details, or save the best remaining copy with ${database === undefined ? '' : 'export or backup '}--stale`,
@@ -165,9 +165,13 @@ async function copyWith<T extends { readonly index: number }>(
   return firstOf(replicas, signal, async (replica) => {
     const copy = await read(replica, true)
     if (copy.index === 0)
-      throw new MosaikError('ERR_OFFLINE', 'the collection has no majority, and no replica that can be reached has a copy')
+      throw new MosaikError('ERR_OFFLINE', `the ${nounOf(collection)} has no majority, and no replica that can be reached has a copy`)
     return { ...copy, staleFrom: replica.name, secret }
   })
+}
+
+function nounOf({ kind }: CollectionState): string {
+  return kind === 'database' ? kind : 'collection'
 }
 
 /** Tries up to `TRIES` replicas in order and returns the first result. If all fail, throws the first error. */
