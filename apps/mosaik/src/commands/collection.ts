@@ -32,6 +32,8 @@ interface ActionContext {
   readonly run: Run<Flags>
   readonly kind: CollectionKindName
   readonly handle: Collection<unknown>
+  /** The reported number of entries, if the handle has only a sample of them. */
+  readonly total: number | undefined
   readonly adapter: KindAdapter<Collection<unknown>>
 }
 
@@ -90,6 +92,7 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
         run,
         kind,
         handle,
+        total: keys !== undefined && found.database !== undefined ? found.size : undefined,
         adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Collection<unknown>>,
       }
       if (read !== undefined) await importFrom(run, client, read, kind, handle)
@@ -100,9 +103,9 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
 }
 
 const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: ActionContext) => Promise<void>>> = {
-  async get({ run: { options, output }, handle, adapter }) {
+  async get({ run: { options, output }, handle, adapter, total }) {
     const found = adapter.get(handle, options.words)
-    if (found === undefined) throw missing(options, adapter, handle)
+    if (found === undefined) throw missing(options, adapter, handle, total)
     output.value(toJson(found.value))
     createScreen(output, options).line(sanitize(displayText(found.value)))
   },
@@ -112,23 +115,23 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
     output.value({ version: version.index, result: toJson(result) })
     createScreen(output, options).line(`written as version ${version.index}`)
   },
-  async ttl({ run, handle, adapter }) {
+  async ttl({ run, handle, adapter, total }) {
     const map = handle as AnyMap
     const key = keyIn(map, run.options.words[0] ?? '')
-    if (!map.has(key)) throw missing(run.options, adapter, handle)
+    if (!map.has(key)) throw missing(run.options, adapter, handle, total)
     printTtl(run, map.ttlOf(key))
   },
-  async expire({ run, handle, adapter }) {
+  async expire({ run, handle, adapter, total }) {
     const map = handle as AnyMap
     const [word = '', time = ''] = run.options.words
     const { ttl } = parseLifetime(time)
     const { result: exists } = await map.expire(keyIn(map, word), ttl ?? 'never', { signal: run.signal })
-    if (!exists) throw missing(run.options, adapter, handle)
+    if (!exists) throw missing(run.options, adapter, handle, total)
     printTtl(run, ttl)
   },
-  async delete({ run: { options, output }, handle, adapter }) {
+  async delete({ run: { options, output }, handle, adapter, total }) {
     const deleted = await adapter.delete(handle, options.words)
-    if (deleted === 0) throw missing(options, adapter, handle)
+    if (deleted === 0) throw missing(options, adapter, handle, total)
     output.value({ deleted })
     createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
   },
@@ -185,7 +188,12 @@ function plain(entry: CollectionEntry): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(entry).map(([name, value]) => [name, toJson(value)]))
 }
 
-function missing({ words, name }: Flags, { entries, fields }: KindAdapter<Collection<unknown>>, handle: Collection<unknown>): MosaikError {
+function missing(
+  { words, name }: Flags,
+  { entries, fields }: KindAdapter<Collection<unknown>>,
+  handle: Collection<unknown>,
+  total: number | undefined,
+): MosaikError {
   const [word] = words
   if (word === undefined) return new MosaikError('ERR_NOT_FOUND', `${JSON.stringify(sanitize(name))} is empty`)
   const field = fields.includes('key') ? 'key' : (fields[0] as string)
@@ -194,7 +202,7 @@ function missing({ words, name }: Flags, { entries, fields }: KindAdapter<Collec
   })()
   return new MosaikError(
     'ERR_NOT_FOUND',
-    `there is no ${JSON.stringify(sanitize(word))} in ${JSON.stringify(sanitize(name))}${suggestNames(word, known)}`,
+    `there is no ${JSON.stringify(sanitize(word))} in ${JSON.stringify(sanitize(name))}${suggestNames(word, known, total)}`,
   )
 }
 

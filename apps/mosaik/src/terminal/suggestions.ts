@@ -5,9 +5,9 @@ const LISTED = 5
 
 /**
  * Returns a hint to append to a "not found" message. The hint suggests the known names that resemble `name`, or else
- * lists the known names.
+ * lists the known names. `total` is the number of all names, if `known` is a sample.
  */
-export function suggestNames(name: string, known: Iterable<string>): string {
+export function suggestNames(name: string, known: Iterable<string>, total: number = 0): string {
   const all = [...new Set(known)]
   if (all.length === 0) return '; there is none at all'
   const lower = name.toLowerCase()
@@ -23,5 +23,5 @@ export function suggestNames(name: string, known: Iterable<string>): string {
       .map((each) => JSON.stringify(sanitize(each)))
       .join(', ')
   if (meant.size > 0) return `; did you mean ${listed([...meant])}?`
-  return `; there ${all.length === 1 ? 'is' : 'are'} ${listed(all)}${all.length > LISTED ? ` and ${all.length - LISTED} more` : ''}`
+  return `; there ${all.length === 1 ? 'is' : 'are'} ${listed(all)}${all.length > LISTED ? ` and ${Math.max(all.length, total) - LISTED} more` : ''}`
 }

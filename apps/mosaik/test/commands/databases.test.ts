@@ -128,3 +128,9 @@ it('group does not choose between a standalone collection and a namesake that re
     await ann.collections.writer(defineMap('tenant-299')).when.online()
     await expect(mosaik('group tenant-299')).rejects.toThrow('2 groups are called')
   }))
+
+it('the error for a missing key counts all keys, although the command has only a sample', () =>
+  simulate(async ({ node, mosaik }) => {
+    await (await node('ann')).database('shop').writer(defineMap('users')).extend(Array(505).fill(1).entries())
+    await expect(mosaik('map users get nobody')).rejects.toThrow('and 500 more')
+  }))
