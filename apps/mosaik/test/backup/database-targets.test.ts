@@ -291,5 +291,6 @@ it('filters treat a collection alike whether or not reports list it', () =>
     const names = [...Array.from({ length: 300 }, (_, i) => `tenant ${i}`), '/users', 'shop']
     await Promise.all(names.map((name) => db.writer(defineMap(name)).insert(1, 1)))
     expect((await save({ only: ['/users'] })).collections).toMatchObject([{ name: '/users' }])
+    await expect(save({ only: ['/user'] })).rejects.toThrow('did you mean "/users"')
     await expect(save({ exclude: ['shop'] })).rejects.toThrow('names both')
   }))

@@ -134,3 +134,11 @@ it('the error for a missing key counts all keys, although the command has only a
     await (await node('ann')).database('shop').writer(defineMap('users')).extend(Array(505).fill(1).entries())
     await expect(mosaik('map users get nobody')).rejects.toThrow('and 500 more')
   }))
+
+it('the error for a mistyped name suggests a collection that reports leave out', () =>
+  simulate(async ({ node, mosaik }) => {
+    const db = (await node('ann')).database('shop')
+    await Promise.all(Array.from({ length: 300 }, (_, i) => db.writer(defineMap(`tenant-${i}`)).insert(1, 'x'.repeat(999))))
+    await db.writer(defineOnce('config')).write(1)
+    for (const command of ['once confg get', 'bench write confg']) await expect(mosaik(command)).rejects.toThrow('did you mean "config"')
+  }))

@@ -147,23 +147,23 @@ async function copyDatabases(
  */
 async function searchUnreported(client: NetworkClient, overview: Overview, options: SaveOptions): Promise<CollectionState[]> {
   const { only, exclude, secrets, signal } = options
-  const all: CollectionState[] = []
+  const all: CollectionState[][] = []
   // An excluded name needs a search only to tell whether it is ambiguous.
   for (const word of [...only, ...exclude.filter((each) => overview.databases.some((database) => isCalled(database, each)))]) {
-    const [found, unreadable]: [CollectionState[], CollectionState[]] = [[], []]
-    for (const database of overview.databases.filter((each) => isCutShort(each, overview))) {
-      try {
-        for (const name of new Set([word, withoutSlash(word)]))
-          found.push(...(await calledIn(client, database, name, { secrets, signal, stale: true })))
-      } catch {
-        signal.throwIfAborted()
-        unreadable.push(database)
-      }
+    const unreadable = new Set<CollectionState>()
+    const search = async (name: string | undefined): Promise<CollectionState[]> => {
+      const found: CollectionState[][] = []
+      for (const database of overview.databases.filter((each) => isCutShort(each, overview)))
+        found.push(await calledIn(client, database, name, { secrets, signal, stale: true }).catch(() => (unreadable.add(database), [])))
+      signal.throwIfAborted()
+      return found.flat()
     }
+    const found = [...(await search(word)), ...(word === withoutSlash(word) ? [] : await search(withoutSlash(word)))]
     const known = [...found, ...overview.collections, ...overview.databases].filter((each) => matches(each, word))
-    all.push(...found, ...(known.every(({ kind }) => kind === 'locks') ? unreadable : []))
+    // The error for an unknown name suggests others.
+    all.push(found, known.length === 0 ? await search(undefined) : [], known.every(({ kind }) => kind === 'locks') ? [...unreadable] : [])
   }
-  return all
+  return all.flat()
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 import { type NetworkClient, refreshMembers } from '../../connect.ts'
 import { copyDatabase, type CopyOptions, openedIn, stateIn } from './copy.ts'
 import type { Collection, Definition } from '@mosaik/node'
-import { isCutShort } from '../../monitor/collections.ts'
+import { isCutShort, referenceOf } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
 import { sanitize } from '../../terminal/text.ts'
@@ -100,16 +100,21 @@ export async function searchCollections<T>(
   const databases = within === undefined ? overview.databases : databasesCalled(within, overview)
   const candidates = overview.collections.filter((each) => within === undefined || databases.some(({ group }) => group === each.group))
   const options = { secrets: secret === undefined ? [] : [secret], stale: true, signal }
+  const listed = new Set(candidates.map(referenceOf))
   let failure: string | undefined
-  for (const database of databases.filter((each) => isCutShort(each, overview))) {
-    try {
-      for (const each of await calledIn(client, database, name, options))
-        if (!candidates.some(({ id, group }) => id === each.id && group === database.group)) candidates.push(each)
-    } catch (error) {
-      if (within !== undefined || signal.aborted) throw error
-      failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
+  const search = async (wanted: string | undefined): Promise<void> => {
+    for (const database of databases.filter((each) => isCutShort(each, overview))) {
+      try {
+        for (const each of await calledIn(client, database, wanted, options)) if (!listed.has(referenceOf(each))) candidates.push(each)
+      } catch (error) {
+        if (within !== undefined || signal.aborted) throw error
+        failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
+      }
     }
   }
+  await search(name)
+  // The error for an unknown name suggests others.
+  if (!candidates.some((each) => isCalled(each, name))) await search(undefined)
   try {
     return pick(candidates)
   } catch (cause) {
@@ -120,21 +125,22 @@ export async function searchCollections<T>(
   }
 }
 
-/** Asks a database for its collections with this name, also those that are open and unwritten. */
+/** Asks a database for its collections with this name, or for all, also those that are open and unwritten. */
 export async function calledIn(
   client: NetworkClient,
   database: CollectionState,
-  name: string,
+  name: string | undefined,
   options: CopyOptions,
 ): Promise<CollectionState[]> {
-  const { collections, secret } = await copyDatabase(client, database, { name, keys: 'none' }, options)
-  const opened = await openedIn(client, database, { name, secret, signal: options.signal })
-  const existing = collections.map((each) => {
-    const same = opened.find(({ id, kind }) => id === each.id && kind === each.kind)
-    const state = stateIn(database, each)
-    return { ...state, definition: { ...state.definition, options: { ...same?.definition.options, ...state.definition.options } } }
-  })
-  return [...existing, ...opened.filter(({ id }) => !collections.some((each) => each.id === id))]
+  const named = name === undefined ? {} : { name }
+  const { collections, secret } = await copyDatabase(client, database, { ...named, keys: 'none' }, options)
+  const found = new Map((await openedIn(client, database, { ...named, secret, signal: options.signal })).map((each) => [each.id, each]))
+  for (const each of collections) {
+    const [state, opened] = [stateIn(database, each), found.get(each.id)]
+    const own = opened?.kind === each.kind ? opened.definition.options : {}
+    found.set(each.id, { ...state, definition: { ...state.definition, options: { ...own, ...state.definition.options } } })
+  }
+  return [...found.values()]
 }
 
 /** Returns the databases with this name. There are several if their secrets or tickets differ. Throws `ERR_NOT_FOUND`. */
