@@ -16,7 +16,7 @@ import type { CollectionGroup, CollectionOptions, Version, Write } from '../type
 import { Hosting } from './hosting.ts'
 import { DatabaseMachine } from './machine/machine.ts'
 import { addressText, type CollectionAddress, identityOf, type Slot } from './machine/slots.ts'
-import { addressOfDefinition, DATABASE, databaseIdOf, joinOptionsOf } from './options.ts'
+import { addressOfDefinition, checkNameInDatabase, DATABASE, databaseIdOf, joinOptionsOf } from './options.ts'
 import { LeaseKeeper } from '../driver/lease-keeper.ts'
 import { namesakeWarner } from './namesakes.ts'
 import { answerQuestion } from './questions.ts'
@@ -158,7 +158,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   async #drop(given: Definition<unknown, unknown> | CollectionInfo | string, options: CallOptions | undefined): Write<boolean> {
     const named = typeof given === 'object' && given !== null ? given : { name: given, kind: undefined, version: undefined }
     const version = 'kind' in named ? named.version : partsOf(named).options.version
-    return await this.#replica.execute('drop', [identityOf(checkName(named.name), version)], options)
+    return await this.#replica.execute('drop', [identityOf(checkNameInDatabase(checkName(named.name)), version)], options)
   }
 
   transaction<R>(body: (tx: Transaction) => R, options?: CallOptions): Write<R> {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { check, deriveId, MosaikError, optionNames, type OptionNames, type StoreId, uniqueId } from '@mosaik/core'
+import { check, deriveId, isUniqueId, MosaikError, optionNames, type OptionNames, type StoreId, uniqueId } from '@mosaik/core'
 import type { GroupKey, JoinOptions } from '@mosaik/raft'
 import { groupKeyOf } from '../definition.ts'
 import type { HandleParts } from '../open-handles.ts'
@@ -61,6 +61,7 @@ export function addressOfDefinition(
   open: OpenOptions,
   database: string,
 ): CollectionAddress {
+  checkNameInDatabase(name)
   // The `retention` of a definition concerns entries, and not the log.
   const [option] = [...groupOptionsIn({ ...options, retention: undefined }), ...groupOptionsIn(open)][0] ?? []
   if (option !== undefined)
@@ -73,6 +74,12 @@ export function addressOfDefinition(
       `the priorities of ${name} have a codec, but the members of a database order them without it; use numbers, bigints or text`,
     )
   return { name, version: options.version, kind, capacity: isOrdered ? (options as { capacity?: number }).capacity : undefined }
+}
+
+/** A database knows its collections by name. Elsewhere, 64 hex digits stand for the collection with that id. */
+export function checkNameInDatabase(name: string): string {
+  if (!isUniqueId(name.toLowerCase())) return name
+  throw invalid(`the name ${name} has the form of an id, but a database needs the collection's name; if that is the name, add a prefix`)
 }
 
 function groupOptionsIn(options: object): [string, unknown][] {

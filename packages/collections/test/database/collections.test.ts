@@ -429,3 +429,12 @@ it(
       expect(() => open({ storage: 'memory' })).toThrow('give memoryLog()')
   }),
 )
+
+it(
+  'an id does not open a second collection beside the one that has it',
+  inWorld(async (world) => {
+    const db = await world.database()
+    for (const id of [Locks.id, Locks.id.toUpperCase()]) expect(() => db.writer(defineLocks(id))).toThrow('the form of an id')
+    await expect(db.drop(Locks.id)).rejects.toThrow('the form of an id')
+  }),
+)

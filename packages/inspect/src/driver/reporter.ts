@@ -184,7 +184,7 @@ export class NodeReporter {
   }
 
   #named(name: string | undefined): string | undefined {
-    return this.#areNamesShown ? name : undefined
+    return this.#areNamesShown ? name?.toWellFormed() : undefined
   }
 }
 
