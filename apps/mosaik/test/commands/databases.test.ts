@@ -142,3 +142,12 @@ it('the error for a mistyped name suggests a collection that reports leave out',
     await db.writer(defineOnce('config')).write(1)
     for (const command of ['once confg get', 'bench write confg']) await expect(mosaik(command)).rejects.toThrow('did you mean "config"')
   }))
+
+it('commands find a collection by its id, also beside a name with half a surrogate pair', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    const users = ann.database('shop', { secret: 'sesame' }).writer(defineMap('users'))
+    await Promise.all([users.insert('a', 1), ann.database('shop😀'.slice(0, 5)).ready()])
+    await mosaik(`map ${users.id} set b 2 --collection-secret sesame`)
+    expect([...users.keys()]).toEqual(['a', 'b'])
+  }))

@@ -4,7 +4,7 @@ import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
-import { databasesCalled, isCalled } from '../collections/find.ts'
+import { databasesCalled, isCalled, isId } from '../collections/find.ts'
 import { concatItems } from '../collections/items.ts'
 import { joinDatabase } from '../collections/open.ts'
 import { splitSnapshot } from '../collections/sections.ts'
@@ -86,6 +86,8 @@ export class RestoreTargets {
       )
     const { names = [] } = this.#options
     const name = [saved.name ?? [], names, names.map(withoutSlash)].flat().find((each) => isCalled(saved, each))
+    if (name !== undefined && isId(name))
+      throw refused('its name has the form of an id, which a database does not take; keep it standalone')
     if (name === undefined)
       throw refused(
         'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',

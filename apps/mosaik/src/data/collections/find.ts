@@ -1,4 +1,4 @@
-import { deriveId, shortId, uniqueId } from '@mosaik/core'
+import { deriveId, isUniqueId, shortId, uniqueId } from '@mosaik/core'
 import {
   defineCell,
   defineLocks,
@@ -56,7 +56,9 @@ export function definitionOf(wanted: CollectionQuery, { collections }: Overview)
 
 /** Finds a collection as `definitionOf` does, with the same errors, but returns its reported state. */
 export function findCollection(wanted: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
-  return accessible({ ...choose(wanted, collections), name: wanted.name }, wanted.secret)
+  const found = choose(wanted, collections)
+  const isById = found.database !== undefined && isId(wanted.name)
+  return accessible({ ...found, name: isById ? (found.name ?? wanted.name) : wanted.name }, wanted.secret)
 }
 
 /** Returns `found`. Throws `ERR_INVALID_OPTION` if this program cannot become a member with `secret`. */
@@ -98,14 +100,16 @@ export async function searchCollections<T>(
   pick: (candidates: readonly CollectionState[]) => T,
 ): Promise<T> {
   const databases = within === undefined ? overview.databases : databasesCalled(within, overview)
-  const candidates = overview.collections.filter((each) => within === undefined || databases.some(({ group }) => group === each.group))
+  const reported = overview.collections.filter((each) => within === undefined || databases.some(({ group }) => group === each.group))
   const options = { secrets: secret === undefined ? [] : [secret], stale: true, signal }
-  const listed = new Set(candidates.map(referenceOf))
+  const byReference = new Map(reported.map((each) => [referenceOf(each), each]))
   let failure: string | undefined
   const search = async (wanted: string | undefined): Promise<void> => {
-    for (const database of databases.filter((each) => isCutShort(each, overview))) {
+    for (const database of databases.filter((each) => isId(name) || isCutShort(each, overview))) {
       try {
-        for (const each of await calledIn(client, database, wanted, options)) if (!listed.has(referenceOf(each))) candidates.push(each)
+        // A report may have withheld the name, or cut it short.
+        for (const each of await calledIn(client, database, wanted, options))
+          byReference.set(referenceOf(each), { ...(byReference.get(referenceOf(each)) ?? each), name: each.name })
       } catch (error) {
         if (within !== undefined || signal.aborted) throw error
         failure = `the database ${sanitize(database.name ?? shortId(database.group))} could not be searched: ${(error as Error).message}`
@@ -113,10 +117,10 @@ export async function searchCollections<T>(
     }
   }
   await search(name)
-  // The error for an unknown name suggests others.
-  if (!candidates.some((each) => isCalled(each, name))) await search(undefined)
+  // An id must be turned into a name, and the error for an unknown name suggests others.
+  if (isId(name) || !byReference.values().some((each) => isCalled(each, name))) await search(undefined)
   try {
-    return pick(candidates)
+    return pick([...byReference.values()])
   } catch (cause) {
     if (failure === undefined || !MosaikError.is(cause)) throw cause
     throw new MosaikError(cause.code as `ERR_${string}`, `${cause.message}\nThe collection may also be elsewhere, since ${failure}`, {
@@ -237,6 +241,11 @@ export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'defin
   const { version } = definition.options
   const plain = uniqueId(name)
   return id === (version === undefined ? plain : deriveId(plain, `v${version}`))
+}
+
+/** Whether a word stands for an id. A database does not take it as a name. */
+export function isId(word: string): boolean {
+  return isUniqueId(word.toLowerCase())
 }
 
 export function commandNameOf(kind: string): string {
