@@ -126,7 +126,10 @@ it('takes a missing name in the form that tells it from a database', () =>
     const network = await node()
     const db = network.database('shop', { secret: 'own' })
     await network.collections.writer(defineMap('shop', {}, { secret: 'own' })).insert(1, 1)
-    await restore(await save({ secrets: ['own'] }), { database: 'shop', secrets: ['own'], names: ['/shop'] })
+    const backup = await save({ secrets: ['own'] })
+    const into = (names) => restore(backup, { database: 'shop', secrets: ['own'], names })
+    await expect(into([uniqueId('shop')])).rejects.toThrow('lacks its full name')
+    await into(['/shop'])
     expect(db.list()).toMatchObject([{ name: 'shop', entries: 1 }])
   }))
 

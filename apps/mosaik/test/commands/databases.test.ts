@@ -151,3 +151,11 @@ it('commands find a collection by its id, also beside a name with half a surroga
     await mosaik(`map ${users.id} set b 2 --collection-secret sesame`)
     expect([...users.keys()]).toEqual(['a', 'b'])
   }))
+
+it('the choices for an ambiguous name do not include a name that a report has cut short', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    for (const name of ['long'.repeat(20), 'other']) await ann.database(name).writer(defineMap('it')).insert('k', name)
+    const [flag] = await mosaik('map it get k').catch(({ message }) => /--\w+ \w+/.exec(message))
+    expect(await mosaik(`map it get k ${flag}`)).toEqual(['long'.repeat(20)])
+  }))

@@ -85,8 +85,8 @@ export class RestoreTargets {
         `two databases have that name, with different secrets; restore one at a time, this one with --only ${shortId(saved.group)}`,
       )
     const { names = [] } = this.#options
-    const name = [saved.name ?? [], names, names.map(withoutSlash)].flat().find((each) => isCalled(saved, each))
-    if (name !== undefined && isId(name))
+    const name = [saved.name ?? [], names, names.map(withoutSlash)].flat().find((each) => !isId(each) && isCalled(saved, each))
+    if (name === undefined && saved.name?.toLowerCase() === saved.id)
       throw refused('its name has the form of an id, which a database does not take; keep it standalone')
     if (name === undefined)
       throw refused(

@@ -153,7 +153,7 @@ export function databasesCalled(name: string, { databases }: Overview): readonly
   if (found.length > 0) return found
   const hint = suggestNames(
     name,
-    databases.flatMap((each) => each.name ?? []),
+    databases.flatMap((each) => (each.name === undefined ? [] : `${each.name}${hasFullName(each) ? '' : '…'}`)),
   )
   throw new MosaikError('ERR_NOT_FOUND', `no program has a database ${JSON.stringify(sanitize(name))} open${hint}`)
 }
@@ -203,7 +203,8 @@ export function chooseAmong(
   if (fitting.some(({ database }) => database !== undefined)) {
     const listed = fitting.map((each) => {
       const { database, definition } = each
-      const isAlone = database?.name !== undefined && fitting.every((other) => other === each || other.database?.id !== database.id)
+      const isAlone =
+        database !== undefined && hasFullName(database) && fitting.every((other) => other === each || other.database?.id !== database.id)
       const place =
         database === undefined ? 'standalone' : `in ${sanitize(database.name ?? 'a database')}, ${JSON.stringify(definition.options)}`
       return isAlone ? `--database ${sanitize(database.name as string)}` : `--group ${shortId(selectorOf(each))} (${place})`
@@ -241,6 +242,11 @@ export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'defin
   const { version } = definition.options
   const plain = uniqueId(name)
   return id === (version === undefined ? plain : deriveId(plain, `v${version}`))
+}
+
+/** Whether a report has given a database's whole name. */
+function hasFullName({ id, name }: Pick<CollectionState, 'id' | 'name'>): boolean {
+  return name !== undefined && uniqueId(name) === id
 }
 
 /** Whether a word stands for an id. A database does not take it as a name. */
