@@ -128,7 +128,7 @@ it('takes a missing name in the form that tells it from a database', () =>
     await network.collections.writer(defineMap('shop', {}, { secret: 'own' })).insert(1, 1)
     const backup = await save({ secrets: ['own'] })
     const into = (names) => restore(backup, { database: 'shop', secrets: ['own'], names })
-    await expect(into([uniqueId('shop')])).rejects.toThrow('lacks its full name')
+    await expect(into([uniqueId('shop')])).rejects.toThrow('takes no id as a name')
     await into(['/shop'])
     expect(db.list()).toMatchObject([{ name: 'shop', entries: 1 }])
   }))

@@ -85,12 +85,13 @@ export class RestoreTargets {
         `two databases have that name, with different secrets; restore one at a time, this one with --only ${shortId(saved.group)}`,
       )
     const { names = [] } = this.#options
-    const name = [saved.name ?? [], names, names.map(withoutSlash)].flat().find((each) => !isId(each) && isCalled(saved, each))
-    if (name === undefined && saved.name?.toLowerCase() === saved.id)
-      throw refused('its name has the form of an id, which a database does not take; keep it standalone')
+    const words = [saved.name ?? [], names, names.map(withoutSlash)].flat().filter((each) => isCalled(saved, each))
+    const name = words.find((each) => !isId(each))
     if (name === undefined)
       throw refused(
-        'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',
+        words.length > 0
+          ? 'a database takes no id as a name; give the name with --only NAME, or keep the collection standalone if the id is its name'
+          : 'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',
       )
     if (!this.#joined.has(database.group)) this.#joined.set(database.group, this.#join(database))
     const { id, kind } = saved
