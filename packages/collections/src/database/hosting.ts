@@ -32,6 +32,8 @@ export class Hosting {
   /** The slots with metrics. Queues that are hosted only for their duties have a limit of their own. */
   readonly #measured = { opened: new Set<Slot>(), onDuty: new Set<Slot>() }
   #status: readonly unknown[] = []
+  /** The database's last serial at the previous wakeup. */
+  #serial = 0
   #hasWarned = false
 
   constructor(endpoint: Endpoint, database: DatabaseReplica, options: CollectionOptions) {
@@ -106,11 +108,13 @@ export class Hosting {
     const { group, isOnline, state } = this.#database
     const status = [isOnline, group.leader, group.isLeader, group.lineage, group.term]
     if (status.some((each, i) => each !== this.#status[i])) for (const slot of this.#hosted.keys()) state.touched.add(slot)
+    const known = this.#serial
     this.#status = status
+    this.#serial = state.serial
     for (const slot of state.touched) {
       state.touched.delete(slot)
       this.#review(slot)?.replica.wake()
-      if (slot.exists) for (const other of this.#namesakes.get(slot.identity) ?? []) if (other !== slot) state.touched.add(other)
+      if (slot.serial > known) for (const other of this.#namesakes.get(slot.identity) ?? []) if (other !== slot) state.touched.add(other)
     }
   }
 

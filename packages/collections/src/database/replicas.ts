@@ -100,6 +100,7 @@ export class HostedReplica extends CollectionReplica<unknown> {
         'collection %s: its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
       this.logger.warn(text, this.publicName)
     }
+    this.onWakeup()
     this.#wakeups.set(this.#wakeups.value + 1)
   }
 

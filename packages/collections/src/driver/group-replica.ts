@@ -42,6 +42,8 @@ export class GroupReplica<State> extends CollectionReplica<State> {
   constructor(init: ReplicaInit<State>, memory: MemoryBudget) {
     super(init)
     this.#memory = memory
+    this.listen(() => this.onWakeup())
+    this.until(() => false).catch((error: unknown) => this.end(error as Error))
     memory.add(this)
     this.listen(() => memory.update(this))
     this.group.office.onFirstSend = (command) => {

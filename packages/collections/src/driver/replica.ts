@@ -32,7 +32,7 @@ export interface ReplicaInit<State> {
   readonly publicName: string
   readonly machine: CollectionMachine<State>
   readonly membership: Membership
-  /** Changes whenever the collection or the membership does. Closing it ends the replica. */
+  /** Changes whenever the collection or the membership does. */
   readonly wakeups: WatchSource<number>
   /** This node's id. */
   readonly peer: PeerId
@@ -126,8 +126,6 @@ export abstract class CollectionReplica<State> {
       if (this.mismatch === undefined) init.metrics.size(init.machine.size, init.machine.bytes)
     })
     this.#wakeups = init.wakeups
-    this.#wakeups.listen(() => this.#onPosition())
-    this.#wakeups.until(() => false).catch((error: unknown) => this.end(error as Error))
     init.machine.observe(this.#observer)
   }
 
@@ -356,7 +354,8 @@ export abstract class CollectionReplica<State> {
     )
   }
 
-  #onPosition(): void {
+  /** Must be called at each wakeup, before its listeners. */
+  protected onWakeup(): void {
     if (!this.#isMeasureDue) {
       this.#isMeasureDue = true
       this.#measure()
@@ -364,8 +363,8 @@ export abstract class CollectionReplica<State> {
     if (this.#isReplaced) this.#publishReset(this.version)
     if (this.#readers > 0) this.#publishMismatch()
     const cause = this.#replacement
-    const { hasMoved, isRewound } = this.membership
     if (cause === undefined) return
+    const { hasMoved, isRewound } = this.membership
     this.#replacement = undefined
     const isSuperseded = cause === 'snapshot' && hasMoved
     for (const listener of [...this.#replacements]) listener(isSuperseded ? 'superseded' : isRewound ? 'rewound' : cause)
