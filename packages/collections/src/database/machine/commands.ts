@@ -45,7 +45,7 @@ export function databaseCodec(slots: SlotTable, methods: ReadonlyMap<string, Met
     decode: (bytes) => {
       const end = LENGTH_BYTES + (((bytes[0] as number) << 8) | (bytes[1] as number))
       const to = end === LENGTH_BYTES ? undefined : slots.atBytes(bytes, LENGTH_BYTES, end)
-      const { method: name, args, sent } = (to?.machine.commands ?? own).decode(bytes.subarray(end))
+      const { method: name, args, sent } = (to === undefined ? own : slots.decoderOf(to.kind)).decode(bytes.subarray(end))
       if (name === REFUSED && (to === undefined || isUnknownForm(String(args[0])))) throw unknownFeature(`a command (${String(args[0])})`)
       return { method: name, args, sent, to }
     },

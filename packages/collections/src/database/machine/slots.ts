@@ -66,6 +66,9 @@ export class Slot implements CollectionAddress {
   serial = 0
   /** Log index of the last change that readers see. `Infinity` stands for the database's last entry, directly after a merge. */
   changedAt = 0
+  /** What the database's memory counts for this collection, in bytes. */
+  bytes = 0
+  heapBytes = 0
 
   constructor(address: string, shared: SharedState) {
     const { name, kind, version, capacity } = addressOfText(address)
@@ -100,6 +103,7 @@ export class SlotTable {
   readonly #shared: SharedState
   /** Handles, calls, and unfinished snapshots and merges must agree on the slot of an address for as long as any holds it. */
   readonly #slots = new Map<string, WeakRef<Slot>>()
+  readonly #decoders: Partial<Record<CollectionKind, KindMachine<unknown>['commands']>> = {}
   #pruneAt = 0
   #last: Slot | undefined
   /** Slots that commands have named, by a hash of their address. */
@@ -122,6 +126,17 @@ export class SlotTable {
     let at = start
     if (slot?.address.length === end - start) while (at < end && slot.address.charCodeAt(at - start) === bytes[at]) at++
     return at === end ? (slot as Slot) : (this.#recent[hash] = this.at(latin1(bytes.subarray(start, end))))
+  }
+
+  /**
+   * Returns the codec that decodes the commands of a kind. Decoding depends on neither state nor types, and one codec for all
+   * collections stays in the processor's cache.
+   */
+  decoderOf(kind: CollectionKind): KindMachine<unknown>['commands'] {
+    return (this.#decoders[kind] ??= new Slot(
+      addressText({ name: '', version: undefined, kind, capacity: undefined }),
+      this.#shared,
+    ).machine.commands)
   }
 
   /** Returns all slots, also those whose collection does not exist. */

@@ -37,7 +37,6 @@ export class DatabaseState implements SharedState {
   #number = 0
   #coverage: Coverage | undefined
   readonly #unmeasured = new Set<Slot>()
-  readonly #measured = new Map<Slot, { bytes: number; heapBytes: number }>()
   readonly #memory = { bytes: 0, heapBytes: 0 }
 
   get isHeld(): boolean {
@@ -47,15 +46,14 @@ export class DatabaseState implements SharedState {
   get memory(): { readonly bytes: number; readonly heapBytes: number } {
     for (const slot of this.#unmeasured) {
       const { machine, exists } = slot
-      const before = this.#measured.get(slot)
       const own = 1_024 * (SLOT_KIB[slot.kind] ?? OTHER_KIB)
-      const now = exists ? { bytes: own + machine.bytes, heapBytes: own + machine.heapBytes } : undefined
-      this.#memory.bytes += (now?.bytes ?? 0) - (before?.bytes ?? 0)
-      this.#memory.heapBytes += (now?.heapBytes ?? 0) - (before?.heapBytes ?? 0)
-      if (now === undefined) this.#measured.delete(slot)
-      else this.#measured.set(slot, now)
-      this.#unmeasured.delete(slot)
+      const [bytes, heapBytes] = exists ? [own + machine.bytes, own + machine.heapBytes] : [0, 0]
+      this.#memory.bytes += bytes - slot.bytes
+      this.#memory.heapBytes += heapBytes - slot.heapBytes
+      slot.bytes = bytes
+      slot.heapBytes = heapBytes
     }
+    if (this.#unmeasured.size > 0) this.#unmeasured.clear()
     return this.#memory
   }
 
