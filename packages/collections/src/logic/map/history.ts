@@ -22,6 +22,8 @@ export class EntryChange<V> {
   readonly previous: V | undefined
   /** Approximate memory that the change keeps alive. Its creator adds the size of the values. */
   bytes: number
+  /** The following change of the same Map, while its history keeps both. */
+  next: EntryChange<V> | undefined
 
   constructor(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined) {
     this.index = index
@@ -44,10 +46,6 @@ export class ChangeQueue<V> {
     return this.#writes
   }
 
-  get bytes(): number {
-    return this.#bytes
-  }
-
   get isOverfull(): boolean {
     return this.#writes > MAX_WRITES || this.#bytes > MAX_BYTES
   }
@@ -60,20 +58,16 @@ export class ChangeQueue<V> {
   }
 
   /** Removes the oldest write, adds its changes to `taken`, and returns its index. The queue must not be empty. */
-  shift(taken?: EntryChange<V>[]): number {
+  shift(taken: EntryChange<V>[]): number {
     const changes = this.#changes
     const { index } = changes.first as EntryChange<V>
     for (let change = changes.first; change !== undefined && change.index === index; change = changes.first) {
       changes.shift()
       this.#bytes -= change.bytes
-      taken?.push(change)
+      taken.push(change)
     }
     this.#writes--
     return index
-  }
-
-  toArray(): EntryChange<V>[] {
-    return this.#changes.toArray()
   }
 }
 
@@ -100,7 +94,9 @@ export class HistoryBudget {
 /** The latest changes of one replica of a Map. They are not part of the replicated state. */
 export class MapHistory<V> {
   readonly listeners: Set<HistoryListener<V>> = new Set()
-  #queue = new ChangeQueue<V>()
+  /** The ends of a linked list. With many Maps, it costs a write half the cache misses of a `ChangeQueue`. */
+  #oldest: EntryChange<V> | undefined
+  #newest: EntryChange<V> | undefined
   /** The log index after which the history has every change. Undefined until the index of a replaced state is known. */
   #start: number | undefined
   /** Number of writes that `replace` has forgotten, and that the budget still lists. */
@@ -117,18 +113,17 @@ export class MapHistory<V> {
     this.#start ??= change.index - 1
     if (change.index <= this.#start) return // an earlier part of this write has exceeded the limit
     const budget = this.#budget
-    const { writes } = this.#queue
-    this.#queue.push(change)
+    if (this.#newest === undefined || this.#newest.index !== change.index) budget.writes.push(this)
+    if (this.#newest === undefined) this.#oldest = change
+    else this.#newest.next = change
+    this.#newest = change
     budget.bytes += change.bytes
-    if (this.#queue.writes > writes) budget.writes.push(this)
     while (budget.writes.length > MAX_WRITES || budget.bytes > MAX_BYTES) budget.writes.shift()?.forgetOldest()
   }
 
   forgetOldest(): void {
-    if (this.#replaced > 0) return void this.#replaced--
-    const { bytes } = this.#queue
-    this.#start = this.#queue.shift()
-    this.#budget.bytes -= bytes - this.#queue.bytes
+    if (this.#replaced > 0) this.#replaced--
+    else this.#start = this.#shift()
   }
 
   /** Whether further changes of the write at `index` have any use. */
@@ -138,9 +133,7 @@ export class MapHistory<V> {
 
   /** Forgets all changes, because the state has changed in another way than by a write. See `HistoryListener`. */
   replace(texts?: readonly string[]): void {
-    this.#replaced += this.#queue.writes
-    this.#budget.bytes -= this.#queue.bytes
-    this.#queue = new ChangeQueue()
+    for (; this.#oldest !== undefined; this.#replaced++) this.#shift()
     this.#start = undefined
     for (const listener of this.listeners) listener.replaced(texts)
   }
@@ -153,6 +146,20 @@ export class MapHistory<V> {
   /** Returns the changes after the log index `index`, or undefined if some of them are no longer kept. */
   after(index: number): EntryChange<V>[] | undefined {
     if (this.#start === undefined || index < this.#start) return undefined
-    return this.#queue.toArray().filter((change) => change.index > index)
+    const changes: EntryChange<V>[] = []
+    for (let change = this.#oldest; change !== undefined; change = change.next) if (change.index > index) changes.push(change)
+    return changes
+  }
+
+  /** Removes the oldest write, and returns its index. The history must not be empty. */
+  #shift(): number {
+    const { index } = this.#oldest as EntryChange<V>
+    for (let change = this.#oldest; change !== undefined && change.index === index; change = this.#oldest) {
+      this.#oldest = change.next
+      change.next = undefined // a reader that holds the change must not hold all later ones
+      this.#budget.bytes -= change.bytes
+    }
+    if (this.#oldest === undefined) this.#newest = undefined
+    return index
   }
 }

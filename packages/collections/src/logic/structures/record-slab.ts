@@ -15,7 +15,6 @@ const UNCHANGED = 2
  */
 export class RecordSlab implements Readings {
   readonly bytes: Buffer
-  readonly #view: DataView
   used = 0
   /** Total size of the records that have not been dropped. */
   live = 0
@@ -23,7 +22,6 @@ export class RecordSlab implements Readings {
 
   constructor(size: number) {
     this.bytes = Buffer.allocUnsafeSlow(size)
-    this.#view = new DataView(this.bytes.buffer, this.bytes.byteOffset, size)
   }
 
   /** Returns the room that `append` needs. */
@@ -35,11 +33,11 @@ export class RecordSlab implements Readings {
   append(key: string, value: unknown): number {
     const { bytes, used: at } = this
     const start = at + HEADER_BYTES + key.length
-    this.#view.setInt32(at, key.length)
+    setInt32(bytes, at, key.length)
     for (let i = 0; i < key.length; i++) bytes[at + HEADER_BYTES + i] = key.charCodeAt(i)
     if (value instanceof StoredBytes) value.moveTo(bytes, start, this, at)
     this.used = value instanceof StoredBytes ? value.end : canonicalInto(value as CanonicalValue, bytes, start)
-    this.#view.setInt32(at + 4, this.used - start)
+    setInt32(bytes, at + 4, this.used - start)
     this.live += this.used - at
     return at
   }
@@ -88,11 +86,11 @@ export class RecordSlab implements Readings {
   }
 
   valueStartOf(at: number): number {
-    return at + HEADER_BYTES + (this.#view.getInt32(at) & 0xff_ffff)
+    return at + HEADER_BYTES + uint24At(this.bytes, at + 1)
   }
 
   endOf(at: number): number {
-    return this.valueStartOf(at) + this.#view.getInt32(at + 4)
+    return this.valueStartOf(at) + (((this.bytes[at + 4] as number) << 24) | uint24At(this.bytes, at + 5))
   }
 
   readingAt(at: number): Reading | undefined {
@@ -107,4 +105,14 @@ export class RecordSlab implements Readings {
   #flag(at: number, flag: number): void {
     this.bytes[at] = (this.bytes[at] as number) | flag
   }
+}
+
+// A `DataView` would cost each slab an allocation, and each access to a small tree a cache miss.
+
+function uint24At(bytes: Buffer, at: number): number {
+  return ((bytes[at] as number) << 16) | ((bytes[at + 1] as number) << 8) | (bytes[at + 2] as number)
+}
+
+function setInt32(bytes: Buffer, at: number, value: number): void {
+  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (24 - 8 * i)
 }
