@@ -1,4 +1,5 @@
 import { canonical, type CanonicalValue, decodeCanonical, MosaikError } from '@mosaik/core'
+import { scalarOptions } from '@mosaik/core/internal'
 import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
 import { failureMessage } from '../logic/invalid.ts'
 import { bytesOfKeyText, tryKeyText } from '../logic/keys/key-text.ts'
@@ -41,7 +42,7 @@ export type CommandResponse =
 export async function answerQuestion(database: DatabaseReplica, hosting: Hosting, bytes: Uint8Array): Promise<SnapshotSource> {
   const question = decodeCanonical(bytes) as Question
   if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(database, question.command))]])
-  if ('opened' in question) return sourceOf([[NO_BYTES, canonical(openedIn(hosting, question.opened) as unknown as CanonicalValue)]])
+  if ('opened' in question) return sourceOf([[NO_BYTES, canonical(listOpened(hosting, question.opened) as unknown as CanonicalValue)]])
   const { name, keys } = question
   const { state } = database
   const slots = state.slots.existing.values().filter((slot) => name === undefined || slot.name === name)
@@ -51,17 +52,12 @@ export async function answerQuestion(database: DatabaseReplica, hosting: Hosting
   })
 }
 
-function openedIn(hosting: Hosting, only: string | null): OpenedCollection[] {
+function listOpened(hosting: Hosting, only: string | null): OpenedCollection[] {
   const slots = hosting.opened().filter(({ name }) => only === null || name === only)
   return slots.map((slot) => {
     const given: CollectionDescription['options'] = hosting.of(slot)?.parts?.options ?? {}
-    return { name: slot.name, kind: slot.kind, options: withoutUndefined(Object.fromEntries(OPTIONS.map((name) => [name, given[name]]))) }
+    return { name: slot.name, kind: slot.kind, options: scalarOptions(Object.fromEntries(OPTIONS.map((name) => [name, given[name]]))) }
   })
-}
-
-function withoutUndefined(options: object): object {
-  const given = Object.entries(options).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(given.map(([name, value]) => [name, typeof value === 'object' ? withoutUndefined(value as object) : value]))
 }
 
 async function execute(database: DatabaseReplica, bytes: Uint8Array): Promise<CommandResponse> {

@@ -1,5 +1,6 @@
 import type { CollectionDescription } from '@mosaik/collections'
 import { type ConnectionInfo, deadline, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
+import { scalarOptions } from '@mosaik/core/internal'
 import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
 import { functionReports } from '../logic/calls.ts'
@@ -148,15 +149,7 @@ export class NodeReporter {
       ...(displaced !== undefined && { displaced: this.#areNamesShown ? displaced : { count: displaced.count, latest: [] } }),
       ...(isPublic && details !== undefined && { details: details(this.#areNamesShown ? MAX_REPORT_DETAILS : 0) }),
       definition: {
-        options: {
-          ...(version !== undefined && { version }),
-          ...(consensus !== undefined && { consensus }),
-          ...(sync !== undefined && { sync }),
-          ...(capacity !== undefined && { capacity }),
-          ...(retention !== undefined && { retention }),
-          ...(attempts !== undefined && { attempts }),
-          ...(backoff !== undefined && { backoff }),
-        },
+        options: scalarOptions({ version, consensus, sync, capacity, retention, attempts, backoff }),
         hasSecret: secret !== undefined,
         validators,
       },
