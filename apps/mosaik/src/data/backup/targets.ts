@@ -1,10 +1,10 @@
 import { storedCollection } from '@mosaik/collections/internal'
-import { shortId, uniqueId } from '@mosaik/core'
+import { shortId } from '@mosaik/core'
 import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
-import { databasesCalled, isCalled, isId } from '../collections/find.ts'
+import { databasesCalled, isCalled, isId, nameOrIdOf } from '../collections/find.ts'
 import { concatItems } from '../collections/items.ts'
 import { joinDatabase } from '../collections/open.ts'
 import { splitSnapshot } from '../collections/sections.ts'
@@ -40,9 +40,7 @@ export class RestoreTargets {
 
   /** Finds the target of a saved collection. In a database, it need not exist yet. */
   async find(saved: SavedCollection, all: readonly SavedCollection[]): Promise<CollectionState> {
-    const own =
-      saved.database &&
-      (saved.database.name !== undefined && uniqueId(saved.database.name) === saved.database.id ? saved.database.name : saved.database.id)
+    const own = saved.database && nameOrIdOf(saved.database)
     const name = this.#options.database ?? own ?? false
     const target = name === false ? standaloneTarget(saved, all, this.#overview) : await this.#inDatabase(saved, name)
     if (saved.definition.hasSecret && !target.definition.hasSecret)

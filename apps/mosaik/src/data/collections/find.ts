@@ -153,7 +153,7 @@ export function databasesCalled(name: string, { databases }: Overview): readonly
   if (found.length > 0) return found
   const hint = suggestNames(
     name,
-    databases.flatMap((each) => (each.name === undefined ? [] : `${each.name}${hasFullName(each) ? '' : '…'}`)),
+    databases.flatMap((each) => (each.name === undefined ? [] : `${each.name}${nameOrIdOf(each) === each.name ? '' : '…'}`)),
   )
   throw new MosaikError('ERR_NOT_FOUND', `no program has a database ${JSON.stringify(sanitize(name))} open${hint}`)
 }
@@ -204,7 +204,9 @@ export function chooseAmong(
     const listed = fitting.map((each) => {
       const { database, definition } = each
       const isAlone =
-        database !== undefined && hasFullName(database) && fitting.every((other) => other === each || other.database?.id !== database.id)
+        database !== undefined &&
+        nameOrIdOf(database) === database.name &&
+        fitting.every((other) => other === each || other.database?.id !== database.id)
       const place =
         database === undefined ? 'standalone' : `in ${sanitize(database.name ?? 'a database')}, ${JSON.stringify(definition.options)}`
       return isAlone ? `--database ${sanitize(database.name as string)}` : `--group ${shortId(selectorOf(each))} (${place})`
@@ -244,9 +246,9 @@ export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'defin
   return id === (version === undefined ? plain : deriveId(plain, `v${version}`))
 }
 
-/** Whether a report has given a database's whole name. */
-function hasFullName({ id, name }: Pick<CollectionState, 'id' | 'name'>): boolean {
-  return name !== undefined && uniqueId(name) === id
+/** Returns a database's name, or its id if a report has withheld the name or cut it short. An id stands for its name. */
+export function nameOrIdOf({ id, name }: Pick<CollectionState, 'id' | 'name'>): string {
+  return name !== undefined && uniqueId(name) === id ? name : id
 }
 
 /** Whether a word stands for an id. A database does not take it as a name. */

@@ -1,12 +1,12 @@
 import type { Run } from '@mosaik/cli'
 import { RemoteDatabase } from '@mosaik/collections/internal'
-import { deadline, type PeerId, uniqueId } from '@mosaik/core'
+import { deadline, type PeerId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { Collection, Collections, Database, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { type CollectionState, VISITOR } from '../../monitor/index.ts'
 import { fromReplica } from './copy.ts'
-import { definitionFor, isCalled } from './find.ts'
+import { definitionFor, isCalled, nameOrIdOf } from './find.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
@@ -75,8 +75,7 @@ export async function joinDatabase(
   secret: string | undefined,
   signal: AbortSignal,
 ): Promise<Database> {
-  // A reported name may be missing or cut short, and an id stands for its name.
-  const database = client.network.database(name !== undefined && uniqueId(name) === id ? name : id, {
+  const database = client.network.database(nameOrIdOf({ id, name }), {
     preference: 'observer',
     ...(secret !== undefined && { secret }),
   })
