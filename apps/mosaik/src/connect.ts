@@ -16,6 +16,8 @@ const SYNCED_PEERS = 3
 export interface NetworkClient extends Disposable {
   readonly network: Network
   readonly monitor: Monitor
+  /** The command's own logger. The node's warnings may be demoted. */
+  readonly logger: Logger
 }
 
 /**
@@ -34,7 +36,7 @@ type Visibility = 'looking' | 'acting' | 'staying'
 export async function connectToNetwork(run: Run, part: Visibility): Promise<NetworkClient> {
   const network = await startCliNode(run, part)
   await waitForPeers(network, run)
-  return withMonitor(network)
+  return withMonitor(network, run.logger)
 }
 
 /** Starts this program's node without waiting for peers. This is the first step of `connectToNetwork`. */
@@ -55,9 +57,9 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
   return network
 }
 
-export function withMonitor(network: Network): NetworkClient {
+export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger): NetworkClient {
   const monitor = createMonitor(network, { ask: inspect, compare: withRates })
-  return { network, monitor, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
+  return { network, monitor, logger, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
 /** Polls the nodes that are in a group. When many commands start at once, they may at first find only each other. */

@@ -30,6 +30,38 @@ it('saves an unwritten collection as empty, so that a restore takes it back too'
     await expect(save({ only: ['stock', 'locks'] })).rejects.toThrow('"locks" names Locks')
   }))
 
+it.each([{ retention: { maxAge: null } }, { backoff: { strategy: () => 1 } }])(
+  'saves an unwritten collection with the options %o',
+  (options) =>
+    inWorld(async ({ node, save }) => {
+      await (
+        await node()
+      )
+        .database('shop')
+        .reader(defineWorkQueue('mails', {}, options))
+        .when.online()
+      expect((await save()).collections).toMatchObject([{ name: 'mails', entries: 0 }])
+    }),
+)
+
+it('warns of a member that does not list its open collections, and does not wait long for it', () =>
+  inWorld(async ({ world, node, save, warnings }) => {
+    const nodes = [await node(), await node(), await node()]
+    const databases = nodes.map((each) => each.database('shop'))
+    await databases[0].writer(defineMap('stock')).insert('bolts', 1)
+    await sleep(world.clock, 10_000)
+    const follower = nodes[databases.findLastIndex(({ group }) => !group.isLeader)]
+    let pausedAt
+    const onProgress = () => {
+      if (pausedAt === undefined) world.pause(follower)
+      pausedAt ??= world.clock.monotonic()
+    }
+    expect((await save({ onProgress })).collections).toMatchObject([{ name: 'stock', entries: 1 }])
+    expect(world.clock.monotonic() - pausedAt).toBeLessThan(6_000)
+    expect(warnings).toEqual([expect.stringContaining('has not listed its open collections')])
+    world.resume(follower)
+  }))
+
 it('restores a standalone collection whose name is too long for reports', () =>
   inWorld(async ({ node, save, restore }) => {
     const cell = (await node()).collections.writer(defineCell('ü'.repeat(70)))

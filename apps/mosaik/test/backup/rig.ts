@@ -1,5 +1,6 @@
 /** Runs backup and restore in the simulated world. It uses no files, because virtual time would outrun their I/O. */
-import { sleep } from '@mosaik/core'
+import { format } from 'node:util'
+import { silentLogger, sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { type NetworkClient, withMonitor } from '../../src/connect.ts'
@@ -10,6 +11,7 @@ import { VISITOR } from '../../src/monitor/index.ts'
 
 export interface Rig {
   readonly world: SimWorld
+  readonly warnings: readonly string[]
   node(network?: string): Promise<Network>
   save(options?: Partial<SaveOptions>, network?: string): Promise<Backup>
   restore(backup: Backup, options?: Partial<RestoreOptions>, network?: string): Promise<readonly RestoreResult[]>
@@ -18,15 +20,18 @@ export interface Rig {
 export async function inWorld<T>(test: (rig: Rig) => Promise<T>): Promise<T> {
   await using world = simWorld({ seed: 1, lan: true })
   const shared = { signal: new AbortController().signal, secrets: [], onProgress: () => {} }
+  const warnings: string[] = []
+  const logger = { ...silentLogger, warn: (...args: unknown[]) => void warnings.push(format(...args)) }
   const visiting = async <R>(name: string, work: (seen: NetworkClient) => Promise<R>): Promise<R> => {
     await using network = await world.node(name, { discovery: { tags: [VISITOR] } })
     await network.discovery.catalog.until(({ size }) => size > 0)
     await sleep(world.clock, 500)
-    using seen = withMonitor(network)
+    using seen = withMonitor(network, logger)
     return await work(seen)
   }
   const rig: Rig = {
     world,
+    warnings,
     node: (name = 'shop') => world.node(name),
     save: (options, name = 'shop') =>
       visiting(name, (seen) => saveCollections(seen, { ...shared, only: [], exclude: [], stale: false, onCopied: () => {}, ...options })),

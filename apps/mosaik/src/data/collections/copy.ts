@@ -1,9 +1,11 @@
 import { type CopiedCollection, databaseKeyOf, RemoteDatabase } from '@mosaik/collections/internal'
-import { deriveId, uniqueId } from '@mosaik/core'
+import { deadline, deriveId, uniqueId } from '@mosaik/core'
+import { warnOnce } from '@mosaik/core/internal'
 import { groupKey, MosaikError } from '@mosaik/node'
 import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
+import { sanitize } from '../../terminal/text.ts'
 import { type SplitSnapshot, splitSnapshot } from './sections.ts'
 
 /**
@@ -11,6 +13,8 @@ import { type SplitSnapshot, splitSnapshot } from './sections.ts'
  * as unreadable.
  */
 const TRIES = 3
+/** Timeout for a member's list of its open collections, ms. */
+const OPENED_MS = 5_000
 
 export interface CopyOptions {
   /** The secrets to try in turn, if the collection is defined with a secret. */
@@ -65,20 +69,28 @@ export function copyDatabase(
 
 /**
  * Returns the collections that members of a database have open, as empty ones with their definitions: all, or those of one
- * name. Reports list only the largest collections, and cut names short. A member that does not respond is left out.
+ * name. Reports list only the largest collections, and cut names short. A member that does not respond is left out, with a
+ * warning.
  */
 export async function openedIn(
-  { network }: NetworkClient,
+  { network, logger }: NetworkClient,
   database: CollectionState,
   { name, secret, signal }: { readonly name?: string; readonly secret: string | undefined; readonly signal: AbortSignal },
 ): Promise<CollectionState[]> {
-  const asking = { group: database.group, key: databaseKeyOf(database.id, secret), stale: true, signal }
-  const responses = await Promise.allSettled(
-    database.replicas.map(({ peerId: member }) => new RemoteDatabase(network.discovery.endpoint, { ...asking, member }).opened(name)),
-  )
-  signal.throwIfAborted()
+  const { endpoint } = network.discovery
+  const asking = { group: database.group, key: databaseKeyOf(database.id, secret), stale: true }
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `it has not responded within ${OPENED_MS / 1_000} s`)
+  const lists = database.replicas.map(({ peerId: member, name: node }) => {
+    const ask = (within: AbortSignal) => new RemoteDatabase(endpoint, { ...asking, member, signal: within }).opened(name)
+    return deadline(endpoint.clock, OPENED_MS, ask, late, { signal }).catch((error: Error) => {
+      signal.throwIfAborted()
+      const effect = 'this command ignores its definitions, and collections that only it has open and nobody has written'
+      warnOnce(logger, sanitize(`${node} has not listed its open collections (${error.message}); ${effect}`))
+      return []
+    })
+  })
   // The definition that names the most options comes last, and so stays.
-  const all = responses.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+  const all = (await Promise.all(lists)).flat()
   all.sort((a, b) => Object.keys(a.options).length - Object.keys(b.options).length)
   return Array.from(new Map(all.map((each) => [each.id, each])).values(), ({ options, ...each }) => ({
     ...stateIn(database, { ...each, size: 0, version: undefined, capacity: undefined }),
