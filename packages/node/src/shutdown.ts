@@ -39,9 +39,10 @@ export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () 
   onDrained()
   // The groups leave time to notify the peers. A layer that is late is cut off when the endpoint closes.
   const handoverMs = Math.min(left() - Math.min(left() / 5, CLOSE_RESERVE_MS), MAX_HANDOVER_MS)
-  const leaving = [replies, streams.close(), collections.close(), groups.close({ timeout: handoverMs })]
-  const groupsClosed = Promise.allSettled(leaving.slice(-1))
-  await Promise.all(leaving.map((work) => atMost(endpoint, left(), work)))
+  const closing = [replies, streams.close(), collections.close()]
+  const leaving = groups.close({ timeout: handoverMs })
+  const groupsClosed = Promise.allSettled([leaving])
+  await Promise.all([...closing, leaving].map((work) => atMost(endpoint, left(), work)))
   for (const layer of [discovery, endpoint]) await atMost(endpoint, left(), layer.close())
   await atMost(endpoint, RELEASE_MS, groupsClosed)
   if (onClosed !== undefined) await atMost(endpoint, Math.max(left(), CLOSE_RESERVE_MS), onClosed())
