@@ -104,7 +104,7 @@ export class TopicConsumer<T> implements WorkLoop {
   readonly #wakeAlarm: Alarm
   readonly #storeAlarm: Alarm
   #from: number | undefined
-  /** The replica's `drops` when it was first current. `#from` is no position of a topic that is created later. */
+  /** The replica's `drops` when it was first current. `#from` does not apply to a topic that is created after a drop. */
   #drops: number | undefined
   /** The lease under which the cursor is, or may be, claimed. */
   #lease: Lease | undefined

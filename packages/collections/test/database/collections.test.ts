@@ -13,7 +13,7 @@ import {
   defineWorkQueue,
   openDatabase,
 } from '../../src/index.ts'
-import { current, failure, inWorld, names } from './kit.ts'
+import { current, expectLimit, failure, inWorld, names } from './kit.ts'
 
 const [Orders, Locks, Jobs, Events] = [defineMap('orders'), defineLocks('locks'), defineWorkQueue('jobs'), defineTopic('events')]
 const decimal = { encode: (n) => Buffer.from(`${n}`), decode: (bytes) => BigInt(Buffer.from(bytes).toString()) }
@@ -383,9 +383,7 @@ it.each(['at once', 'while its worker is cut off'])('a queue that is dropped %s 
       heal()
       await world.wait(() => a.list().length > 0)
     }
-    const producer = a.writer(defineWorkQueue('jobs'))
-    await Promise.all([producer.add(1), producer.add(2), world.sleep(1_000)])
-    expect(producer.counts).toMatchObject({ active: 1, waiting: 1 })
+    await expectLimit(world, a)
   })(),
 )
 

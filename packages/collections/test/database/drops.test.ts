@@ -1,16 +1,10 @@
 import { expect, it } from 'vitest'
 import { defineLocks, defineMap, defineTopic, defineVec, defineWorkQueue } from '../../src/index.ts'
-import { failure, inWorld, names } from './kit.ts'
+import { expectLimit, failure, inWorld, names } from './kit.ts'
 
 const [Orders, Locks, Events] = [defineMap('orders'), defineLocks('locks'), defineTopic('events')]
 const Jobs = defineWorkQueue('jobs', {}, { concurrency: 1 })
 const NO_FORK = { consensus: { recoveryTimeout: '5m' } }
-
-async function expectLimit(world, db) {
-  const producer = db.writer(defineWorkQueue('jobs'))
-  await Promise.all([producer.add(1), producer.add(2), world.sleep(1_000)])
-  expect(producer.counts).toMatchObject({ active: 1, waiting: 1 })
-}
 
 it(
   'a queue gets its limits when a collection of another kind has made way',

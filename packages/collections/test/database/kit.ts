@@ -1,7 +1,7 @@
 import { format } from 'node:util'
 import { silentLogger, sleep } from '@mosaik/core'
 import { expect } from 'vitest'
-import { openDatabase } from '../../src/index.ts'
+import { defineWorkQueue, openDatabase } from '../../src/index.ts'
 import { CollectionWorld } from '../group/world.ts'
 
 export class DatabaseWorld extends CollectionWorld {
@@ -50,6 +50,13 @@ export class DatabaseWorld extends CollectionWorld {
 
 export async function current(...databases) {
   for (const db of databases) await db.transaction(() => {})
+}
+
+/** Expects that the queue `jobs` runs one job at a time. */
+export async function expectLimit(world, db) {
+  const producer = db.writer(defineWorkQueue('jobs'))
+  await Promise.all([producer.add(1), producer.add(2), world.sleep(1_000)])
+  expect(producer.counts).toMatchObject({ active: 1, waiting: 1 })
 }
 
 export const inWorld = (test) => async () => {

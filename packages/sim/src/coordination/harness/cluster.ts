@@ -161,7 +161,6 @@ export class CoordinationCluster {
     return odd < 0 ? undefined : `${this.members[0]?.name} shows ${states[0]}, but ${this.members[odd]?.name} shows ${states[odd]}`
   }
 
-  /** Whether the running processes are enough to commit, as far as each of them knows. */
   #drawClock(): { readonly clockSkew: number; readonly clockRate: number } {
     const { draw, interruptions } = this.#run
     const clock = { clockSkew: draw.int(-CLOCK_SKEW_MS, CLOCK_SKEW_MS), clockRate: 1 + draw.float(-CLOCK_DRIFT, CLOCK_DRIFT) }
@@ -169,6 +168,7 @@ export class CoordinationCluster {
     return clock
   }
 
+  /** Whether the running processes are enough to commit, as far as each of them knows. */
   #hasMajority(): boolean {
     const left = this.voters.filter(({ isRunning, hasBeenOnline }) => isRunning && hasBeenOnline)
     if (left.length < (this.#run.plan.quorum ?? 1)) return false
