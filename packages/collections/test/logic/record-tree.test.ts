@@ -57,3 +57,16 @@ it('entries that stay do not keep the buffers of removed entries', () => {
   expect(tree.bytes / 2e6).toBeCloseTo(1, 1)
   expect(buffers.values().reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(4.5e6)
 })
+
+it.each([200, 8_000, 30_000])(
+  'a tree with one value of %i bytes keeps a buffer of about that size, and a small one when it shrinks',
+  (length) => {
+    const tree = new RecordTree()
+    for (let i = 0; i < 9; i++) tree.set('document', stored('x'.repeat(length)), 0)
+    expect(tree.get('document').bytes.length).toBeLessThanOrEqual(Math.max(4_096, 2 * length))
+    for (let i = 0; i < 2_000; i++) tree.set(`${i}`, stored('x'.repeat(500)), 0)
+    tree.set('last', stored('small'), 0)
+    for (const key of [...tree.keys()]) if (key !== 'last') tree.delete(key)
+    expect([plain(tree.get('last')), tree.get('last').bytes.length <= 4_096]).toEqual(['small', true])
+  },
+)

@@ -27,3 +27,11 @@ it.each([
   }
   expect(unpacked).toEqual(Array.from(source.items(), (item) => item.map((part) => Buffer.from(part).toString('hex'))))
 })
+
+it('a short topic keeps a small buffer', () => {
+  const log = new EntryLog()
+  for (let i = 0; i < 2_000; i++) {
+    log.push('x'.repeat(100), undefined, 0)
+    expect(log.valueAt(i).buffer.byteLength).toBeLessThanOrEqual(Math.max(1_024, log.bytes))
+  }
+})

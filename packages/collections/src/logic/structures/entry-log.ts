@@ -4,8 +4,8 @@ import { type Columns, LazyColumns } from './cursor.ts'
 import { Sequence } from './sequence.ts'
 import { SortedTree } from './sorted-tree.ts'
 
-/** Size of a chunk's buffer, unless a single value needs more. */
-const CHUNK_BYTES = 64 * 1024
+/** A new chunk's buffer is as large as the log, within these limits, unless a single value needs more. */
+const CHUNK_BYTES = { min: 1_024, max: 64 * 1_024 }
 const CHUNK_ENTRIES = 1_024
 const ENTRY_BYTES = 32
 
@@ -173,7 +173,7 @@ export class EntryLog {
 
   #addChunk(bytes: number): Chunk {
     this.#tail?.shrink()
-    this.#tail = new Chunk(this.#end, Math.max(bytes, CHUNK_BYTES))
+    this.#tail = new Chunk(this.#end, Math.max(bytes, CHUNK_BYTES.min, Math.min(CHUNK_BYTES.max, this.#bytes)))
     this.#chunks = this.#chunks.insert(this.#chunks.length, this.#tail)
     return this.#tail
   }

@@ -8,15 +8,15 @@ import { SortedTree } from './sorted-tree.ts'
 const PAGE_ENTRIES = 64
 /** The bound of the last page. It sorts after every result of `keyText`. */
 const LAST = '\xff\xff'
-/** A new slab takes a quarter of the tree's size, within these limits. */
-const SLAB_BYTES = { min: 1_024, max: 256 * 1_024 }
+/** A new slab takes a quarter of the tree's size, within these limits. Up to `small`, it has room for eight records. */
+const SLAB_BYTES = { min: 1_024, small: 4_096, max: 256 * 1_024 }
 
 /**
  * A sorted map whose keys and values are outside the JavaScript heap, so the garbage collector sees no object per entry.
  * Its values are scalars or `StoredBytes`. Cloning is O(1): clones share all slabs, and copy pages on write.
  *
  * A write appends a record to the newest slab. Once half of a slab is unused, the tree moves its other records, so the
- * slabs take at most twice `bytes`. The collector frees a slab when no tree refers to it.
+ * slabs before the newest take at most twice `bytes`. The collector frees a slab when no tree refers to it.
  */
 export class RecordTree<V> implements StampedTree<V> {
   droppedStamp: PackedStamp = NO_STAMP
@@ -207,11 +207,17 @@ export class RecordTree<V> implements StampedTree<V> {
     if (newest !== undefined && newest.used + room <= newest.bytes.length) return newest
     if (room > SLAB_BYTES.max / 8) return new RecordSlab(room)
     if (newest !== undefined) this.#touched.push(newest)
-    this.#newest = new RecordSlab(Math.min(SLAB_BYTES.max, Math.max(SLAB_BYTES.min, 8 * room, Math.floor(this.#bytes / 4))))
+    const { min, small, max } = SLAB_BYTES
+    this.#newest = new RecordSlab(Math.max(min, room, Math.min(small, 8 * room), Math.min(max, Math.floor(this.#bytes / 4))))
     return this.#newest
   }
 
   #compact(): void {
+    // A database may have thousands of trees that have shrunk.
+    if (this.#newest !== undefined && this.#newest.bytes.length > Math.max(SLAB_BYTES.small, 2 * this.#bytes)) {
+      this.#touched.push(this.#newest)
+      this.#newest = undefined
+    }
     for (let slab = this.#touched.pop(); slab !== undefined; slab = this.#touched.pop()) {
       if (slab === this.#newest || 2 * slab.live >= slab.bytes.length) continue
       for (let at = 0; slab.live > 0; at = slab.endOf(at)) if (!slab.isDropped(at)) this.#move(slab, at)
