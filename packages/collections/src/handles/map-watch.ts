@@ -15,6 +15,8 @@ export interface WatchInit<K, V> {
   readonly replica: CollectionReplica<MapEntries<K, V>>
   readonly interval: KeyInterval
   readonly since: Version | undefined
+  /** Whether the reader has taken the evictions of the write after `since`. */
+  readonly hasEvicted: boolean
   /** The caller's signal, whose abort rejects the iteration. */
   readonly signal: AbortSignal | undefined
   /** Aborts when the handle closes, which ends the iteration. */
@@ -35,6 +37,8 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #queue: ChangeQueue<Stored<V>> | undefined
   /** A write whose evictions have just been yielded. */
   #evicting: MapEvent<K, V> | undefined
+  /** The index of the write whose evictions an earlier watch has yielded, until the first event. */
+  #evictedAt: number | undefined
 
   constructor(init: WatchInit<K, V>) {
     const { replica, since, signal, closed } = init
@@ -42,6 +46,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     this.#entries = replica.machine.state
     this.#pace = new ReaderPace(replica.clock)
     this.#since = since
+    if (since !== undefined && init.hasEvicted) this.#evictedAt = since.index + 1
     if (since === undefined) {
       this.#initial = { tree: this.#entries.tree.clone(), version: replica.version }
       this.#queue = new ChangeQueue()
@@ -70,6 +75,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
         continue
       }
       const event = this.#take()
+      this.#evictedAt = undefined
       if (event.type === 'reset' || event.entries.length > 0) return { done: false, value: event }
     }
     this.#init.signal?.throwIfAborted()
@@ -136,10 +142,11 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
       entries: net.map(({ text, value, previous }) => this.#entries.copyOf(text, value, previous)),
     })
     const event = eventOf(changes.some(({ cause }) => cause === 'write') ? 'write' : 'expire', index, others)
-    if (evicted === undefined) return event
+    if (evicted === undefined || index === this.#evictedAt) return event
     if (others.length === 0) return eventOf('expire', index, evicted)
     this.#evicting = event
-    return eventOf('expire', index - 1, evicted) // a reader that continues from this version still gets the write
+    const before = eventOf('expire', index - 1, evicted) // a reader that continues from this version still gets the write
+    return { ...before, version: { ...before.version, hasEvicted: true } }
   }
 
   readonly #end = (): void => {

@@ -89,6 +89,7 @@ export class MapReaderHandle<K, V>
       replica: this.replica,
       interval: interval === ALL_KEYS ? interval : this.ordered(interval),
       since: given.since === undefined ? undefined : checkVersion(given.since, 'since'),
+      hasEvicted: (given.since as MapEvent<K, V>['version'] | undefined)?.hasEvicted === true,
       signal: given.signal,
       closed: this.closed,
     })

@@ -67,8 +67,11 @@ export interface MapEvent<K, V> {
    * - `reset`: all entries of the range. The reader must discard the entries that it had.
    */
   readonly type: 'write' | 'expire' | 'reset'
-  /** The version of the Map after this event. Pass it as `since` to continue with the next event. */
-  readonly version: Version
+  /**
+   * The version of the Map after this event. Pass it whole as `since` to continue with the next event. Evictions have the
+   * version before their write, with `hasEvicted`; without that member, a watch repeats them.
+   */
+  readonly version: Version & { readonly hasEvicted?: true }
   /** A removed entry has no `value`. A new entry, and every entry of a `reset`, has no `previous` value. */
   readonly entries: readonly { readonly key: K; readonly value: V | undefined; readonly previous: V | undefined }[]
 }

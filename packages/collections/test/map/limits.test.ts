@@ -56,9 +56,9 @@ describe('a Map with limits', () => {
     await world.pass(10)
     expect(events.map(brief)).toEqual(['expire b:1>-', 'write c:->1', 'expire a:1>- c:1>-', 'write e:->1 f:->1'])
     expect(changes.map(({ method, key = '' }) => method + key).join()).toBe('insertc,removeb,extend,removea,removec,removed')
-    const resumed = collected(map.watch({ since: events[2].version }))
+    const resumed = events.map((event) => collected(map.watch({ since: JSON.parse(JSON.stringify(event.version)) })))
     await world.pass(10)
-    expect(resumed.at(-1)).toEqual(events[3])
+    expect(resumed).toEqual(events.map((_, i) => events.slice(i + 1)))
     expect([counted(node, 'map_evicted'), counted(node, 'map_expired')]).toEqual([4, 0])
   })
 
