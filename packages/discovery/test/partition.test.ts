@@ -1,3 +1,4 @@
+import { sleep } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld } from '@mosaik/core/testing'
 import { expect, test } from 'vitest'
@@ -129,4 +130,19 @@ test('halves that never met become one through a connection that was opened for 
   await world.run((left[1] as Node).endpoint.connect((right[2] as Node).address))
   await converged(world, [...left, ...right], 3000)
   await closeAll(world, [...left, ...right])
+})
+
+test('two nodes that still have each other find new nodes at their bootstrap addresses, long before purgeAfter', async () => {
+  await using world = simWorld({ seed: 1 })
+  const address = '/ip4/10.0.0.1/udp/4000/quic-v1'
+  const test = async () => {
+    const old = await simNode(world, {}, { address })
+    const clients = [await simNode(world, { bootstrap: address }), await simNode(world, { bootstrap: address })]
+    await sleep(world.clock, 30_000)
+    expect(clients.map(({ discovery }) => discovery.catalog.value.size)).toEqual([2, 2])
+    world.crash(old.endpoint)
+    const { discovery } = await simNode(world, {}, { address })
+    await discovery.catalog.until((catalog) => clients.every(({ endpoint }) => catalog.has(endpoint.id)))
+  }
+  await world.run(test, { within: '90s' })
 })

@@ -229,6 +229,15 @@ export class Connector {
     const { prng } = this.#node.endpoint
     const { bootstrap, known, heardOf } = this.#lost()
     for (const address of [...sample([...bootstrap, ...known], 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
+    if (!this.isIsolated) for (const address of this.#silentBootstrap()) if (!bootstrap.includes(address)) this.#dialQueue.dial(address)
+  }
+
+  /** Returns the bootstrap addresses if none has a reachable peer. New nodes may have taken them over, and may not know this one. */
+  #silentBootstrap(): readonly string[] {
+    const isSilent = (peer: PeerId): boolean =>
+      this.#isMissing(peer) || this.#node.state.store.entryOf(peer)?.unreachableSince !== undefined
+    const silent = this.#book.lost(isSilent).bootstrap
+    return silent.length > 0 && silent.length === this.#book.lost(() => true).bootstrap.length ? silent : []
   }
 
   /** Schedules a new choice of neighbours, after the catalog, the neighbours or the connections have changed. */
