@@ -1,9 +1,10 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { generateSecretKey, MosaikError } from '@mosaik/node'
+import { storedCollection } from '@mosaik/collections/internal'
+import { type Database, generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { chooseAmong, type CollectionQuery, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { type CollectionKindName, hasAdapter } from '../data/collections/kinds.ts'
-import { openFound } from '../data/collections/open.ts'
+import { homeOf, openFound } from '../data/collections/open.ts'
 import { type CollectionState, shortPeer, VISITOR } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
@@ -93,6 +94,14 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
       'bench write cannot measure a once collection of a database, since its write would set the value after a drop; name another of its collections',
     )
   const handle = await openFound(client, found, { secret, signal, isLive: true })
+  if (
+    found.database !== undefined &&
+    !storedCollection(homeOf(client, handle) as Database, found.name ?? name, found.definition.options.version)
+  )
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `bench write would create ${JSON.stringify(sanitize(name))}, which nobody has written yet; name another collection of its database`,
+    )
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })
   const screen = createScreen(output, options)

@@ -93,6 +93,9 @@ it('bench write chooses among the kinds that it can measure, and leaves a Once a
     await ann.database('third').writer(defineOnce('it')).write(1)
     await expect(mosaik('bench write it')).rejects.toThrow('--database third')
     await expect(mosaik('bench write it --database third')).rejects.toThrow('after a drop')
+    other.writer(defineMap('unwritten'))
+    await expect(mosaik('bench write unwritten')).rejects.toThrow('would create')
+    expect(other.list()).toMatchObject([{ name: 'it' }])
   }))
 
 it('--group takes the id of a database, and names it after a wrong one', () =>
