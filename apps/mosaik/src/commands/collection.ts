@@ -162,7 +162,9 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
   async watch({ run: { options, output, signal }, handle }) {
     const screen = createScreen(output, options)
     const print = (title: string, fields: readonly [string, unknown][]): void => {
-      const words = fields.map(([name, value]) => `${screen.paint('gray', name)} ${sanitize(displayText(value))}`)
+      const words = fields
+        .filter(([, value]) => value !== undefined)
+        .map(([name, value]) => `${screen.paint('gray', name)} ${sanitize(displayText(value))}`)
       screen.line([screen.paint('bold', title), ...words].join('  '))
     }
     for await (const change of handle.changes({ signal })) {
@@ -170,11 +172,7 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
       output.value({ type, version: version?.index, ...plain(detail) })
       const { method = type, displaced = [], ...rest } = detail as CollectionEntry & { readonly displaced?: readonly CollectionEntry[] }
       print(String(method), Object.entries(rest))
-      for (const each of displaced)
-        print(
-          'displaced',
-          Object.entries(each).filter(([, value]) => value !== undefined),
-        )
+      for (const each of displaced) print('displaced', Object.entries(each))
     }
   },
 }

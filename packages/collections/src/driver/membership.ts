@@ -132,6 +132,6 @@ export function isTransient(error: unknown): error is MosaikError {
 function superseded({ lineage, index }: Version, here: LineageId | undefined): MosaikError {
   return new MosaikError(
     'ERR_SUPERSEDED',
-    `version ${index} belongs to a Raft log (lineage ${lineage}) that has ended; the collection continues in another log (lineage ${here}); check whether the write took effect before you repeat it`,
+    `version ${index} belongs to a Raft log (lineage ${lineage}) that has ended; the collection continues in another log (lineage ${here}); read the current state before you repeat a write or continue from a position`,
   )
 }
