@@ -26,4 +26,4 @@ export type {
 export type { Inspectable, Inspected, InspectOptions, InspectorOptions } from './types.ts'
 
 // Internals that releases have exported. They keep working, but programs should not use them.
-export { /** @deprecated */ VISITOR_TAG } from './logic/event-history.ts'
+export { /** @deprecated */ VISITOR_TAG } from '@mosaik/core/internal'

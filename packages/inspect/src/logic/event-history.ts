@@ -1,17 +1,8 @@
 import type { PeerId } from '@mosaik/core'
+import { VISITOR_TAG } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransition } from '@mosaik/raft'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.ts'
-
-/**
- * Tag of nodes that join a network only briefly, such as the `mosaik` command-line program. A report's `history` omits
- * them.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
- * @category Internal
- */
-export const VISITOR_TAG = 'mosaik-visitor'
 
 /**
  * Number of events kept per topic (nodes, elections, lineages); the oldest is dropped first. Topics are separate so

@@ -117,6 +117,7 @@ class RunningIncarnation implements Incarnation {
         quorum: settings.quorum,
         replicas: settings.replicas,
         existing: settings.existing,
+        isVisitor: context.env.isVisitor,
         maxLevel: settings.maxLevel,
         preferredLevel: context.env.host.preferredLevel,
         limits: settings.limits,

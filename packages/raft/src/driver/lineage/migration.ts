@@ -155,7 +155,7 @@ export class LineageMigration {
     const { env, applier, resubmission } = this.#context
     resubmission.leave()
     const { line } = state.log.binding
-    if (line.length === 0 || state.lineage === undefined) return
+    if (line.length === 0 || state.lineage === undefined || env.isVisitor) return
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
     const mergesStates = isSound && applier.merger.mergesStates
     const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
@@ -283,7 +283,8 @@ export class LineageMigration {
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
     const { line } = state.log.binding
     const all = unmergedCommandsOf(line, descent, held)
-    const contribution = applier.merger.mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
+    const isMerged = applier.merger.mergesStates && !env.isVisitor
+    const contribution = isMerged ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
     const former = all.isComplete ? undefined : env.host.state()
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()
@@ -298,7 +299,7 @@ export class LineageMigration {
     //
     // That includes the entries that the new lineage's log should already contain. The member has only installed a
     // snapshot so far, and that snapshot may be older than those entries. Its new state would then still lack them.
-    if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
+    if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit) && !env.isVisitor) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
     view.lineage = by.id

@@ -33,6 +33,10 @@ export function abandonFetch(s: State): void {
 export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): void {
   const { log } = s
   const { peerId } = peer.id
+  if (s.options.isVisitor === true && previous.index === 0) {
+    s.halted = 'the members have started again without their data, so this visitor discards its copy'
+    return s.out.emit({ type: 'breach', reason: s.halted })
+  }
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
     // Entries would have to be sent from the point where the two logs still match, but this log has already been pruned
