@@ -8,9 +8,9 @@ import type { CollectionCommand, CollectionKind, CollectionReply, Refusal, Share
 import { Agenda } from './agenda.ts'
 import { MAX_COLLECTIONS, type Slot, SlotTable } from './slots.ts'
 
-/** The heap that an empty collection takes without a handle, as measured. */
-const SLOT_KIB: Partial<Record<CollectionKind, number>> = { map: 12, 'work-queue': 22 }
-const OTHER_KIB = 6
+/** The heap that a nearly empty collection takes without a handle, as measured. It includes its share of the last snapshot. */
+const SLOT_KIB: Partial<Record<CollectionKind, number>> = { map: 16, topic: 16, locks: 16, 'priority-queue': 12, 'work-queue': 24 }
+const OTHER_KIB = 8
 
 /** The replicated state of a database: its collections, and what they share. */
 export class DatabaseState implements SharedState {
