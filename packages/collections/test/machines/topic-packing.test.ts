@@ -35,3 +35,18 @@ it('a short topic keeps a small buffer', () => {
     expect(log.valueAt(i).buffer.byteLength).toBeLessThanOrEqual(Math.max(1_024, log.bytes))
   }
 })
+
+it.each([1, 60])('a topic that loses its %i large entries keeps the others in a small buffer, and its clone stays whole', (count) => {
+  const log = new EntryLog()
+  for (let i = 0; i < count; i++) log.push('x'.repeat(60_000 / count), undefined, 0)
+  for (let i = 0; i < 3; i++) log.push(i, keyText(`id ${i}`), 10 + i, 20 + i)
+  const clone = log.clone()
+  for (let i = 0; i < count; i++) log.shift()
+  log.push(3, keyText('id 3'), 13, 23)
+  for (let i = 0; i < 4; i++) {
+    const at = count + i
+    expect(log.valueAt(at).buffer.byteLength).toBeLessThanOrEqual(4_096)
+    expect([[...log.valueAt(at)], log.positionOf(log.idAt(at)), log.timeAt(at), log.shift()]).toEqual([[i], at, 20 + i, 10 + i])
+  }
+  expect([clone.size, clone.valueAt(0).length > 60_000 / count, [...clone.valueAt(count + 2)]]).toEqual([count + 3, true, [2]])
+})

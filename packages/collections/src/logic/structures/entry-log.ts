@@ -1,4 +1,5 @@
 import { canonicalInto, type CanonicalValue } from '@mosaik/core'
+import { Encoded } from '@mosaik/core/internal'
 import type { PackedStamp } from '../stamps/stamp-table.ts'
 import { type Columns, LazyColumns } from './cursor.ts'
 import { Sequence } from './sequence.ts'
@@ -132,6 +133,7 @@ export class EntryLog {
     const id = ids[index]
     if (id !== undefined) this.#positions.delete(id)
     if (this.#start === this.#foundEnd) this.#freeChunks()
+    if (this.#isOversized()) this.#repack()
     return stamps[index] as PackedStamp
   }
 
@@ -169,6 +171,31 @@ export class EntryLog {
     this.#found = undefined
     if (this.size === 0) [this.#chunks, this.#tail] = [new Sequence(), undefined]
     while ((this.#chunks.get(1)?.first ?? Infinity) <= this.#start) this.#chunks = this.#chunks.remove(0)
+  }
+
+  /** Whether the log has shrunk far below its first or last buffer. A database may have thousands of such logs. */
+  #isOversized(): boolean {
+    const allowed = 4 * Math.max(CHUNK_BYTES.min, this.#bytes)
+    if (allowed >= CHUNK_BYTES.max || this.size === 0) return false
+    return [this.#start, this.#end - 1].some((position) => this.#chunkOf(position).data.length > allowed)
+  }
+
+  #repack(): void {
+    const packed = new EntryLog(this.#start)
+    for (let position = this.#start; position < this.#end; position++) {
+      const chunk = this.#chunkOf(position)
+      const index = position - chunk.first
+      const value = Buffer.from(chunk.valueAt(index))
+      packed.push(
+        new Encoded(value, 0, value.length) as unknown as CanonicalValue,
+        chunk.ids[index],
+        chunk.stamps[index] as PackedStamp,
+        chunk.times[index],
+      )
+    }
+    this.#chunks = packed.#chunks
+    this.#tail = packed.#tail
+    this.#found = undefined
   }
 
   #addChunk(bytes: number): Chunk {
