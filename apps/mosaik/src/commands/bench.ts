@@ -110,7 +110,7 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
 }
 
 function measurable({ name, secret, group }: Omit<CollectionQuery, 'kind'>, candidates: readonly CollectionState[]): CollectionState {
-  const known = candidates.flatMap((each) => each.name ?? [])
+  const known = candidates.map((each) => each.name)
   const chosen = chooseAmong(hasAdapter, { name, group }, candidates)
   const named = candidates.filter((each) => isCalled(each, name))
   const kind = (chosen ?? named.find((each) => hasAdapter(each.kind)) ?? named[0])?.kind

@@ -5,11 +5,13 @@ const LISTED = 5
 
 /**
  * Returns a hint to append to a "not found" message. The hint suggests the known names that resemble `name`, or else
- * lists the known names. `total` is the number of all names, if `known` is a sample.
+ * lists the known names, of which those that no node reports are undefined. `total` is the number of all names, if `known` is a sample.
  */
-export function suggestNames(name: string, known: Iterable<string>, total: number = 0): string {
-  const all = [...new Set(known)]
-  if (all.length === 0) return '; there is none at all'
+export function suggestNames(name: string, known: Iterable<string | undefined>, total: number = 0): string {
+  const given = new Set(known)
+  const all = [...given].filter((each) => each !== undefined)
+  if (all.length === 0)
+    return given.size === 0 ? '; there is none at all' : '; the nodes withhold the names, so give the exact one from the program'
   const lower = name.toLowerCase()
   const alike = all.filter((each) => each.toLowerCase().includes(lower) || lower.includes(each.toLowerCase()))
   const typo = nearest(

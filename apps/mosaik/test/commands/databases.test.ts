@@ -162,3 +162,15 @@ it('the choices for an ambiguous name do not include a name that a report has cu
     const [flag] = await mosaik('map it get k').catch(({ message }) => /--\w+ \w+/.exec(message))
     expect(await mosaik(`map it get k ${flag}`)).toEqual(['long'.repeat(20)])
   }))
+
+it('commands and logs use the ids that ls shows for a database with a secret', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    const db = ann.database('shop', { secret: 'sesame' })
+    await db.writer(defineMap('stock')).insert('tea', 5)
+    const [[database], [stock]] = [await mosaik('ls databases'), await mosaik('ls collections')]
+    for (const id of [database.id, database.group])
+      expect(await mosaik(`map stock get tea --collection-secret sesame --database ${id.slice(0, 10)}`)).toEqual([5])
+    await expect(mosaik('map stokc ls')).rejects.toThrow('withhold the names')
+    expect(ann.metrics.text()).toContain(`name="${stock.id.slice(0, 10)}"`)
+  }))

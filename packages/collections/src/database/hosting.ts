@@ -1,4 +1,4 @@
-import { type Datum, deriveId, type Endpoint, type Metrics, noMetrics, shortId } from '@mosaik/core'
+import { type Datum, type Endpoint, type Metrics, noMetrics, shortId } from '@mosaik/core'
 import { storeIdOf } from '../definition.ts'
 import { replicaInit } from '../driver/group-replica.ts'
 import { driveQueue } from '../driver/jobs/queue-driver.ts'
@@ -80,7 +80,7 @@ export class Hosting {
     const options = this.#options
     const { name, kind, machine } = slot
     const id = storeIdOf(name, slot.version)
-    const publicName = options.secret === undefined ? name : shortId(deriveId(id, options.secret))
+    const publicName = options.secret === undefined ? name : shortId(id)
     const subject = { id, name, publicName, kind, options, machine, metrics: this.#metricsFor(slot, measured) }
     const replica = new HostedReplica(replicaInit(this.#endpoint, database.membership, subject), database, slot)
     const hosted: Hosted = { replica, parts: undefined, handles: 0 }

@@ -27,7 +27,7 @@ export type Candidate = Pick<CollectionState, 'name' | 'kind' | 'group'> & Parti
 export function select<T extends Candidate>(candidates: readonly T[], { only, exclude }: CollectionFilter): readonly T[] {
   const unknown = only.find((word) => !candidates.some((each) => matches(each, word)))
   if (unknown !== undefined) {
-    const known = candidates.flatMap(({ name }) => name ?? [])
+    const known = candidates.map(({ name }) => name)
     throw new MosaikError(
       'ERR_NOT_FOUND',
       `--only: there is no collection ${JSON.stringify(sanitize(unknown))}${suggestNames(unknown, known)}`,

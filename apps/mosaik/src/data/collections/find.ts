@@ -149,11 +149,13 @@ export async function calledIn(
 
 /** Returns the databases with this name. There are several if their secrets or tickets differ. Throws `ERR_NOT_FOUND`. */
 export function databasesCalled(name: string, { databases }: Overview): readonly CollectionState[] {
-  const found = databases.filter((each) => isCalled(each, name))
+  // `ls` shows the short id of a database without a name, and `ls groups` that of its group.
+  const isShown = (each: CollectionState): boolean => each.name === undefined && [each.id, each.group].some((id) => shortId(id) === name)
+  const found = databases.filter((each) => isCalled(each, name) || isShown(each))
   if (found.length > 0) return found
   const hint = suggestNames(
     name,
-    databases.flatMap((each) => (each.name === undefined ? [] : `${each.name}${nameOrIdOf(each) === each.name ? '' : '…'}`)),
+    databases.map((each) => (each.name === undefined ? undefined : `${each.name}${nameOrIdOf(each) === each.name ? '' : '…'}`)),
   )
   throw new MosaikError('ERR_NOT_FOUND', `no program has a database ${JSON.stringify(sanitize(name))} open${hint}`)
 }
@@ -232,7 +234,7 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   const [other] = named
   if (other !== undefined && group === undefined)
     throw refused(`${JSON.stringify(sanitize(name))} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
-  const known = collections.filter((each) => each.kind === kind).flatMap((each) => each.name ?? [])
+  const known = collections.filter((each) => each.kind === kind).map((each) => each.name)
   throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
 }
 
