@@ -56,6 +56,7 @@ test.each([true, false])(
     expect(a.peers).toEqual([guest.id])
     await world.eventually(() => a.peers.length === 0 && b.peers.length === 0, 10_000)
     expect(downs(b)).toEqual(['NotAllowed', 'NotAllowed'])
+    expect(guard.log.filter((line) => line.includes('is no longer admitted to'))).toHaveLength(2)
     expect(free.map(downs)).toEqual([[], []])
   },
 )

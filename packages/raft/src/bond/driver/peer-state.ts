@@ -309,7 +309,9 @@ export class PeerState implements BondHost {
     const detail = admission.allowed ? undefined : admission.reason.detail
     if (!group.recordRefusal(this.peerId, detail) || detail === undefined) return admission
     this.#context.metrics.refusedTickets.add()
-    this.#context.logger.info('peer %s is not admitted to %s: %s', this.peerId, group.title, detail)
+    const { logger } = this.#context
+    if (this.#bond?.has(group) !== true) logger.info('peer %s is not admitted to %s: %s', this.peerId, group.title, detail)
+    else logger.warn('peer %s is no longer admitted to %s, and needs a valid ticket: %s', this.peerId, group.title, detail)
     return admission
   }
 
