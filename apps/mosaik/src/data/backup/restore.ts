@@ -299,6 +299,7 @@ async function isRefused(
 
 function hasOtherOptions(saved: SavedCollection, target: CollectionState): boolean {
   if (saved.kind === 'priority-queue' && target.definition.options.capacity !== saved.definition.options.capacity) return true
+  if (saved.definition.hasSecret && !target.definition.hasSecret) return true
   return target.group !== saved.group && target.database?.id === saved.database?.id
 }
 

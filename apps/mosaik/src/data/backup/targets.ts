@@ -43,7 +43,9 @@ export class RestoreTargets {
     const own = saved.database && nameOrIdOf(saved.database)
     const name = this.#options.database ?? own ?? false
     const target = name === false ? standaloneTarget(saved, all, this.#overview) : await this.#inDatabase(saved, name)
-    if (saved.definition.hasSecret && !target.definition.hasSecret)
+    // A database has one secret for all its collections, also for those that had none before they moved in.
+    const isMovingOut = name === false && saved.database !== undefined
+    if (saved.definition.hasSecret && !target.definition.hasSecret && !isMovingOut)
       throw refused(
         `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret`,
       )
