@@ -6,7 +6,7 @@ import { connectToNetwork } from '../connect.ts'
 import { type Backup, encodeBackup, readBackup, type SavedCollection } from '../data/backup/file.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
 import { saveCollections } from '../data/backup/save.ts'
-import { type CollectionFilter, collectionTitle, select } from '../data/backup/selection.ts'
+import { type CollectionFilter, collectionTitle, matches, select } from '../data/backup/selection.ts'
 import { inputName, readFailure } from '../data/files/input.ts'
 import { writeOutput } from '../data/files/output.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
@@ -124,6 +124,9 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
   const { options, output, signal, logger } = run
   const { createdAt, collections: all, missing } = await read(options.file, signal)
   const collections = select(all, options)
+  for (const word of options.exclude)
+    if (!all.some((each) => matches(each, word)))
+      logger.warn('--exclude %s matches nothing in the file; check its spelling', sanitize(word))
   for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
   for (const each of collections)
     if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', collectionTitle(each))

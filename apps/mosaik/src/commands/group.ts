@@ -1,5 +1,6 @@
 import { databaseKeyOf } from '@mosaik/collections/internal'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import { shortId } from '@mosaik/core'
 import { abortable, sleep } from '@mosaik/core'
 import { type Collection, type Definition, groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
@@ -86,7 +87,8 @@ export function groupCalled(name: string, { groups, collections, databases }: Ov
   // derives the id from `name` and compares ids.
   const held = new Set([...collections, ...databases].filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
-  const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))
+  const listed = new Set([...collections, ...databases].filter(({ id }) => shortId(id) === name).map(({ group: id }) => id))
+  const found = named.length > 0 ? named : groups.filter(({ id }) => listed.has(id) || (name.length >= 4 && id.startsWith(name)))
   const [first, ...others] = found
   if (first === undefined) {
     const known = groups.map((each) => each.name ?? each.id.slice(0, 10))

@@ -62,6 +62,27 @@ it('warns of a member that does not list its open collections, and does not wait
     world.resume(follower)
   }))
 
+it('filters take the ids that ls shows for a database with a secret and its collections', () =>
+  inWorld(async ({ node, save }) => {
+    const db = (await node()).database('shop', { secret: 'sesame' })
+    const stock = db.writer(defineMap('stock'))
+    await Promise.all([stock.insert('tea', 5), db.writer(defineCell('motd')).write('hi')])
+    const saved = async (filter) => (await save({ secrets: ['sesame'], ...filter })).collections.map(({ name }) => name)
+    const [database, map] = [uniqueId('shop'), stock.id].map((id) => id.slice(0, 10))
+    expect(await saved({ exclude: [database] })).toEqual([])
+    expect(await saved({ exclude: [map] })).toEqual(['motd'])
+    expect(await saved({ only: [map] })).toEqual(['stock'])
+  }))
+
+it('moves a collection without a secret out of a database that has one', () =>
+  inWorld(async ({ node, save, restore }) => {
+    await (await node('new')).database('shop', { secret: 'sesame' }).writer(defineMap('stock')).insert('tea', 5)
+    const stock = (await node()).collections.writer(defineMap('stock'))
+    await stock.when.online()
+    const results = await restore(await save({ secrets: ['sesame'] }, 'new'), { database: false })
+    expect([results, stock.get('tea')]).toMatchObject([[{ hasOtherOptions: true }], 5])
+  }))
+
 it('restores a standalone collection whose name is too long for reports', () =>
   inWorld(async ({ node, save, restore }) => {
     const cell = (await node()).collections.writer(defineCell('ü'.repeat(70)))

@@ -11,10 +11,10 @@ import { type NetworkClient, refreshMembers } from '../../connect.ts'
  * time to respond.
  */
 const RETRY_DELAY_MS = 5_000
-/** Minimum length of a group id prefix that selects a collection. */
+/** Minimum length of an id's prefix that selects a collection. */
 const MIN_PREFIX = 8
 
-/** The values of `--only` and `--exclude`: names of collections or databases, or prefixes of group ids. */
+/** The values of `--only` and `--exclude`: names of collections or databases, or prefixes of their ids or group ids. */
 export interface CollectionFilter {
   readonly only: readonly string[]
   readonly exclude: readonly string[]
@@ -71,7 +71,7 @@ export async function refreshGroups(client: NetworkClient, signal: AbortSignal):
 export function matches(candidate: Candidate, word: string): boolean {
   if (isOfDatabase(candidate, word.replace(/(?<=.)\/$/, '')) || hasName(candidate, word)) return true
   if (candidate.kind !== 'database' && /^\/./.test(word) && hasName(candidate, word.slice(1))) return true
-  return word.length >= MIN_PREFIX && candidate.group.startsWith(word)
+  return word.length >= MIN_PREFIX && [candidate.group, candidate.id, candidate.database?.id].some((id) => id?.startsWith(word))
 }
 
 /** Returns the name in `/NAME`, which a filter uses for a collection that is called like a database. */
