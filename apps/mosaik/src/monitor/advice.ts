@@ -14,7 +14,8 @@ const MIN_SAFE_VOTERS = 3
  */
 export function groupAdvice(group: GroupState, now: number): readonly string[] {
   const { health, members, missing, rivals, voters } = group
-  const gone = missingVoters(group)
+  // A member that has reported its store is running.
+  const { gone = [], cutOff = [] } = Object.groupBy(missingVoters(group), ({ isDurable }) => (isDurable === undefined ? 'gone' : 'cutOff'))
   const learners = members.filter(({ standing, isReachable }) => standing === 'learner' && isReachable)
   const apart = members.filter(({ standing }) => standing === 'apart')
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
@@ -24,14 +25,16 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
     advice.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)
   }
   if (gone.length > 0) advice.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
-  if (health === 'stopped' && gone.some(({ isDurable }) => isDurable !== false)) {
+  if (cutOff.length > 0)
+    advice.push(`Check for a firewall or an expired ticket: the other members cannot reach ${namesOf(cutOff)}, but this node can.`)
+  if (health === 'stopped' && gone.length > 0) {
     advice.push(
       'If their disks are lost for good, let the other members continue without them by running: mosaik group NAME recover. Writes that only those disks had are then lost.',
     )
   }
   if (health === 'at-risk' && learners.length === 0) {
     advice.push(
-      gone.length > 0
+      gone.length + cutOff.length > 0
         ? 'Or start the program on another machine: a new member replaces a lost voter.'
         : `Start the program on ${voters.total === 1 ? 'two more machines' : 'another machine'}: with three voters one may fail.`,
     )

@@ -30,6 +30,9 @@ const WARNINGS = 3
  */
 export function diagnose(overview: Overview, now: number): readonly Finding[] {
   const nodes = overview.nodes.filter(({ isVisitor }) => !isVisitor)
+  // Each member of a stopped group warns that it waits. That must not hide an earlier warning with the cause.
+  const isWait = ({ text }: { readonly text: string }): number => Number(text.includes(' waits: '))
+  const warnings = overview.warnings.toSorted((a, b) => isWait(a) - isWait(b))
   return [
     reachability(nodes, overview.replaced, now),
     clocks(nodes),
@@ -39,7 +42,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     ...disks(nodes),
     ...groups(overview.groups, now),
     streams(overview),
-    ...overview.warnings.slice(0, WARNINGS).map(({ name, text, count: times, lastAt }): Finding => ({
+    ...warnings.slice(0, WARNINGS).map(({ name, text, count: times, lastAt }): Finding => ({
       check: 'log',
       verdict: 'warning',
       text: `${name}: ${text}${times > 1 ? ` (${formatCount(times)} times)` : ''}, ${formatDuration(Math.max(0, now - lastAt))} ago`,

@@ -1,4 +1,4 @@
-import { silentLogger, sleep } from '@mosaik/core'
+import { createTicket, silentLogger, sleep, uniqueId } from '@mosaik/core'
 import { defineMap, fileLog, type MapWriter, type Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
@@ -156,3 +156,25 @@ it('right after recover, dead members are gone and not apart', () =>
     expect(String(group?.['advice'])).not.toContain('firewall')
     expect((await doctor()).texts).toContain('stock forked: eve continued without a majority of the voters')
   }))
+
+it('names expired tickets as the cause of a stopped database, and does not ask to start nodes that run', async () => {
+  await using world = simWorld({ seed: 1, lan: true })
+  const { node, mosaik } = createScene((name, discovery) => world.node(name, { discovery, replicas: 3, logger: { ...silentLogger } }))
+  const run = async () => {
+    const until = world.clock.now() + 20_000
+    const requireTicket = { class: uniqueId('pass'), signature: uniqueId('pass'), validate: () => until }
+    for (const label of ['ann', 'bob', 'eve']) {
+      const network = await node(label)
+      network.discovery.addTicket(createTicket('pass', 'ok'))
+      network.database('vault', { requireTicket })
+    }
+    await sleep(world.clock, 70_000)
+    const values = []
+    await expect(mosaik('doctor', { onValue: (value) => void values.push(value) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
+    expect(values).toContainEqual(expect.objectContaining({ check: 'log', text: expect.stringContaining('needs a valid ticket') }))
+    const [{ advice }] = await mosaik('group vault')
+    expect(advice.join(' ')).toContain('expired ticket')
+    expect(advice.join(' ')).not.toMatch(/Start .* again|group NAME recover/)
+  }
+  await world.run(run, { within: '5m' })
+})
