@@ -74,6 +74,16 @@ it('filters take the ids that ls shows for a database with a secret and its coll
     expect(await saved({ only: [map] })).toEqual(['stock'])
   }))
 
+it('asks which of two namesakes in different databases is meant', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const network = await node()
+    const maps = ['shop', 'pub'].map((name) => network.database(name).writer(defineMap('stock')))
+    await Promise.all(maps.map((map) => map.insert('tea', 5)))
+    await expect(save({ only: [maps[0].id.slice(0, 10)] })).rejects.toThrow('that 2 databases or groups have')
+    await (await node('old')).collections.writer(defineMap('stock')).when.online()
+    await expect(restore(await save(), { database: false }, 'old')).rejects.toThrow('choose one with --only')
+  }))
+
 it('moves a collection without a secret out of a database that has one', () =>
   inWorld(async ({ node, save, restore }) => {
     await (await node('new')).database('shop', { secret: 'sesame' }).writer(defineMap('stock')).insert('tea', 5)

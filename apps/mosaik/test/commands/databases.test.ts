@@ -172,6 +172,7 @@ it('commands and logs use the ids that ls shows for a database with a secret', (
     for (const id of [database.id, database.group])
       expect(await mosaik(`map stock get tea --collection-secret sesame --database ${id.slice(0, 10)}`)).toEqual([5])
     expect(await mosaik(`group ${database.id.slice(0, 10)}`)).toMatchObject([{ id: database.group }])
+    await expect(mosaik(`map ${stock.id.slice(0, 10)} ls`)).rejects.toThrow('give its name')
     await expect(mosaik('map stokc ls')).rejects.toThrow('withhold the names')
     expect(ann.metrics.text()).toContain(`name="${stock.id.slice(0, 10)}"`)
   }))

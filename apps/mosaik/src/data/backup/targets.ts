@@ -125,6 +125,8 @@ function standaloneTarget(saved: SavedCollection, all: readonly SavedCollection[
   const isUnique = namesakes.length === 1 && all.filter(isNamesake).length === 1
   const target = namesakes.find(({ group }) => group === saved.group) ?? (isUnique ? namesakes[0] : undefined)
   if (target === undefined) {
+    if (namesakes.length === 1)
+      throw refused(`the file has several collections of that name; choose one with --only ${shortId(saved.group)}`)
     const how = namesakes.length === 0 ? '' : ` with the options ${JSON.stringify(saved.definition.options)}`
     throw new MosaikError(
       'ERR_NOT_FOUND',

@@ -234,6 +234,8 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   const [other] = named
   if (other !== undefined && group === undefined)
     throw refused(`${JSON.stringify(sanitize(name))} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
+  if (collections.some(({ id }) => shortId(id) === name))
+    throw refused(`${name} is the id of a collection; give its name, as the program defines it`)
   const known = collections.filter((each) => each.kind === kind).map((each) => each.name)
   throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
 }
