@@ -1,4 +1,5 @@
 import { check, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import { resolveRules } from '@mosaik/discovery'
 import type { Endpoint } from '@mosaik/core'
 import { perProcess } from '@mosaik/core/internal'
 import { recordHistory } from './driver/recorder.ts'
@@ -22,12 +23,14 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   const { endpoint } = node.discovery
   check.guard(check.options('options', options), 'requireTicket')
   warnUnknownOptions(endpoint.logger, INSPECTOR, options)
+  const { requireTicket } = options
+  const { tickets } = resolveRules(requireTicket === undefined ? {} : { requireTicket })
   const isServing = check.boolean('serve', options.serve, { default: true })
   const areNamesShown = check.boolean('names', options.names, { default: true })
   if (reporters.has(endpoint)) throw new MosaikError('ERR_ALREADY_EXISTS', 'this node has an inspector already; close it first')
   const closed = new AbortController()
   const reporter = new NodeReporter(node, recordHistory(node, closed.signal), areNamesShown)
-  const server = isServing ? new ReportServer(node.discovery, reporter, [options.requireTicket ?? []].flat()) : undefined
+  const server = isServing ? new ReportServer(node.discovery, reporter, tickets) : undefined
   reporters.set(endpoint, reporter)
   return {
     [Symbol.dispose]: () => {

@@ -107,6 +107,10 @@ it(
     expect(openDatabase(collections, 'shop')).toBe(db)
     expect(() => openDatabase(collections, 'shop', { secret: 'late' })).toThrow('secret differs')
     expect(() => openDatabase(collections, 'other', { sync: { fetchBatchSize: 5 } })).toThrow('fetchBatchSize')
+    for (const requireTicket of ['pass', {}, [() => true]])
+      expect(() => openDatabase(collections, 'other', { requireTicket })).toThrow(
+        expect.objectContaining(failure('ERR_INVALID_OPTION', 'requireTicket')),
+      )
     expect(() => db.writer(defineMap('m', {}, { consensus: 'fast' }))).toThrow('network.database("shop", { consensus')
     expect(() => db.reader(Orders, { preference: 'observer' })).toThrow('network.database("shop", { preference')
     expect(() => db.writer(definePriorityQueue('p', { priority: decimal }))).toThrow('priorities')
