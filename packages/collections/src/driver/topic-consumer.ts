@@ -14,6 +14,8 @@ const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
 /** Pause after a claim that was refused, ms. */
 const CLAIM_AGAIN_MS = 50
+/** Pause after a database has refused to create the topic, ms. */
+const REFUSED_MS = 1_000
 /** Minimum time that `close` waits for the cursor to be stored, ms. */
 const LAST_STORE_MS = 1_000
 /** Longest wait for that, however long the timeout of `close` is, ms. */
@@ -158,7 +160,26 @@ export class TopicConsumer<T> implements WorkLoop {
   }
 
   async #run(): Promise<void> {
-    while (!this.#isClosing) await this.#init.replica.retry(() => this.#takeTurn(), this.#abandoned.signal)
+    const { replica, cursor } = this.#init
+    for (let hasWarned = false; !this.#isClosing;) {
+      try {
+        await replica.retry(() => this.#takeTurn(), this.#abandoned.signal)
+        hasWarned = false
+      } catch (error) {
+        // A database refuses to create the topic until another collection has been dropped.
+        if (!MosaikError.is(error, 'ERR_MACHINE_MISMATCH') && !MosaikError.is(error, 'ERR_FULL')) throw error
+        if (!hasWarned)
+          replica.logger.warn(
+            'collection %s: a consumer waits\ncursor %j: %s',
+            replica.publicName,
+            publicCursorName(replica, cursor),
+            error.message,
+          )
+        hasWarned = true
+        this.#lease = undefined
+        await this.#pause(REFUSED_MS, () => this.#isClosing)
+      }
+    }
   }
 
   async #takeTurn(): Promise<void> {

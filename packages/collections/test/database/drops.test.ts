@@ -22,6 +22,24 @@ it(
   }),
 )
 
+it(
+  'a consumer starts when a collection of another kind has made way, and warns once until then',
+  inWorld(async (world) => {
+    const db = await world.database()
+    await db.writer(defineMap('events')).insert(1, 1)
+    const [events, seen] = [db.writer(Events), []]
+    events.consume('audit', ({ value }) => void seen.push(value))
+    const closed = events.consume('other', () => {})
+    await world.sleep(10_000)
+    await closed.close()
+    await db.drop('events')
+    await events.append('first')
+    await world.sleep(2_000)
+    expect([seen, [...events.cursors.keys()]]).toEqual([['first'], ['audit']])
+    expect(world.warnings.filter((text) => text.includes('a consumer waits'))).toHaveLength(2)
+  }),
+)
+
 it.each(['ends', 'continues'])('a queue keeps its limits if the side that %s has dropped it', (side) =>
   inWorld(async (world) => {
     const [a, , c] = await world.three()
