@@ -40,6 +40,20 @@ it(
   }),
 )
 
+it(
+  'a worker warns once while a collection of another kind has its name',
+  inWorld(async (world) => {
+    const db = await world.database()
+    await db.writer(defineMap('jobs')).insert(1, 1)
+    const jobs = db.writer(defineWorkQueue('jobs'))
+    jobs.work(() => 'done')
+    await world.sleep(10_000)
+    await db.drop('jobs')
+    expect(await jobs.result((await jobs.add(1)).id)).toBe('done')
+    expect(world.warnings.filter((text) => text.includes('worker'))).toEqual([expect.stringContaining('a worker waits')])
+  }),
+)
+
 it.each(['ends', 'continues'])('a queue keeps its limits if the side that %s has dropped it', (side) =>
   inWorld(async (world) => {
     const [a, , c] = await world.three()

@@ -1,3 +1,4 @@
+import { MosaikError } from '@mosaik/core'
 import { MAX_WORKERS, type AttemptReport, type Job, type ReturnReason } from '../../logic/jobs/job.ts'
 import { retentionAfter } from '../../logic/jobs/settings.ts'
 import type { GivenRetention } from '../../logic/retention.ts'
@@ -130,7 +131,12 @@ export class Registration {
 
   #onFailed(method: string, error: unknown): void {
     if (this.lease.signal.aborted) return // the end of the lease removes the worker, and frees its jobs
-    this.replica.logger.error("collection %s: a worker's %s command has failed:\n%o", this.replica.publicName, method, error)
+    const { logger, publicName } = this.replica
+    // A database refuses to create the queue until another collection has been dropped.
+    if (!MosaikError.is(error, 'ERR_MACHINE_MISMATCH') && !MosaikError.is(error, 'ERR_FULL'))
+      return logger.error("collection %s: a worker's %s command has failed:\n%o", publicName, method, error)
+    if (!this.#hasWarned) logger.warn('collection %s: a worker waits\n%s', publicName, error.message)
+    this.#hasWarned = true
   }
 
   #now(): number {
