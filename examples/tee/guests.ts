@@ -36,10 +36,14 @@ await producer.send('for guests only')
 console.log('stream:', await consumer.receive())
 
 // 2. A map that only guests with the same image replicate.
-const { version } = await one.collections.writer(Prices).insert('ETH', 3200)
+const prices = one.collections.writer(Prices)
+const { version } = await prices.insert('ETH', 3200)
 const copy = two.collections.reader(Prices)
 await copy.when.reaches(version)
 console.log('map: ETH is', copy.get('ETH'))
+// A member leaves before its ticket ends. Otherwise the others drop it, with a warning.
+await copy.close()
+await prices.close()
 
 // 3. A stranger has genuine hardware but runs a different program.
 const other = createMockTee({ vendor: mock.vendor, measurements: { rtmr1: 'b2'.repeat(48) } })
