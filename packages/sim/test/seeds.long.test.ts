@@ -22,6 +22,7 @@ const KEPT = {
   map: [
     1579, // a watch continues on a member that is behind its version
     1754, // a close reaches its timeout, and the next process starts at once
+    1098, // a removal is answered after its owner has begun to insert its leased entries again
   ],
   jobs: [2083], // after a fork, the earlier of two runs of a job ends last
   functions: [456], // a process stands still past the timeout of its close

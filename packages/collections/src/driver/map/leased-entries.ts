@@ -37,7 +37,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   readonly #lost = new Map<string, Owned<V>>()
   /** Number of unanswered writes under each lease. */
   readonly #writing = new Map<string, number>()
-  /** The unanswered conditional removals, each as a promise that never rejects, with the matcher of its keys. */
+  /** The unanswered removals, each as a promise that never rejects, with the matcher of its keys. */
   readonly #undecided = new Map<Promise<unknown>, () => (text: string) => boolean>()
   /** Undefined after the lease has ended, until the next one is taken. */
   #lease: Lease | undefined
@@ -95,7 +95,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
       },
       () => this.#undecided.delete(answered),
     )
-    if (isConditional) this.#undecided.set(answered, matcher)
+    this.#undecided.set(answered, matcher)
   }
 
   changed({ text, cause, index }: EntryChange<Stored<V>>): void {
@@ -182,7 +182,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     const attempt = async (): Promise<void> => {
       await sleep(replica.clock, 0, wait)
       await replica.until(() => replica.isOnline, wait)
-      // The new lease is confirmed after all earlier calls of this node, so their effects on the entries are known then.
+      // The new lease is confirmed after all earlier calls of this node. Only the answers that a snapshot has hidden come later.
       const lease = this.#take()
       await lease.ready()
       await sleep(replica.clock, 0, wait)
