@@ -1,7 +1,6 @@
 import { databaseKeyOf } from '@mosaik/collections/internal'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
-import { shortId } from '@mosaik/core'
-import { abortable, sleep } from '@mosaik/core'
+import { abortable, shortId, sleep } from '@mosaik/core'
 import { type Collection, type Definition, groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
