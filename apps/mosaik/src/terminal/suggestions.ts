@@ -5,7 +5,8 @@ const LISTED = 5
 
 /**
  * Returns a hint to append to a "not found" message. The hint suggests the known names that resemble `name`, or else
- * lists the known names, of which those that no node reports are undefined. `total` is the number of all names, if `known` is a sample.
+ * lists the known names. An undefined item stands for a name that the nodes withhold. `total` is the number of all
+ * names, if `known` is a sample.
  */
 export function suggestNames(name: string, known: Iterable<string | undefined>, total: number = 0): string {
   const given = new Set(known)

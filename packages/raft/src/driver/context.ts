@@ -52,7 +52,7 @@ export interface MemberEnvironment {
   readonly isBootstrapping: () => boolean
   /** Returns true if nobody can dial the node, and it has nobody to dial. */
   readonly isIsolated: () => boolean
-  /** Whether the node is a command's. Its state is only a copy, which must not outlive the data that an operator has replaced. */
+  /** Whether the node has `VISITOR_TAG`. Its copy of the state must not bring back data that an operator has wiped. */
   readonly isVisitor: boolean
   readonly catalog: Discovery['catalog']
   /** The node's groups that are ready. Each member keeps its own entry. */

@@ -94,7 +94,7 @@ export class HistoryBudget {
 /** The latest changes of one replica of a Map. They are not part of the replicated state. */
 export class MapHistory<V> {
   readonly listeners: Set<HistoryListener<V>> = new Set()
-  /** The ends of a linked list. With many Maps, it costs a write half the cache misses of a `ChangeQueue`. */
+  /** The ends of a linked list. A write touches fewer objects in it than in a `ChangeQueue`. */
   #oldest: EntryChange<V> | undefined
   #newest: EntryChange<V> | undefined
   /** The log index after which the history has every change. Undefined until the index of a replaced state is known. */
