@@ -59,6 +59,11 @@ export function endsLeases(cause: ReplacementCause): boolean {
   return cause === 'superseded' || cause === 'rewound'
 }
 
+/** Whether a database has refused to create a collection. It may accept it after another collection has been dropped. */
+export function isCreationRefused(error: unknown): error is MosaikError {
+  return MosaikError.is(error, 'ERR_MACHINE_MISMATCH') || MosaikError.is(error, 'ERR_FULL')
+}
+
 /**
  * This node's copy of a collection, shared by all its handles. It publishes the machine's changes, and sends
  * its commands.

@@ -6,7 +6,7 @@ import { MAX_CURSORS, type TopicCursor, type TopicState } from '../machines/topi
 import type { WorkLoop } from '../types/retention.ts'
 import type { TopicConsumeOptions, TopicEntry } from '../types/topic.ts'
 import type { Lease } from './lease-keeper.ts'
-import { type CollectionReplica, NO_TIMEOUT_MS } from './replica.ts'
+import { type CollectionReplica, isCreationRefused, NO_TIMEOUT_MS } from './replica.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
 const STORE_AFTER_MS = 250
@@ -166,8 +166,7 @@ export class TopicConsumer<T> implements WorkLoop {
         await replica.retry(() => this.#takeTurn(), this.#abandoned.signal)
         hasWarned = false
       } catch (error) {
-        // A database refuses to create the topic until another collection has been dropped.
-        if (!MosaikError.is(error, 'ERR_MACHINE_MISMATCH') && !MosaikError.is(error, 'ERR_FULL')) throw error
+        if (!isCreationRefused(error)) throw error
         if (!hasWarned)
           replica.logger.warn(
             'collection %s: a consumer waits\ncursor %j: %s',

@@ -54,6 +54,24 @@ it(
   }),
 )
 
+it(
+  'a worker that has waited for its queue also warns if the queue then has no room for it',
+  inWorld(async (world) => {
+    const db = await world.database()
+    await db.writer(defineMap('jobs')).insert(1, 1)
+    const jobs = db.writer(defineWorkQueue('jobs'))
+    jobs.work(() => {})
+    await world.sleep(100)
+    await db.drop('jobs')
+    for (let i = 0; i < 10_000; i++) jobs.work(() => {})
+    await world.sleep(2_000)
+    expect(world.warnings.filter((text) => text.includes('worker'))).toEqual([
+      expect.stringContaining('a worker waits'),
+      expect.stringContaining('already has 10000 workers'),
+    ])
+  }),
+)
+
 it.each(['ends', 'continues'])('a queue keeps its limits if the side that %s has dropped it', (side) =>
   inWorld(async (world) => {
     const [a, , c] = await world.three()

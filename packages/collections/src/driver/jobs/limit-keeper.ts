@@ -2,7 +2,7 @@ import { MosaikError } from '@mosaik/core'
 import type { Control } from '../../logic/jobs/controls.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
 import { wallTime } from '../lease-keeper.ts'
-import type { CollectionReplica } from '../replica.ts'
+import { type CollectionReplica, isCreationRefused } from '../replica.ts'
 
 /** Stores the limits of a writer's definition when it opens. It adds them again if the queue lacks them, as after a drop. */
 export class QueueLimitKeeper {
@@ -41,7 +41,7 @@ export class QueueLimitKeeper {
       this.#review()
     } catch (error) {
       // A database that refuses the queue also refuses the handle's other writes, which then try again.
-      if (MosaikError.is(error, 'ERR_MACHINE_MISMATCH') || MosaikError.is(error, 'ERR_FULL')) this.#isSending = false
+      if (isCreationRefused(error)) this.#isSending = false
       else if (!MosaikError.is(error, 'ERR_CLOSED'))
         replica.logger.error("collection %s: the queue's limits could not be set:\n%o", replica.publicName, error)
     }

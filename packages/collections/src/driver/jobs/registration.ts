@@ -1,11 +1,10 @@
-import { MosaikError } from '@mosaik/core'
 import { MAX_WORKERS, type AttemptReport, type Job, type ReturnReason } from '../../logic/jobs/job.ts'
 import { retentionAfter } from '../../logic/jobs/settings.ts'
 import type { GivenRetention } from '../../logic/retention.ts'
 import { FULL } from '../../machines/jobs/queue.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
 import { type Lease, wallTime } from '../lease-keeper.ts'
-import type { CollectionReplica } from '../replica.ts'
+import { type CollectionReplica, isCreationRefused } from '../replica.ts'
 
 /** Size at which the reports of one turn are split into several commands, in bytes. */
 const BATCH_BYTES = 256 * 1024
@@ -28,7 +27,8 @@ export class Registration {
   #bytes = 0
   #lastReport: Promise<unknown> = Promise.resolve()
   #isRegistering = false
-  #hasWarned = false
+  #hasWarnedOfRefusal = false
+  #hasWarnedOfLimit = false
   #isStopping = false
 
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null) {
@@ -132,11 +132,9 @@ export class Registration {
   #onFailed(method: string, error: unknown): void {
     if (this.lease.signal.aborted) return // the end of the lease removes the worker, and frees its jobs
     const { logger, publicName } = this.replica
-    // A database refuses to create the queue until another collection has been dropped.
-    if (!MosaikError.is(error, 'ERR_MACHINE_MISMATCH') && !MosaikError.is(error, 'ERR_FULL'))
-      return logger.error("collection %s: a worker's %s command has failed:\n%o", publicName, method, error)
-    if (!this.#hasWarned) logger.warn('collection %s: a worker waits\n%s', publicName, error.message)
-    this.#hasWarned = true
+    if (!isCreationRefused(error)) return logger.error("collection %s: a worker's %s command has failed:\n%o", publicName, method, error)
+    if (!this.#hasWarnedOfRefusal) logger.warn('collection %s: a worker waits\n%s', publicName, error.message)
+    this.#hasWarnedOfRefusal = true
   }
 
   #now(): number {
@@ -144,8 +142,8 @@ export class Registration {
   }
 
   #warnOfLimit(): void {
-    if (this.#hasWarned) return
-    this.#hasWarned = true
+    if (this.#hasWarnedOfLimit) return
+    this.#hasWarnedOfLimit = true
     this.replica.logger.warn(
       'collection %s: a worker gets no jobs until another one closes, because the queue already has %d workers; start fewer, with a higher `concurrency`',
       this.replica.publicName,
