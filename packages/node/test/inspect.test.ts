@@ -181,6 +181,11 @@ describe('who may ask', () => {
     expect((await world.run(inspect(one, two.local.id))).node.peerId).toBe(two.local.id)
   })
 
+  test('not with a requireTicket that is no validator', async () => {
+    await using world = simWorld({ seed: 'no validator' })
+    await expect(nodes(world, 1, { inspect: { requireTicket: 'operator' } })).rejects.toThrow('requireTicket is not a ticket validator')
+  })
+
   test('not without end: one peer gets some at once, then four a second', async () => {
     await using world = simWorld({ seed: 'often' })
     const [one, two] = (await nodes(world, 2)) as [Network, Network]

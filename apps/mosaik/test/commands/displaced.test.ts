@@ -62,6 +62,26 @@ it('watch prints each displaced value, and ls shows the count and the latest', a
   })
 })
 
+it('watch prints the previous value only of a key that had one', async () => {
+  await using world = simWorld({ seed: 1, lan: true })
+  using output = captureOutput()
+  await world.run(async () => {
+    const [ann, visitor] = [await world.node(NETWORK), await world.node(NETWORK)]
+    const stock = ann.collections.writer(Stock)
+    await stock.insert('bolts', 1)
+    await visitor.discovery.catalog.until(({ size }) => size === 1)
+    const stop = new AbortController()
+    const watch = mosaik('map stock watch', visitor, stop.signal)
+    while (visitor.collections.describe()[0]?.isOnline !== true) await sleep(world.clock, 100)
+    await stock.insert('nuts', 2)
+    await stock.insert('bolts', 3)
+    while (!output.text().includes('value 3')) await sleep(world.clock, 100)
+    expect(output.text()).toContain('insert  key nuts  value 2\ninsert  result 1  key bolts  value 3\n')
+    stop.abort()
+    await watch.catch(() => {})
+  })
+})
+
 it('a node that withholds names reports only the count, and ids in the timeline', async () => {
   await using world = simWorld({ seed: 1, lan: true })
   using output = captureOutput()

@@ -1,8 +1,9 @@
 /** The main test case of each command that needs a socket, or file I/O that virtual time would outrun. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { silentLogger } from '@mosaik/core'
 import { defineMap } from '@mosaik/node'
-import { expect } from 'vitest'
+import { expect, vi } from 'vitest'
 import { FAST, opened, type Sample, SAMPLES } from './collections.ts'
 import { Locks } from './coordination.ts'
 import type { Scene } from './scene.ts'
@@ -62,6 +63,10 @@ export const REAL: Readonly<Record<string, Case>> = {
     await expect(mosaik(['restore', file])).rejects.toThrow('give --replace to write 0 and remove 1')
     expect(await mosaik(['restore', file, '--replace'])).toMatchObject([{ name: 'it', written: 0, removed: 1, differing: 0 }])
     expect(content()).toEqual([['k', 'v']])
+
+    const logger = { ...silentLogger, warn: vi.fn<() => void>() }
+    expect(await mosaik(['restore', file, '--check', '--exclude', 'ti'], { logger })).toMatchObject([{ name: 'it' }])
+    expect(logger.warn.mock.calls).toEqual([[expect.stringContaining('matches nothing in the file'), 'ti']])
   },
   async 'locks run'({ node, mosaik }, directory) {
     const locks = (await node('ann')).collections.writer(Locks)
