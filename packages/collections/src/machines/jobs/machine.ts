@@ -52,8 +52,9 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     time: queue.time,
     scope,
     sections: () => sectionsOf(queue),
-    afterCommand: () => {
-      queue.settle()
+    afterCommand: ({ isFollowed }) => {
+      // The later jobs of a transaction compete for the free places too.
+      if (isFollowed !== true) queue.settle()
       if (changed.size > 0) publish()
     },
     prepare: (commands) => prepareQueuePart(queue, commands),
