@@ -163,7 +163,7 @@ export class Transactions {
       throw new MosaikError('ERR_OFFLINE', `the transaction has written nothing: ${group.status().missing ?? 'no leader is known'}`)
     throw new MosaikError(
       'ERR_CONFLICT',
-      `a transaction on ${this.#title} has written nothing, because other writes to its keys came first for ${timeout} ms (${conflicts} failed attempts); raise its timeout, spread the writes over more keys, or use increment()`,
+      `a transaction on ${this.#title} has written nothing, because other writes to its keys came first for ${timeout} ms (${conflicts} failed attempts); raise its timeout, spread the writes over more keys, or let all of them use increment()`,
     )
   }
 

@@ -183,7 +183,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
 function restoredError(name: string, position: number, isDropped: boolean): MosaikError {
   return new MosaikError(
     'ERR_SUPERSEDED',
-    `${isDropped ? 'a drop has removed' : 'a backup has replaced'} the entries of the topic ${name} while this loop was at position ${position}, so the positions may hold other entries; read again from the start`,
+    `${isDropped ? 'a drop or a merge has replaced' : 'a backup has replaced'} the entries of the topic ${name} while this loop was at position ${position}, so the positions may hold other entries; read again from the start`,
   )
 }
 
