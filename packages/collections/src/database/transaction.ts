@@ -51,9 +51,12 @@ export class DatabaseTransactions {
         },
       })
       completions.committed()
-      return committed
-    } finally {
       completions.end()
+      return committed
+    } catch (error) {
+      if (MosaikError.is(error, 'ERR_UNKNOWN') || signal?.aborted === true) void completions.decided().then(() => completions.end())
+      else completions.end()
+      throw error
     }
   }
 
@@ -105,6 +108,8 @@ export class DatabaseTransactions {
 
   #own(replica: CollectionReplica<unknown> | undefined, need: string): HostedReplica {
     if (replica instanceof HostedReplica && replica.database === this.#database) return replica
+    if (replica instanceof HostedReplica && replica.database.ended !== undefined)
+      throw new MosaikError('ERR_CLOSED', `${need} of an open database, but that of ${replica.name} was closed; open the collection again`)
     const place = replica instanceof HostedReplica ? `is in another database (${replica.database.name})` : 'is a standalone collection'
     throw invalid(
       `${need} of the database ${this.#database.name}${replica === undefined ? '' : `, but ${replica.name} ${place}; open it in this database`}`,
@@ -133,6 +138,11 @@ class Completions {
 
   committed(): void {
     this.#attempts?.forEach((isCompleted, attempt) => (attempt.hasCommitted ||= isCompleted))
+  }
+
+  /** Resolves when the state shows whether a transaction that was given up has committed. */
+  decided(): Promise<unknown> {
+    return Promise.all(Array.from(this.#attempts?.keys() ?? [], ({ registration }) => registration.barrier()))
   }
 
   end(): void {

@@ -11,6 +11,12 @@ const open = (db) => ({
   locks: db.writer(defineLocks('locks')),
 })
 
+/** Lets no message of `others` reach `db`. Returns a function that heals the cut. */
+function cutAnswers(world, others, db) {
+  const endpointOf = (each) => world.nodeOf(each).endpoint
+  return world.sim.partition(others.map(endpointOf), [endpointOf(db)], { oneWay: true })
+}
+
 it(
   'writes to all its collections in one entry, or to none',
   inWorld(async (world) => {
@@ -262,5 +268,105 @@ it(
     const { id } = await mails.add(1)
     await mails.result(id)
     expect(mails.get(id).progress).toBe(1)
+  }),
+)
+
+it.each([
+  ['timeout', 'ERR_TIMEOUT'],
+  ['removal', 'ERR_NOT_FOUND'],
+])('a %s aborts a handler that repeats its completing transaction without a pause', (cause, code) =>
+  inWorld(async (world) => {
+    const { db, mails } = open((await world.three())[1])
+    const full = db.writer(defineWorkQueue('full', {}, { capacity: 1 }))
+    const reasons = []
+    const repeat = async (job) => {
+      while (!job.signal.aborted) await db.transaction((tx) => [tx.in(full).add(1), tx.complete(job)]).catch(() => {})
+      reasons.push(job.signal.reason.code)
+    }
+    await full.add(0)
+    mails.work((job) => Promise.all([repeat(job), world.sleep(1).then(() => repeat(job))]), cause === 'timeout' ? { timeout: 500 } : {})
+    const { id } = await mails.add(1, { attempts: 1 })
+    await world.sleep(500)
+    if (cause === 'removal') await mails.remove(id)
+    await world.sleep(500)
+    expect(reasons).toEqual([code, code])
+  })(),
+)
+
+it.each([
+  ['its job is kept', { cut: 1_500 }],
+  ['its job is not kept', { cut: 1_500, retention: { entries: 0 } }],
+  ['a snapshot has hidden its job', { cut: 1_500, retention: { entries: 0 }, writes: 100 }],
+  ['its caller has aborted it', { cut: 1_500, retention: { entries: 0 }, aborts: true }],
+  ['the lease ends first', { cut: 10_000 }],
+])('a completion whose answer comes too late is no failure if %s', (_, { cut, retention, writes = 0, aborts }) =>
+  inWorld(async (world) => {
+    const [a, b, { db, stock }] = (await world.three({ consensus: {}, retention: { entries: 16 } })).map(open)
+    const jobs = db.writer(defineWorkQueue('jobs', {}, { attempts: 1, retention }))
+    const [started, stop, failures] = [Promise.withResolvers(), new AbortController(), []]
+    const handler = (job) => {
+      const heal = cutAnswers(world, [a.db, b.db], db)
+      const options = aborts ? { signal: stop.signal } : { timeout: '1s' }
+      const commit = db.transaction((tx) => [tx.in(stock).increment('paid'), tx.complete(job)], options)
+      started.resolve([heal, commit.catch((error) => error)])
+      return commit
+    }
+    const worker = jobs.work(handler, { onFailure: (job, error) => void failures.push(error) })
+    await jobs.add(1)
+    const [heal, outcome] = await started.promise
+    await world.sleep(200)
+    for (let i = 0; i < writes; i++) await a.orders.increment('n')
+    stop.abort()
+    await world.sleep(cut)
+    if (writes > 0) for (const other of [a, b]) world.sim.breakConnection(world.nodeOf(db).endpoint, world.nodeOf(other.db).endpoint)
+    heal()
+    await worker.close()
+    expect(await outcome).toMatchObject(aborts ? { name: 'AbortError' } : failure('ERR_UNKNOWN'))
+    expect([a.stock.get('paid'), failures, world.warnings.filter((text) => text.includes('a job has failed'))]).toEqual([1, [], []])
+  })(),
+)
+
+it(
+  'an attempt fails if the transaction that it has given up turns out not to have committed',
+  inWorld(async (world) => {
+    const [a, b, { db, mails }] = (await world.three({ consensus: {} })).map(open)
+    const full = db.writer(defineWorkQueue('full', {}, { capacity: 1 }))
+    const failed = Promise.withResolvers()
+    const handler = (job) => {
+      void world.sleep(1_500).then(cutAnswers(world, [a.db, b.db], db))
+      return db.transaction((tx) => [tx.in(full).add(1), tx.complete(job)], { timeout: '1s' })
+    }
+    await full.add(0)
+    mails.work(handler, { onFailure: (_, error) => failed.resolve(error) })
+    const { id } = await mails.add(1, { attempts: 1 })
+    expect([await failed.promise, mails.get(id).state]).toMatchObject([failure('ERR_UNKNOWN'), 'failed'])
+  }),
+)
+
+it(
+  'the jobs of one transaction start by their priority, also in the place that it frees',
+  inWorld(async (world) => {
+    const db = await world.database()
+    const [jobs, started] = [db.writer(defineWorkQueue('jobs')), []]
+    const handler = async (job) => {
+      started.push(job.data)
+      if (job.data === 'high') await db.transaction((tx) => [tx.in(jobs).add('next', { priority: 5 }), tx.complete(job)])
+    }
+    jobs.work(handler, { concurrency: 1 })
+    await world.sleep(100)
+    await db.transaction((tx) => [tx.in(jobs).add('low'), tx.in(jobs).add('high', { priority: 10 })])
+    await world.wait(() => started.length === 3)
+    expect(started).toEqual(['high', 'next', 'low'])
+  }),
+)
+
+it(
+  'refuses a lock from before its database was closed and opened again',
+  inWorld(async (world) => {
+    const { db, locks } = open(await world.database())
+    const lock = await locks.acquire('x')
+    await db.close()
+    const again = openDatabase(world.nodeOf(db).collections, 'shop')
+    await expect(again.transaction((tx) => tx.holds(lock))).rejects.toMatchObject(failure('ERR_CLOSED', 'that of locks was closed'))
   }),
 )

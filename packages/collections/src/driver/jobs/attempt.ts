@@ -40,7 +40,10 @@ export class JobAttempt {
   progress: number | undefined
   /** Cancels the attempt's timeout. */
   cancelTimeout: (() => void) | undefined
-  /** The pending transactions that may complete the job. These promises never reject. Undefined if there never was one. */
+  /**
+   * The transactions that may complete the job, until this replica has their outcome. These promises never reject. Undefined if
+   * there never was one.
+   */
   transactions: Set<Promise<unknown>> | undefined
   /** Whether such a transaction is known to have committed. */
   hasCommitted = false
@@ -61,16 +64,22 @@ export class JobAttempt {
     )
   }
 
+  /** Whether the job has left the queue after a transaction. A retention may have removed it as soon as it was completed. */
+  get isGone(): boolean {
+    return this.transactions !== undefined && this.registration.replica.machine.state.queue.job(this.job.id)?.order !== this.job.order
+  }
+
   /** Queues the progress that has not been sent yet. */
   reportProgress(): void {
     if (this.progress !== undefined) this.registration.report([this.job.id, this.job.serial, 'progress', this.progress], 0)
     this.progress = undefined
   }
 
-  /** Calls `then` once no transaction is pending: at once, if none is. */
+  /** Calls `then` when the transactions that are pending now have ended, before a handler that awaits them can start another. */
   afterTransactions(then: () => void): void {
-    if (this.transactions === undefined || this.transactions.size === 0) then()
-    else void Promise.all(this.transactions).then(() => this.afterTransactions(then))
+    let left = this.transactions?.size ?? 0
+    if (left === 0) then()
+    else for (const ended of this.transactions ?? []) void ended.then(() => --left === 0 && then())
   }
 
   get controller(): AbortController {

@@ -71,6 +71,11 @@ export class Registration {
     return this.#lastReport
   }
 
+  /** Resolves when this replica has the outcome of all earlier writes of its node, or the lease has ended. */
+  barrier(): Promise<unknown> {
+    return this.#send('report', this.reportArguments([], []))
+  }
+
   /** Returns a job without using its attempt. The command waits until the group has level 2. */
   giveBack({ id, serial }: Job, reason: ReturnReason): void {
     this.#flush()

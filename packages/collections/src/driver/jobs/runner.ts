@@ -78,10 +78,9 @@ export class AttemptRunner {
 
   /** Calls `report` for a handler that has ended, unless the attempt has ended in another way. */
   #conclude(attempt: JobAttempt, report: () => void): void {
-    attempt.afterTransactions(() => {
-      if (attempt.isCompleted) this.#end(attempt, 'completed')
-      else if (this.#isRunning(attempt)) report()
-    })
+    if ((attempt.transactions?.size ?? 0) > 0) attempt.afterTransactions(() => this.#conclude(attempt, report))
+    else if (attempt.isCompleted) this.#end(attempt, 'completed')
+    else if (this.#isRunning(attempt)) report()
   }
 
   /** Ends the attempt of one job, if it runs. The handler's outcome is then ignored. */
@@ -149,6 +148,7 @@ export class AttemptRunner {
   }
 
   #fail(attempt: JobAttempt, outcome: Outcome, error: unknown, isFatal: boolean): void {
+    if (attempt.isGone) return void this.#end(attempt, 'removed')
     const { prng, logger, publicName } = this.#init.replica
     const { job, registration } = attempt
     const delay = isFatal || job.attempt >= job.spec.attempts ? null : backoffAfter(job.attempt, job.spec.backoff, prng.float())
