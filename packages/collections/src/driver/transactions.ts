@@ -84,10 +84,7 @@ export class Transactions {
   /** Retries until the transaction has committed, or until a run of its body writes nothing. Returns that run then. */
   async #write<R>(call: TransactionCall<R>, first: Attempt<R>, progress: Progress): Promise<Committed<R> | Attempt<R>> {
     let attempt = first
-    // Increments queue like reads: behind earlier writes, but not behind each other.
-    const places = attempt.maps.map((map) =>
-      map.contention.queues.enter([...map.reads.keys(), ...map.increments.keys()], map.writes.keys()),
-    )
+    const places = attempt.maps.map((map) => map.contention.queues.enter(map.reads.keys(), map.writes.keys(), map.increments.keys()))
     try {
       for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
       progress.arrival = this.#replica.group.position.value.index
