@@ -44,11 +44,7 @@ export class DatabaseTransactions {
           completions.beginRun()
           return (attempt = new Attempt((drafts) => body(this.#view(drafts, completions))))
         },
-        commit: (parts, limits, isRetry) => {
-          // A transaction does not overtake the writes that were called before it.
-          if (!isRetry) for (const { contention } of attempt.maps) contention.rightOfWay.release()
-          return this.#commit(parts, limits)
-        },
+        commit: (parts, limits, isRetry) => this.#commitBehind(isRetry ? [] : attempt.maps, parts, limits),
       })
       completions.committed()
       completions.end()
@@ -58,6 +54,13 @@ export class DatabaseTransactions {
       else completions.end()
       throw error
     }
+  }
+
+  /** Commits after the writes that these Maps hold back, since they were called first. */
+  #commitBehind(maps: Attempt<unknown>['maps'], parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
+    const index = maps.findIndex(({ contention }) => contention.rightOfWay.isHolding)
+    const holding = index < 0 ? undefined : maps[index]?.contention.rightOfWay
+    return holding?.defer(limits, (left) => this.#commitBehind(maps.slice(index + 1), parts, left)) ?? this.#commit(parts, limits)
   }
 
   async #commit(parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
@@ -97,6 +100,8 @@ export class DatabaseTransactions {
         const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
         if (completions.has(attempt))
           throw invalid(`the transaction completes the job ${JSON.stringify(job.id)} twice; call tx.complete once`)
+        if (attempt.isEnding && !completions.isAwaitedBy(attempt))
+          throw new MosaikError('ERR_LEASE_LOST', `this attempt of the job ${JSON.stringify(job.id)} has already ended`)
         // What the worker has to report, such as progress or a timeout, must reach the log first.
         attempt.reportProgress()
         void registration.reported()
@@ -129,6 +134,10 @@ class Completions {
 
   has(attempt: JobAttempt): boolean {
     return this.#attempts?.get(attempt) === true
+  }
+
+  isAwaitedBy(attempt: JobAttempt): boolean {
+    return this.#attempts?.has(attempt) === true
   }
 
   add(attempt: JobAttempt): void {

@@ -33,22 +33,20 @@ export class HeldWrites {
 
   /** Like `Group.execute`, but sends the command later. */
   add(command: CollectionCommand, options: CallOptions | undefined): Execution {
-    const { clock, machine } = this.#replica
-    const timeout = check.duration('timeout', options?.timeout, TIMEOUT)
-    const codec = machine.codecs?.command as Codec<CollectionCommand>
+    const codec = this.#replica.machine.codecs?.command as Codec<CollectionCommand>
     const encoded = codec.encode(command) // the caller may change its objects after the call
-    const end = clock.monotonic() + timeout
-    const execution: Execution = new Promise((resolve) => {
-      this.#sends.push(() =>
-        resolve(
-          this.#replica.submit(
-            { ...command, sent: decodeCanonical(encoded) as unknown[] },
-            { ...options, timeout: Math.max(1, end - clock.monotonic()) },
-          ),
-        ),
-      )
-    })
     this.#bytes += encoded.length
+    return this.defer(options, (left) => this.#replica.submit({ ...command, sent: decodeCanonical(encoded) as unknown[] }, left))
+  }
+
+  /** Calls `send` after the writes that are held now, with the rest of the timeout. */
+  defer<R>(options: CallOptions | undefined, send: (options: CallOptions) => Promise<R>): Promise<R> {
+    const { clock } = this.#replica
+    const timeout = check.duration('timeout', options?.timeout, TIMEOUT)
+    const end = clock.monotonic() + timeout
+    const execution = new Promise<R>((resolve) => {
+      this.#sends.push(() => resolve(send({ ...options, timeout: Math.max(1, end - clock.monotonic()) })))
+    })
     this.#deadline = Math.min(this.#deadline, end - timeout / 2)
     this.#review()
     return abortable(execution, options?.signal)

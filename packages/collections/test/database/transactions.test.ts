@@ -370,3 +370,108 @@ it(
     await expect(again.transaction((tx) => tx.holds(lock))).rejects.toMatchObject(failure('ERR_CLOSED', 'that of locks was closed'))
   }),
 )
+
+it(
+  'transactions of one node that read and increment a key commit without conflicts',
+  inWorld(async (world) => {
+    const { db, stock } = open((await world.three())[1])
+    await stock.insert('used', 0)
+    const { index } = db.version
+    const take = (tx) => tx.in(stock).get('used') < 30 && tx.in(stock).increment('used')
+    await Promise.all(Array.from({ length: 50 }, () => db.transaction(take)))
+    expect([stock.get('used'), db.version.index - index]).toEqual([30, 30])
+  }),
+)
+
+it(
+  'transactions that only increment a key do not wait for each other',
+  inWorld(async (world) => {
+    const { db, stock } = open((await world.three())[1])
+    await Promise.all(Array.from({ length: 500 }, () => db.transaction((tx) => tx.in(stock).increment('n'), { timeout: 200 })))
+    expect(stock.get('n')).toBe(500)
+  }),
+)
+
+it.each([
+  ['increments in transactions of its own node', 1, ({ db, stock }) => [() => db.transaction((tx) => tx.in(stock).increment('n'))]],
+  [
+    'plain writes of a node that also runs transactions',
+    0,
+    ({ db, stock }) => [() => stock.increment('n'), () => db.transaction((tx) => tx.in(stock).increment('other'))],
+  ],
+])('%s do not starve a transaction', (_, busy, writesOf) =>
+  inWorld(async (world) => {
+    const members = (await world.three()).map(open)
+    const { db, stock, events } = members[1]
+    let [isDone, runs] = [false, 0]
+    const flood = async (write, i) => {
+      for (await world.sleep(i); !isDone;) await write()
+    }
+    const floods = [1, 2, 3, 4].flatMap(() => writesOf(members[busy])).map(flood)
+    await world.sleep(100)
+    await db.transaction((tx) => [runs++, tx.in(events).append(tx.in(stock).get('n'))], { timeout: '2s' }).finally(() => (isDone = true))
+    await Promise.all(floods)
+    expect(runs).toBeLessThan(8)
+  })(),
+)
+
+it(
+  'a transaction does not overtake the writes that its node holds back',
+  inWorld(async (world) => {
+    const [a, b] = (await world.three()).map(open)
+    const reads = (async () => {
+      for (let i = 0; i < 5; i++) await b.db.transaction((tx) => tx.in(b.events).append(tx.in(b.stock).get('n') ?? 0))
+    })()
+    const writes = []
+    for (let i = 0; i < 200; i++, await world.sleep(1))
+      writes.push(
+        a.stock.insert('n', i),
+        a.db.transaction((tx) => [tx.in(a.orders).increment('n'), tx.in(a.stock).insert(i, i)]),
+      )
+    const indexes = (await Promise.all(writes)).map(({ version }) => version.index)
+    await reads
+    expect(indexes).toEqual(indexes.toSorted((x, y) => x - y))
+  }),
+)
+
+it(
+  'a job starts at its time although its transaction has waited',
+  inWorld(async (world) => {
+    const { db, stock, mails } = open((await world.three())[1])
+    const at = world.nodeOf(db).endpoint.clock.now() + 3_000
+    mails.work(() => world.nodeOf(db).endpoint.clock.now() - at)
+    for (let i = 0; i < 300; i++) void stock.update('n', (n = 0) => n + 1)
+    const { result: id } = await db.transaction((tx) => (tx.in(stock).increment('n'), tx.in(mails).add(1, { at })))
+    expect(await mails.result(id)).toSatisfy((late) => late >= 0 && late < 300)
+  }),
+)
+
+it.each([
+  ['removed', undefined],
+  ['not kept', { entries: 0 }],
+])('only the timeout aborts a handler that has missed the answer to its completion, if the job is then %s', (_, retention) =>
+  inWorld(async (world) => {
+    const [a, b, c] = await world.three({ consensus: {} })
+    const jobs = c.writer(defineWorkQueue('jobs', {}, { retention }))
+    const aborted = Promise.withResolvers()
+    const handler = async (job) => {
+      job.signal.addEventListener('abort', () => aborted.resolve(job.signal.reason))
+      void world.sleep(1_500).then(cutAnswers(world, [a, b], c))
+      await c.transaction((tx) => tx.complete(job), { timeout: '1s' }).catch(() => world.sleep(2_000))
+      await jobs.remove(job.id)
+      await aborted.promise
+    }
+    jobs.work(handler, { timeout: '5s' })
+    await jobs.add(1)
+    expect(await aborted.promise).toMatchObject(failure('ERR_TIMEOUT'))
+  })(),
+)
+
+it(
+  'refuses a result that is too large',
+  inWorld(async (world) => {
+    const { db, mails } = open(await world.database())
+    mails.work((job) => db.transaction((tx) => tx.complete(job, new Uint8Array(17e6))).catch(({ code }) => code))
+    expect(await mails.result((await mails.add(1)).id)).toBe('ERR_INVALID_DATUM')
+  }),
+)

@@ -1,4 +1,5 @@
 import { canonicalPooled, check, decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
+import { renderError } from '@mosaik/core/internal'
 import type { Job } from '../../logic/jobs/job.ts'
 import { MAX_WAIT_MS } from '../../logic/jobs/settings.ts'
 import type { RunningJob } from '../../types/work-queue.ts'
@@ -19,15 +20,19 @@ export function requestOf(error: unknown): 'fatal' | number | undefined {
   return requests.get(error as object)
 }
 
-/** Returns a handler's result as a report carries it, and its size. Throws if the result cannot be stored. */
+/** Returns a handler's result as a report carries it, and its size. Throws `ERR_INVALID_DATUM`. */
 export function reportedResult({ spec }: Job, result: unknown, elements: JobElements): { results: readonly unknown[]; size: number } {
   if (result === undefined) return { results: [], size: 0 }
-  const bytes = canonicalPooled(elements.result.accept(result), RESULT_LIMITS)
-  const size = bytes.length
-  if (size > SMALL_RESULT_BYTES && size + completedBytes(spec, undefined, elements) > MAX_JOB_BYTES)
-    throw new Error(`it has ${size} bytes, and a job's data and result together must stay below 16 MiB`)
-  // Decoding makes a copy, so that the report is valid even if the program changes the result later.
-  return { results: [decodeCanonical(bytes)], size }
+  try {
+    const bytes = canonicalPooled(elements.result.accept(result), RESULT_LIMITS)
+    const size = bytes.length
+    if (size > SMALL_RESULT_BYTES && size + completedBytes(spec, undefined, elements) > MAX_JOB_BYTES)
+      throw new Error(`it has ${size} bytes, and a job's data and result together must stay below 16 MiB`)
+    // Decoding makes a copy, so that the report is valid even if the program changes the result later.
+    return { results: [decodeCanonical(bytes)], size }
+  } catch (error) {
+    throw new MosaikError('ERR_INVALID_DATUM', `the handler's result cannot be stored: ${renderError(error).message}`)
+  }
 }
 
 /** One attempt whose handler a worker on this node has started. */
@@ -47,6 +52,8 @@ export class JobAttempt {
   transactions: Set<Promise<unknown>> | undefined
   /** Whether such a transaction is known to have committed. */
   hasCommitted = false
+  /** Whether a timeout or an abort has waited for such transactions. */
+  isEnding = false
   /** Created on first use, because most handlers never read their signal. */
   #controller: AbortController | undefined
 
@@ -55,13 +62,12 @@ export class JobAttempt {
     this.registration = registration
   }
 
-  /** Whether a transaction has completed the job. The state tells if the transaction's own outcome is unknown. */
+  /** Whether a transaction has completed the job. If a snapshot has hidden that, the state tells. */
   get isCompleted(): boolean {
     if (this.hasCommitted || this.transactions === undefined) return this.hasCommitted
     const now = this.registration.replica.machine.state.queue.job(this.job.id)
-    return (
-      now?.state === 'completed' && now.order === this.job.order && now.attempt === this.job.attempt && now.startedAt === this.job.startedAt
-    )
+    const { order, attempt, startedAt } = this.job
+    return (this.hasCommitted = now?.state === 'completed' && now.order === order && now.attempt === attempt && now.startedAt === startedAt)
   }
 
   /** Whether the job has left the queue after a transaction. A retention may have removed it as soon as it was completed. */
@@ -75,11 +81,16 @@ export class JobAttempt {
     this.progress = undefined
   }
 
-  /** Calls `then` when the transactions that are pending now have ended, before a handler that awaits them can start another. */
+  /** Calls `then` once no transaction is pending: at once, if none is. */
   afterTransactions(then: () => void): void {
-    let left = this.transactions?.size ?? 0
-    if (left === 0) then()
-    else for (const ended of this.transactions ?? []) void ended.then(() => --left === 0 && then())
+    if (this.transactions === undefined || this.transactions.size === 0) then()
+    else void Promise.all(this.transactions).then(() => this.afterTransactions(then))
+  }
+
+  /** Like `afterTransactions`, but refuses new transactions, with which a handler could put off its end for ever. */
+  endAfterTransactions(then: () => void): void {
+    this.isEnding ||= (this.transactions?.size ?? 0) > 0
+    this.afterTransactions(then)
   }
 
   get controller(): AbortController {

@@ -65,7 +65,7 @@ export class AttemptRunner {
     const misfit = job.spec.isCheckable === true ? data.typing.schema?.misfit(data.open(job.spec.data)) : undefined
     if (misfit !== undefined) return this.#reject(attempt, misfit)
     if (timeout !== undefined)
-      attempt.cancelTimeout = replica.clock.after(timeout, () => attempt.afterTransactions(() => this.#onTimeout(attempt, timeout)))
+      attempt.cancelTimeout = replica.clock.after(timeout, () => attempt.endAfterTransactions(() => this.#onTimeout(attempt, timeout)))
     let result: unknown
     try {
       attempt.shown = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
@@ -78,9 +78,16 @@ export class AttemptRunner {
 
   /** Calls `report` for a handler that has ended, unless the attempt has ended in another way. */
   #conclude(attempt: JobAttempt, report: () => void): void {
-    if ((attempt.transactions?.size ?? 0) > 0) attempt.afterTransactions(() => this.#conclude(attempt, report))
-    else if (attempt.isCompleted) this.#end(attempt, 'completed')
-    else if (this.#isRunning(attempt)) report()
+    attempt.afterTransactions(() => {
+      if (attempt.isCompleted) this.#end(attempt, 'completed')
+      else if (this.#isRunning(attempt)) report()
+    })
+  }
+
+  /** Notes that the queue has completed an active job. Only a transaction does that while the handler runs. */
+  completed({ id, serial }: Job): void {
+    const attempt = this.#running.get(id)
+    if (attempt?.job.serial === serial) attempt.hasCommitted = true
   }
 
   /** Ends the attempt of one job, if it runs. The handler's outcome is then ignored. */
@@ -89,7 +96,7 @@ export class AttemptRunner {
     if (attempt === undefined) return
     this.#running.delete(id)
     this.#ending.add(attempt)
-    attempt.afterTransactions(() => {
+    attempt.endAfterTransactions(() => {
       if (!attempt.isCompleted) this.#interrupt(attempt, outcome, reason())
     })
   }
@@ -110,8 +117,7 @@ export class AttemptRunner {
       registration.report([job.id, job.serial, 'complete', results], size)
     } catch (error) {
       // Another attempt would repeat the handler's effects, and then fail in the same way.
-      const message = `the handler's result cannot be stored: ${renderError(error).message}`
-      return this.#fail(attempt, 'failed', new MosaikError('ERR_INVALID_DATUM', message), true)
+      return this.#fail(attempt, 'failed', error, true)
     }
     this.#end(attempt, 'completed')
   }

@@ -61,6 +61,7 @@ export class JobWorker implements WorkLoop {
     const onJob: JobListener = (id, before, after) => {
       const me = this.#registration?.id
       if (me !== undefined && (before?.worker === me || after?.worker === me)) this.#changed.add(id)
+      if (before !== undefined && before.worker === me && after?.state === 'completed') this.#runner.completed(before)
     }
     addListener(this.#queue.listeners, onJob, signal)
     replica.onReplaced(() => this.#reviewAll(), signal)
@@ -154,7 +155,8 @@ export class JobWorker implements WorkLoop {
     this.#ending.abort()
     // The jobs are handed back before the handlers hear of it, so that none can still be completed.
     const left = this.#registration?.lease.signal.aborted === false ? this.#registration.leave() : undefined
-    const message = 'the worker was closed before the handler ended, so the job is handed back; close({ timeout }) allows more time'
+    const message =
+      'the worker was closed before the handler ended, so the job is handed back if it is unfinished; close({ timeout }) allows more time'
     this.#runner.abortAll('closed', new MosaikError('ERR_CLOSED', message))
     const finish = (): void => {
       cancel()

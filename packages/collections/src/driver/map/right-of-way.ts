@@ -59,6 +59,15 @@ export class RightOfWay<K, V> {
     return isHeld ? this.#held.add(command, options) : this.#replica.submit(command, options)
   }
 
+  get isHolding(): boolean {
+    return !this.#held.isEmpty
+  }
+
+  /** See `HeldWrites.defer`. */
+  defer<R>(options: CallOptions, send: (options: CallOptions) => Promise<R>): Promise<R> {
+    return this.#held.defer(options, send)
+  }
+
   release(): void {
     this.#held.release()
   }
