@@ -1,4 +1,4 @@
-import { type Clock, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../machines/map/entries.ts'
 import type { CollectionCommand, KindMachine } from '../machines/types.ts'
@@ -8,7 +8,7 @@ import { MapDraft, type Turn } from './map/draft.ts'
 import type { CollectionReplica } from './replica.ts'
 
 const MAX_MAPS = 512
-/** Time for which a run stays valid if its commands depend on the clock, ms. */
+/** Time after which a waiting transaction runs again, because the commands of queues and topics carry the time, ms. */
 const MAX_AGE_MS = 50
 
 /** One command of a transaction. */
@@ -22,8 +22,6 @@ export interface Drafts {
   ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
   /** Adds a command of another kind than a Map. With `isFirst`, it precedes the others. Throws `ERR_INVALID_DATUM`. */
   add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst?: boolean): void
-  /** Notes that a command depends on the present time. The body then runs again if the transaction has to wait. */
-  date(clock: Clock): void
 }
 
 /** One run of a transaction's body against this node's replicas. It changes nothing. */
@@ -31,7 +29,8 @@ export class Attempt<R> implements Drafts {
   readonly maps: MapDraft<unknown, unknown>[] = []
   readonly #parts: TransactionPart[] = []
   readonly #outcome: { readonly result: R } | { readonly error: unknown }
-  #isOutdated: (() => boolean) | undefined
+  /** Monotonic time at which the body added its first part. */
+  #datedAt = 0
   #isOver = false
 
   /** Runs `body`. Throws `ERR_INVALID_OPTION` if it is asynchronous. */
@@ -56,7 +55,8 @@ export class Attempt<R> implements Drafts {
   }
 
   get isValid(): boolean {
-    return this.#isOutdated?.() !== true && this.maps.every(({ isValid }) => isValid)
+    const isOutdated = (this.#parts[0]?.replica.clock.monotonic() ?? 0) > this.#datedAt + MAX_AGE_MS
+    return !isOutdated && this.maps.every(({ isValid }) => isValid)
   }
 
   /** Returns what the body has returned, or throws what it has thrown. */
@@ -79,6 +79,7 @@ export class Attempt<R> implements Drafts {
 
   add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
     this.#assertRunning()
+    if (this.#parts.length === 0) this.#datedAt = replica.clock.monotonic()
     // The body may still modify its objects.
     const part = {
       replica,
@@ -86,11 +87,6 @@ export class Attempt<R> implements Drafts {
     }
     if (isFirst) this.#parts.unshift(part)
     else this.#parts.push(part)
-  }
-
-  date(clock: Clock): void {
-    const end = clock.monotonic() + MAX_AGE_MS
-    this.#isOutdated ??= () => clock.monotonic() > end
   }
 
   /** Passes all commands to `commit`. */

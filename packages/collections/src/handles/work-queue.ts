@@ -173,7 +173,6 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
         const job = this.#plan(data, check.options('options', options))
         this.beforeWrite()
         drafts.add(this.replica, { method: 'add', args: this.#addArguments(job, job.spec) })
-        if (job.at !== null) drafts.date(this.replica.clock)
         return job.id
       },
     }
