@@ -81,10 +81,13 @@ export class Transactions {
     }
   }
 
-  /** Retries until the transaction has committed, or until a run of its body writes nothing. Returns that run then. */
+  /**
+   * Retries until the transaction has committed, until a run of its body writes nothing, or until it must queue again.
+   * Returns that run then.
+   */
   async #write<R>(call: TransactionCall<R>, first: Attempt<R>, progress: Progress): Promise<Committed<R> | Attempt<R>> {
     let attempt = first
-    const places = attempt.maps.map((map) => map.contention.queues.enter(map.reads.keys(), map.writes.keys(), map.increments.keys()))
+    const places = attempt.maps.map((map) => map.enqueue())
     try {
       for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
       progress.arrival = this.#replica.group.position.value.index
@@ -106,6 +109,7 @@ export class Transactions {
         this.#assertTimeLeft(call, progress)
         if (progress.conflicts > FREE_RETRIES)
           await this.#wait({ ms: Math.min(MAX_PAUSE_MS, 2 ** (progress.conflicts - FREE_RETRIES)) }, call, progress)
+        if (attempt.maps.some((map) => map.readsBeyond(first.maps.find(({ replica }) => replica === map.replica)))) return attempt
       }
     } finally {
       for (const place of places) place.leave()
@@ -113,8 +117,8 @@ export class Transactions {
   }
 
   #delay<R>({ maps }: Attempt<R>, { arrival }: Progress): Delay | undefined {
-    for (const { contention, reads, writes, increments } of maps) {
-      const delay = contention.turns.delay(this.#node, arrival, reads.keys(), [...writes.keys(), ...increments.keys()], this.#now())
+    for (const draft of maps) {
+      const delay = draft.contention.turns.delay(this.#node, arrival, draft, this.#now())
       if (delay !== undefined) return delay
     }
     return undefined

@@ -79,8 +79,8 @@ export interface Transaction {
 
 export interface TransactionMap<K, V, KeyInput = never, ValueInput = never> extends MapTransaction<K, V, KeyInput, ValueInput> {
   /**
-   * Adds `by`, default 1, without reading the key, so it never conflicts. It still waits for transactions that came first and read
-   * or set the key. Only a new entry gets the `lifetime`.
+   * Adds `by`, default 1, without reading the key, so it never conflicts. It still waits for transactions that came first and use
+   * the key in another way. Only a new entry gets the `lifetime`.
    */
   increment(key: number extends V ? K | KeyInput : never, by?: number, lifetime?: Lifetime): void
 }

@@ -435,13 +435,18 @@ it(
 )
 
 it(
-  'a job starts at its time although its transaction has waited',
+  'the times of jobs and entries are right although their transaction has waited',
   inWorld(async (world) => {
-    const { db, stock, mails } = open((await world.three())[1])
+    const { db, stock, mails, events } = open((await world.three())[1])
     const at = world.nodeOf(db).endpoint.clock.now() + 3_000
     mails.work(() => world.nodeOf(db).endpoint.clock.now() - at)
     for (let i = 0; i < 300; i++) void stock.update('n', (n = 0) => n + 1)
-    const { result: id } = await db.transaction((tx) => (tx.in(stock).increment('n'), tx.in(mails).add(1, { at })))
+    const [{ result: id }] = await Promise.all([
+      db.transaction((tx) => (tx.in(stock).increment('n'), tx.in(mails).add(1, { at }))),
+      db.transaction((tx) => (tx.in(stock).increment('n'), tx.in(events).append(1))),
+    ])
+    const [{ appendedAt }] = await Array.fromAsync(events.read({ to: 1 }))
+    expect(world.nodeOf(db).endpoint.clock.now() - appendedAt).toBeLessThan(300)
     expect(await mails.result(id)).toSatisfy((late) => late >= 0 && late < 300)
   }),
 )
@@ -473,5 +478,35 @@ it(
     const { db, mails } = open(await world.database())
     mails.work((job) => db.transaction((tx) => tx.complete(job, new Uint8Array(17e6))).catch(({ code }) => code))
     expect(await mails.result((await mails.add(1)).id)).toBe('ERR_INVALID_DATUM')
+  }),
+)
+
+it.each(['increment', 'insert'])('%ss of its own node do not starve a transaction that meets their key only in a later run', (method) =>
+  inWorld(async (world) => {
+    const { db, stock } = open((await world.three())[1])
+    let [isDone, runs, n] = [false, 0, 0]
+    const floods = [0, 1, 2, 3].map(async (i) => {
+      for (await world.sleep(i); !isDone;) await db.transaction((tx) => tx.in(stock)[method]('votes 2', ++n))
+    })
+    await stock.insert('round', 1)
+    await world.sleep(100)
+    const count = (tx) => [runs++, tx.in(stock).insert('result', tx.in(stock).get(`votes ${tx.in(stock).get('round')}`) ?? 0)]
+    await Promise.all([stock.insert('round', 2), db.transaction(count, { timeout: '2s' })]).finally(() => (isDone = true))
+    await Promise.all(floods)
+    expect(runs).toBeLessThan(6)
+  })(),
+)
+
+it(
+  'reads and increments of one key that alternate on a node build no backlog',
+  inWorld(async (world) => {
+    const { db, stock, orders } = open((await world.three())[1])
+    const calls = []
+    for (let i = 0; i < 1_000; i++, await world.sleep(1)) {
+      const body = (tx) => (i % 2 === 0 ? tx.in(stock).increment('n') : tx.in(orders).insert(i, tx.in(stock).get('n') ?? 0))
+      calls.push(db.transaction(body, { timeout: 500 }))
+    }
+    await Promise.all(calls)
+    expect([stock.get('n'), orders.size]).toEqual([500, 500])
   }),
 )

@@ -43,6 +43,20 @@ describe('a transaction beside a stream of plain writes', () => {
     expect(events.flatMap(({ entries }) => entries.map(({ value }) => value))).toEqual(Array.from({ length: count }, (_, i) => i))
   })
 
+  it.each([
+    ['a key that other transactions of its node read too', () => 'settings'],
+    ['another key in each run', (run) => `id ${run}`],
+  ])('commits if it first reads %s', async (_, keyOf) => {
+    await using world = new CollectionWorld('first key')
+    const { maps } = await trio(world)
+    let runs = 0
+    const write = (map, i) =>
+      map === maps[0] ? map.increment('n') : map.transaction((tx) => tx.insert(`other ${i}`, tx.get('settings') ?? 0))
+    const copy = () => maps[1].transaction((tx) => tx.insert('copy', tx.get(keyOf(runs++)) ?? tx.get('n')), { timeout: '1s' })
+    await beside(world, [maps[0], maps[1]], write, copy)
+    expect(runs).toBeLessThan(8)
+  })
+
   it('holds the writes only briefly if it gives up', async () => {
     await using world = new CollectionWorld('gives up')
     const { maps } = await trio(world)

@@ -9,6 +9,7 @@ import type { CollectionCommand } from '../../machines/types.ts'
 import type { Write } from '../../types/index.ts'
 import type { CollectionReplica } from '../replica.ts'
 import type { Contention } from './contention.ts'
+import type { Place } from './key-queues.ts'
 
 /** The value is nested three levels deep in its command, which may have 31. */
 const LIMITS = { depth: 28 }
@@ -61,6 +62,18 @@ export class MapDraft<K, V> {
   get isValid(): boolean {
     if ((this.mismatch === undefined) !== (this.replica.mismatch === undefined)) return false
     return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
+  }
+
+  /** Takes a place among this node's transactions. An increment queues like a read, unless the body has also read its key. */
+  enqueue(): Place {
+    const [reads, writes] = [[...this.reads.keys()], [...this.writes.keys()]]
+    for (const text of this.increments.keys()) (this.reads.has(text) ? writes : reads).push(text)
+    return this.contention.queues.enter(reads, writes)
+  }
+
+  /** Whether the body has read a key that other transactions of this node queue for, and that its `earlier` run has not used. */
+  readsBeyond(earlier: MapDraft<K, V> | undefined): boolean {
+    return this.reads.keys().some((text) => this.contention.queues.has(text) && !(earlier?.reads.has(text) || earlier?.writes.has(text)))
   }
 
   /** Names the handle of the next write. */

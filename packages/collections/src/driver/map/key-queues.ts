@@ -1,12 +1,8 @@
-/** How a transaction uses a key. Reads do not conflict with each other, and neither do increments. */
-type Access = 'read' | 'increment' | 'write'
-
 interface KeyQueue {
-  /** The access of the latest batch, which is one writer, or consecutive transactions with another access. */
-  access: Access
-  /** Resolve when the latest batch has left, and when the one before it has. */
-  latest: Promise<unknown> | undefined
-  previous: Promise<unknown> | undefined
+  /** Resolves when the latest transaction that writes the key has left. */
+  writer: Promise<unknown> | undefined
+  /** Resolves when the transactions that came after `writer` and only read the key have left. */
+  readers: Promise<unknown> | undefined
   /** Number of transactions in the queue, and of those among them that write the key. */
   size: number
   writers: number
@@ -32,31 +28,33 @@ export class KeyQueues {
     return (this.#queues.get(text)?.writers ?? 0) > 1
   }
 
-  /** Queues a transaction behind those that it would conflict with. */
-  enter(reads: Iterable<string>, writes: Iterable<string>, increments: Iterable<string> = []): Place {
-    const accesses = new Map<string, Access>()
-    for (const text of reads) accesses.set(text, 'read')
-    for (const text of increments) accesses.set(text, accesses.has(text) ? 'write' : 'increment')
-    for (const text of writes) accesses.set(text, 'write')
+  has(text: string): boolean {
+    return this.#queues.has(text)
+  }
+
+  /** Queues a transaction behind those that write any of its keys, and behind those that read a key that it writes. */
+  enter(reads: Iterable<string>, writes: Iterable<string>): Place {
+    const written = new Set(writes)
+    const texts = new Set([...reads, ...written])
     const { promise: left, resolve } = Promise.withResolvers<unknown>()
     const front: Promise<unknown>[] = []
-    for (const [text, access] of accesses) {
-      const queue = this.#queues.get(text) ?? { access: 'write', latest: undefined, previous: undefined, size: 0, writers: 0 }
+    for (const text of texts) {
+      const queue = this.#queues.get(text) ?? { writer: undefined, readers: undefined, size: 0, writers: 0 }
       this.#queues.set(text, queue)
       queue.size++
-      if (access === 'write') queue.writers++
-      if (access === 'write' || access !== queue.access) {
-        queue.access = access
-        queue.previous = queue.latest
-        queue.latest = left
-      } else queue.latest = queue.latest?.then(() => left)
-      if (queue.previous !== undefined) front.push(queue.previous)
+      if (queue.writer !== undefined) front.push(queue.writer)
+      if (written.has(text)) {
+        if (queue.readers !== undefined) front.push(queue.readers)
+        queue.writer = left
+        queue.readers = undefined
+        queue.writers++
+      } else queue.readers = queue.readers?.then(() => left) ?? left
     }
     const ready = front.length === 0 ? undefined : Promise.all(front).then(() => {})
     const leave = (): void => {
-      for (const [text, access] of accesses) {
+      for (const text of texts) {
         const queue = this.#queues.get(text) as KeyQueue
-        if (access === 'write') queue.writers--
+        if (written.has(text)) queue.writers--
         if (--queue.size === 0) this.#queues.delete(text)
       }
       resolve(ready) // a transaction that gives up must not let later ones pass those in front of it

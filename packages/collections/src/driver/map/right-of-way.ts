@@ -13,6 +13,9 @@ const SINGLE_KEY_METHODS = new Set(['insert', 'insertWith', 'remove', 'compareEx
 
 /** A transaction that has had a conflict, and will probably be sent again. */
 interface Claim {
+  readonly node: string
+  /** The key of the latest conflict, and all keys that the transaction has read then. */
+  cause: string
   keys: ReadonlySet<string>
   conflicts: number
   /** Monotonic time at which the claim ends. */
@@ -26,8 +29,7 @@ interface Claim {
 export class RightOfWay<K, V> {
   readonly #replica: CollectionReplica<MapEntries<K, V>>
   readonly #held: HeldWrites
-  /** The claims, by the node and the first key of their transactions. */
-  readonly #claims = new Map<string, Claim>()
+  readonly #claims = new Set<Claim>()
   /** The claims for which the held writes wait, and the monotonic time at which they began to. */
   #awaited: readonly Claim[] = []
   #since = 0
@@ -37,20 +39,23 @@ export class RightOfWay<K, V> {
     this.#held = new HeldWrites(replica, () => Math.min(this.#since + MAX_HOLD_MS, Math.max(...this.#awaited.map(({ until }) => until))))
   }
 
-  applied({ node, patience, reads }: Contender, isCommitted: boolean, now: number): void {
+  /** The log does not name transactions, so a claim recognizes its own by the node and by the key that has caused a conflict. */
+  applied({ node, patience, reads, changed }: Contender, isCommitted: boolean, now: number): void {
     const claims = this.#claims
     if (isCommitted && claims.size === 0) return
-    const name = `${node} ${reads[0]?.text}`
-    const known = claims.get(name)
-    claims.delete(name)
+    for (const claim of claims) if (claim.until <= now) claims.delete(claim)
+    const keys = new Set(reads.map(({ text }) => text))
+    const own = claims.values().filter((claim) => claim.node === node)
     if (isCommitted) {
-      if (known !== undefined) known.until = now
+      for (const claim of own) if (keys.has(claim.cause)) claim.until = now
       return
     }
-    const keys = new Set(reads.map(({ text }) => text))
-    const claim = known !== undefined && known.until > now ? known : { keys, conflicts: 0, until: now }
-    claims.set(name, Object.assign(claim, { keys, conflicts: claim.conflicts + 1, until: now + patience }))
-    if (claims.size > MAX_CLAIMS) claims.delete(claims.keys().next().value as string)
+    // In a database, the conflict may be in another Map.
+    const cause = changed ?? reads[0]?.text
+    if (cause === undefined) return
+    const claim = own.find((each) => each.keys.has(cause)) ?? { node, cause, keys, conflicts: 0, until: now }
+    claims.add(Object.assign(claim, { cause: changed ?? claim.cause, keys, conflicts: claim.conflicts + 1, until: now + patience }))
+    if (claims.size > MAX_CLAIMS) claims.delete(claims.values().next().value as Claim)
   }
 
   /** Sends a write, at once unless it must wait for a transaction or for an earlier write that does. */
@@ -78,8 +83,8 @@ export class RightOfWay<K, V> {
     const text = SINGLE_KEY_METHODS.has(method) ? findKeyText(key, args[0] as K, tree) : undefined
     const awaited: Claim[] = []
     this.#since = this.#replica.clock.monotonic()
-    for (const [name, claim] of this.#claims) {
-      if (claim.until <= this.#since) this.#claims.delete(name)
+    for (const claim of this.#claims) {
+      if (claim.until <= this.#since) this.#claims.delete(claim)
       else if (claim.conflicts > 1 && (text === undefined || claim.keys.has(text))) awaited.push(claim)
     }
     this.#awaited = awaited

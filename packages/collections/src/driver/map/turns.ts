@@ -8,7 +8,12 @@ interface Claim {
   readonly patience: number
   /** Log index of the transaction with which the node joined the line. */
   readonly index: number
+  /** False while the node is in the line only because another of its transactions wants the key. */
+  hasConflicted: boolean
 }
+
+/** The keys that a transaction uses. */
+type Keys = Readonly<Record<'reads' | 'writes' | 'increments', ReadonlyMap<string, unknown>>>
 
 interface Line {
   /** At most one claim for each node, oldest first. */
@@ -48,22 +53,27 @@ export class Turns {
       }
       if (isCommitted && !isWanted) continue
       line ??= this.#open(text, now)
-      if (!line.claims.some((claim) => claim.node === node)) line.claims.push({ node, patience, index })
+      const known = line.claims.find((claim) => claim.node === node)
+      if (known === undefined) line.claims.push({ node, patience, index, hasConflicted: !isCommitted })
+      else known.hasConflicted = true
     }
   }
 
   /**
-   * Returns how long a transaction of `node` should wait for other nodes, or undefined if its turn has come. `arrival`
+   * Returns how long a transaction of `node` should wait for others, or undefined if its turn has come. `arrival`
    * is the log index at which the transaction was ready to be sent. It does not wait for nodes that came later.
    */
-  delay(node: string, arrival: number, reads: Iterable<string>, writes: Iterable<string>, now: number): Delay | undefined {
+  delay(node: string, arrival: number, { reads, writes, increments }: Keys, now: number): Delay | undefined {
     if (this.#lines.size === 0) return undefined
     let rank = arrival
-    for (const text of reads) rank = Math.min(rank, this.#lineOf(text, now)?.claims.find((claim) => claim.node === node)?.index ?? rank)
-    for (const text of writes) {
+    for (const text of reads.keys())
+      rank = Math.min(rank, this.#lineOf(text, now)?.claims.find((claim) => claim.node === node)?.index ?? rank)
+    for (const text of [...writes.keys(), ...increments.keys()]) {
       const line = this.#lineOf(text, now)
       const first = line?.claims[0]
-      if (line === undefined || first === undefined || first.node === node || first.index > rank) continue
+      if (line === undefined || first === undefined || first.index > rank) continue
+      // `KeyQueues` orders the transactions of one node, except its increments and the reads that they would starve.
+      if (first.node === node && (!first.hasConflicted || reads.has(text) || writes.has(text))) continue
       return { ms: line.since + first.patience - now, event: (line.moved ??= Promise.withResolvers()).promise }
     }
     return undefined

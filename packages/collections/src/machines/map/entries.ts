@@ -37,6 +37,8 @@ export interface Contender {
   readonly patience: number
   /** The keys that the transaction has read. `isWanted`: another transaction on the sender waits for the key. */
   readonly reads: readonly { readonly text: string; readonly isWanted: boolean }[]
+  /** The first of these keys whose value has changed. */
+  readonly changed: string | undefined
 }
 
 /**

@@ -101,14 +101,15 @@ export function growthOf<K, V>({ key, tree }: MapEntries<K, V>, { method: name, 
 /** Checks a Map's part of a database's transaction: a `transaction`, and then increments of keys that it does not write. */
 export function prepareMapPart<K, V>(entries: MapEntries<K, V>, commands: readonly CollectionCommand[], index: number): PreparedPart {
   const [reads, writes, node, patience] = (commands[0] as CollectionCommand).args as [KeyRead[], KeyWrite<V>[], string, number]
-  const skipped = (isFinal: boolean): void => entries.onTransaction?.({ node, patience, reads }, isFinal, index)
-  if (!isUnchanged(entries, reads)) return { isConflict: true, skipped }
+  const changed = firstChanged(entries, reads)
+  const skipped = (isFinal: boolean): void => entries.onTransaction?.({ node, patience, reads, changed }, isFinal, index)
+  if (changed !== undefined) return { isConflict: true, skipped }
   for (const { args } of commands.slice(1)) incremented(entries.tree.get(keyText(entries.key.dataOf(args[0] as K))), args[1] as number)
   return writes.length > 0 || commands.length > 1 ? { writes: commands, skipped } : { skipped }
 }
 
-function isUnchanged<K, V>({ value, tree }: MapEntries<K, V>, reads: readonly KeyRead[]): boolean {
-  return reads.every(({ text, digest }) => Buffer.compare(valueDigestOf(value, tree.get(text)), digest) === 0)
+function firstChanged<K, V>({ value, tree }: MapEntries<K, V>, reads: readonly KeyRead[]): string | undefined {
+  return reads.find(({ text, digest }) => Buffer.compare(valueDigestOf(value, tree.get(text)), digest) !== 0)?.text
 }
 
 /** Returns a replaced value as a write's result. The form of a reply depends on whether the value is an object. */
@@ -123,9 +124,10 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Met
     transaction: creating(
       ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~'),
       perKey([readsArgument(), writeList, textArgument('node', 64), countArgument('patience')], (reads, writes, node, patience) => {
-        const isValid = isUnchanged(entries, reads)
+        const changed = firstChanged(entries, reads)
+        const isValid = changed === undefined
         if (node === ANNOUNCER) entries.onAnnounced?.(reads)
-        else entries.onTransaction?.({ node, patience, reads }, isValid, entries.scope.context.index)
+        else entries.onTransaction?.({ node, patience, reads, changed }, isValid, entries.scope.context.index)
         if (!isValid) return entries.stamper.refuse()
         for (const { text, value, ending } of writes) {
           if (value === undefined) entries.remove(text)
