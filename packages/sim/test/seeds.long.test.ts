@@ -24,7 +24,10 @@ const KEPT = {
     1754, // a close reaches its timeout, and the next process starts at once
     1098, // a removal is answered after its owner has begun to insert its leased entries again
   ],
-  jobs: [2083], // after a fork, the earlier of two runs of a job ends last
+  jobs: [
+    2083, // after a fork, the earlier of two runs of a job ends last
+    3179, // a merge brings the completion of a running job, and frees its key
+  ],
   functions: [456], // a process stands still past the timeout of its close
   operations: [
     ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios

@@ -68,8 +68,9 @@ export class RunOracle {
     if (length > concurrency) this.#run.violate('workers-work', `a worker on ${member.name} runs ${length} jobs`)
     // A merge may bring the completion of a job that runs here. As after a removal, its key is then free at once.
     for (const other of this.#workers.flatMap((each) => [...each.running])) {
-      const isCompletedElsewhere = other.job.results.keys().some((where) => where !== other.lineage)
-      if (isCompletedElsewhere && member.handle.get(other.job.id)?.state === 'completed') this.#holdings.end(other)
+      const { state, result } = member.handle.get(other.job.id) ?? {}
+      const completing = state === 'completed' ? other.job.runs.find(({ number }) => number === result) : undefined
+      if (completing !== undefined && this.#run.interruptions.hasForkedSince(completing.at)) this.#holdings.end(other)
     }
     if (job.removingAt === Infinity) this.#holdings.begin(run)
     if (!signal.aborted) this.#checkStart(run)
