@@ -14,9 +14,11 @@ const MAX_PENDING = 65_536
 const PATIENCE_FACTOR = 4
 const MIN_PATIENCE_MS = 25
 const MAX_PATIENCE_MS = 2_000
-/** Number of conflicts after which a transaction pauses before each retry, for a time that doubles up to the maximum. */
-const FREE_RETRIES = 3
-const MAX_PAUSE_MS = 100
+/** Number of conflicts after which each further one doubles that time. */
+const PATIENT_AFTER = 3
+/** Number of conflicts after which a transaction pauses before each retry. It may miss its turn then, but no longer floods the log. */
+const FREE_RETRIES = 16
+const PAUSE_MS = 100
 const NODE_CHARACTERS = 8
 
 /** One call of `transaction`. */
@@ -81,10 +83,7 @@ export class Transactions {
     }
   }
 
-  /**
-   * Retries until the transaction has committed, until a run of its body writes nothing, or until it must queue again.
-   * Returns that run then.
-   */
+  /** Retries until the transaction has committed, or until a run of its body writes nothing. Returns that run then. */
   async #write<R>(call: TransactionCall<R>, first: Attempt<R>, progress: Progress): Promise<Committed<R> | Attempt<R>> {
     let attempt = first
     const places = attempt.maps.map((map) => map.enqueue())
@@ -107,9 +106,9 @@ export class Transactions {
         attempt = this.#attempt(call)
         if (!attempt.hasWrites) return attempt
         this.#assertTimeLeft(call, progress)
-        if (progress.conflicts > FREE_RETRIES)
-          await this.#wait({ ms: Math.min(MAX_PAUSE_MS, 2 ** (progress.conflicts - FREE_RETRIES)) }, call, progress)
-        if (attempt.maps.some((map) => map.readsBeyond(first.maps.find(({ replica }) => replica === map.replica)))) return attempt
+        // This run may read other keys. Later writers of those queue behind it, but it waits for no one: they may be waiting for it.
+        for (const { contention, reads } of attempt.maps) places.push(contention.queues.enter(reads.keys(), []))
+        if (progress.conflicts > FREE_RETRIES) await this.#wait({ ms: PAUSE_MS }, call, progress)
       }
     } finally {
       for (const place of places) place.leave()
@@ -128,9 +127,11 @@ export class Transactions {
     const began = this.#now()
     const limits = this.#limits(call, progress)
     // Further conflicts show that the others have not waited long enough, for example because the body is slow.
-    const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - FREE_RETRIES))
+    const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - PATIENT_AFTER))
+    // The time for which a commit is held back must not lengthen the next hold.
+    const isHeld = progress.conflicts === 0 && attempt.maps.some(({ contention }) => contention.rightOfWay.isHolding)
     const outcome = await attempt.send([this.#node, patience], limits, (parts) => call.commit(parts, limits, progress.conflicts > 0))
-    this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
+    if (!isHeld) this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
     return outcome
   }
 

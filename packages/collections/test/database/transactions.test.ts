@@ -493,7 +493,7 @@ it.each(['increment', 'insert'])('%ss of its own node do not starve a transactio
     const count = (tx) => [runs++, tx.in(stock).insert('result', tx.in(stock).get(`votes ${tx.in(stock).get('round')}`) ?? 0)]
     await Promise.all([stock.insert('round', 2), db.transaction(count, { timeout: '2s' })]).finally(() => (isDone = true))
     await Promise.all(floods)
-    expect(runs).toBeLessThan(6)
+    expect(runs).toBeLessThan(8) // each of the four writers may be in front of it
   })(),
 )
 
@@ -508,5 +508,30 @@ it(
     }
     await Promise.all(calls)
     expect([stock.get('n'), orders.size]).toEqual([500, 500])
+  }),
+)
+
+it(
+  'increments do not starve a transaction while smaller ones of its node read some of its keys',
+  inWorld(async (world) => {
+    const members = (await world.three()).map(open)
+    const { db, stock, orders } = members[1]
+    let [isDone, mostRuns] = [false, 0]
+    const calls = []
+    const flood = async (key) => {
+      for (let i = 0; !isDone; i++, await world.sleep(2)) {
+        calls.push(db.transaction((tx) => tx.in(orders).insert(key + i, tx.in(stock).get(key) ?? 0)))
+        for (const each of members) calls.push(each.db.transaction((tx) => tx.in(each.stock).increment(key)))
+      }
+    }
+    const floods = [flood('a'), world.sleep(1).then(() => flood('b'))]
+    for (let i = 0; i < 10; i++) {
+      let runs = 0
+      await db.transaction((tx) => [runs++, tx.in(orders).insert('both', [tx.in(stock).get('a') ?? 0, tx.in(stock).get('b') ?? 0])])
+      mostRuns = Math.max(mostRuns, runs)
+    }
+    isDone = true
+    await Promise.all([...floods, ...calls])
+    expect(mostRuns).toBeLessThan(8)
   }),
 )

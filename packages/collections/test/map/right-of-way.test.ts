@@ -57,6 +57,19 @@ describe('a transaction beside a stream of plain writes', () => {
     expect(runs).toBeLessThan(8)
   })
 
+  it('commits although smaller transactions of its node read some of its keys', async () => {
+    await using world = new CollectionWorld('smaller')
+    const { maps } = await trio(world)
+    let runs = 0
+    const write = (map, i) =>
+      map === maps[0]
+        ? Promise.all([map.increment('a'), map.increment('b')])
+        : map.transaction((tx) => tx.insert(`other ${i}`, tx.get('a') ?? 0))
+    const sum = () => maps[1].transaction((tx) => [runs++, tx.insert('sum', tx.get('a') + tx.get('b'))], { timeout: '1s' })
+    await beside(world, [maps[0], maps[1]], write, sum)
+    expect(runs).toBeLessThan(8)
+  })
+
   it('holds the writes only briefly if it gives up', async () => {
     await using world = new CollectionWorld('gives up')
     const { maps } = await trio(world)

@@ -71,11 +71,6 @@ export class MapDraft<K, V> {
     return this.contention.queues.enter(reads, writes)
   }
 
-  /** Whether the body has read a key that other transactions of this node queue for, and that its `earlier` run has not used. */
-  readsBeyond(earlier: MapDraft<K, V> | undefined): boolean {
-    return this.reads.keys().some((text) => this.contention.queues.has(text) && !(earlier?.reads.has(text) || earlier?.writes.has(text)))
-  }
-
   /** Names the handle of the next write. */
   use(writer: DraftWriter): void {
     this.#current = writer

@@ -28,10 +28,6 @@ export class KeyQueues {
     return (this.#queues.get(text)?.writers ?? 0) > 1
   }
 
-  has(text: string): boolean {
-    return this.#queues.has(text)
-  }
-
   /** Queues a transaction behind those that write any of its keys, and behind those that read a key that it writes. */
   enter(reads: Iterable<string>, writes: Iterable<string>): Place {
     const written = new Set(writes)

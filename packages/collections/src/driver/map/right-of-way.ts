@@ -14,9 +14,7 @@ const SINGLE_KEY_METHODS = new Set(['insert', 'insertWith', 'remove', 'compareEx
 /** A transaction that has had a conflict, and will probably be sent again. */
 interface Claim {
   readonly node: string
-  /** The key of the latest conflict, and all keys that the transaction has read then. */
-  cause: string
-  keys: ReadonlySet<string>
+  readonly keys: ReadonlySet<string>
   conflicts: number
   /** Monotonic time at which the claim ends. */
   until: number
@@ -39,22 +37,24 @@ export class RightOfWay<K, V> {
     this.#held = new HeldWrites(replica, () => Math.min(this.#since + MAX_HOLD_MS, Math.max(...this.#awaited.map(({ until }) => until))))
   }
 
-  /** The log does not name transactions, so a claim recognizes its own by the node and by the key that has caused a conflict. */
+  /** The log does not name transactions, so a claim stands for all those of its node that read its keys. */
   applied({ node, patience, reads, changed }: Contender, isCommitted: boolean, now: number): void {
     const claims = this.#claims
-    if (isCommitted && claims.size === 0) return
-    for (const claim of claims) if (claim.until <= now) claims.delete(claim)
+    if (reads[0] === undefined || (isCommitted && claims.size === 0)) return
     const keys = new Set(reads.map(({ text }) => text))
-    const own = claims.values().filter((claim) => claim.node === node)
-    if (isCommitted) {
-      for (const claim of own) if (keys.has(claim.cause)) claim.until = now
-      return
+    const cause = changed ?? reads[0].text // in a database, the conflict may be in another Map
+    let [conflicts, known] = [1, undefined as Claim | undefined]
+    for (const claim of claims) {
+      if (claim.until <= now) claims.delete(claim)
+      else if (claim.node === node) {
+        if (claim.keys.has(cause)) conflicts = Math.max(conflicts, claim.conflicts + 1)
+        if (!claim.keys.isSubsetOf(keys)) continue
+        if (isCommitted) claim.until = now
+        else if (claim.keys.size === keys.size) known = claim
+      }
     }
-    // In a database, the conflict may be in another Map.
-    const cause = changed ?? reads[0]?.text
-    if (cause === undefined) return
-    const claim = own.find((each) => each.keys.has(cause)) ?? { node, cause, keys, conflicts: 0, until: now }
-    claims.add(Object.assign(claim, { cause: changed ?? claim.cause, keys, conflicts: claim.conflicts + 1, until: now + patience }))
+    if (isCommitted) return
+    claims.add(Object.assign(known ?? { node, keys }, { conflicts, until: now + patience }))
     if (claims.size > MAX_CLAIMS) claims.delete(claims.values().next().value as Claim)
   }
 

@@ -8,8 +8,8 @@ interface Claim {
   readonly patience: number
   /** Log index of the transaction with which the node joined the line. */
   readonly index: number
-  /** False while the node is in the line only because another of its transactions wants the key. */
-  hasConflicted: boolean
+  /** Number of keys that the node's largest conflicting transaction has read, or 0. The commit of a smaller one leaves the claim. */
+  reads: number
 }
 
 /** The keys that a transaction uses. */
@@ -45,6 +45,11 @@ export class Turns {
   applied({ node, patience, reads }: Contender, isCommitted: boolean, index: number, now: number): void {
     for (const { text, isWanted } of reads) {
       let line = this.#lineOf(text, now)
+      const known = line?.claims.find((claim) => claim.node === node)
+      if (known !== undefined && (!isCommitted || reads.length < known.reads)) {
+        known.reads = Math.max(known.reads, reads.length)
+        continue
+      }
       if (isCommitted && line !== undefined) {
         if (line.claims[0]?.node === node) line.since = now
         line.claims = line.claims.filter((claim) => claim.node !== node)
@@ -53,9 +58,7 @@ export class Turns {
       }
       if (isCommitted && !isWanted) continue
       line ??= this.#open(text, now)
-      const known = line.claims.find((claim) => claim.node === node)
-      if (known === undefined) line.claims.push({ node, patience, index, hasConflicted: !isCommitted })
-      else known.hasConflicted = true
+      line.claims.push({ node, patience, index, reads: isCommitted ? 0 : reads.length })
     }
   }
 
@@ -73,7 +76,7 @@ export class Turns {
       const first = line?.claims[0]
       if (line === undefined || first === undefined || first.index > rank) continue
       // `KeyQueues` orders the transactions of one node, except its increments and the reads that they would starve.
-      if (first.node === node && (!first.hasConflicted || reads.has(text) || writes.has(text))) continue
+      if (first.node === node && (first.reads === 0 || reads.has(text) || writes.has(text))) continue
       return { ms: line.since + first.patience - now, event: (line.moved ??= Promise.withResolvers()).promise }
     }
     return undefined
