@@ -29,8 +29,8 @@ export class Attempt<R> implements Drafts {
   readonly maps: MapDraft<unknown, unknown>[] = []
   readonly #parts: TransactionPart[] = []
   readonly #outcome: { readonly result: R } | { readonly error: unknown }
-  /** Monotonic time at which the body added its first part. */
-  #datedAt = 0
+  /** Monotonic time at which the body ended, if it has added parts. */
+  readonly #endedAt: number | undefined
   #isOver = false
 
   /** Runs `body`. Throws `ERR_INVALID_OPTION` if it is asynchronous. */
@@ -41,6 +41,7 @@ export class Attempt<R> implements Drafts {
       this.#outcome = { error }
     }
     this.#isOver = true
+    this.#endedAt = this.#parts[0]?.replica.clock.monotonic()
     if ('result' in this.#outcome && isPromise(this.#outcome.result)) {
       this.#outcome.result.then(undefined, () => {}) // the body fails when it uses `tx` again, but the caller already has an error
       throw notSynchronous('has returned a promise')
@@ -55,8 +56,11 @@ export class Attempt<R> implements Drafts {
   }
 
   get isValid(): boolean {
-    const isOutdated = (this.#parts[0]?.replica.clock.monotonic() ?? 0) > this.#datedAt + MAX_AGE_MS
-    return !isOutdated && this.maps.every(({ isValid }) => isValid)
+    return this.maps.every(({ isValid }) => isValid)
+  }
+
+  isOutdatedAt(now: number): boolean {
+    return this.#endedAt !== undefined && now > this.#endedAt + MAX_AGE_MS
   }
 
   /** Returns what the body has returned, or throws what it has thrown. */
@@ -79,7 +83,6 @@ export class Attempt<R> implements Drafts {
 
   add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
     this.#assertRunning()
-    if (this.#parts.length === 0) this.#datedAt = replica.clock.monotonic()
     // The body may still modify its objects.
     const part = {
       replica,

@@ -91,7 +91,7 @@ export class Transactions {
       for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
       progress.arrival = this.#replica.group.position.value.index
       for (;;) {
-        if (!attempt.isValid) attempt = this.#attempt(call)
+        if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call)
         if (!attempt.hasWrites) return attempt
         const delay = this.#delay(attempt, progress)
         if (delay !== undefined) {

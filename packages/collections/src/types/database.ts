@@ -53,8 +53,8 @@ export interface Database extends Collections {
   drop(collection: Definition<unknown, unknown> | CollectionInfo | string, options?: CallOptions): Write<boolean>
   /**
    * Applies all writes of `body` or none, and returns its result. The body must be synchronous, and runs again if a value that
-   * it has read has changed. A transaction without writes is a strong read. Rejects like the `transaction` of a Map, and
-   * with `ERR_FULL` if a queue is at its capacity.
+   * it has read has changed, or after it has waited for other transactions. A transaction without writes is a strong read.
+   * Rejects like the `transaction` of a Map, and with `ERR_FULL` if a queue is at its capacity.
    */
   transaction<R>(body: (tx: Transaction) => R & (R extends PromiseLike<unknown> ? never : unknown), options?: CallOptions): Write<R>
   /** Closes every handle, as `Collections.close` does, and leaves the group. Idempotent. */

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { defineLocks, defineMap, defineTopic, defineVec, defineWorkQueue, openDatabase } from '../../src/index.ts'
 import { current, failure, inWorld, names } from './kit.ts'
 
@@ -533,5 +533,18 @@ it(
     isDone = true
     await Promise.all([...floods, ...calls])
     expect(mostRuns).toBeLessThan(8)
+  }),
+)
+
+it(
+  'a slow body runs once if nothing is in its way',
+  inWorld(async (world) => {
+    const { db, events } = open(await world.database())
+    const { clock } = world.nodeOf(db).endpoint
+    const monotonic = clock.monotonic.bind(clock)
+    let runs = 0
+    using _ = vi.spyOn(clock, 'monotonic').mockImplementation(() => monotonic() + 100 * runs)
+    await db.transaction((tx) => [tx.in(events).append(1), runs++])
+    expect(runs).toBe(1)
   }),
 )
