@@ -5,8 +5,8 @@ export const MAP_FAULTS: readonly Fault[] = [
   {
     name: 'transaction-checks-one-read',
     file: 'collections/src/machines/map/methods.ts',
-    find: 'return reads.every(',
-    replacement: 'return reads.slice(0, 1).every(',
+    find: 'return reads.find(',
+    replacement: 'return reads.slice(0, 1).find(',
     invariant: 'transactions-are-atomic',
     seed: 1,
   },
