@@ -33,6 +33,8 @@ const KEPT = {
     ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
     2783, // four members on disk are split over two leaderless lineages, and the quorum is 3
     2893, // a lineage has promised to absorb one that a third has absorbed, and its last member closes
+    3491, // the target of a transfer closes while its vote request waits for the disk
+    4788, // the target of a transfer has no bonds with the other voters yet
   ],
   releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod
 }

@@ -271,8 +271,8 @@ export class Runner {
     // Hold a message back until the disk write that it depends on (`after`) is durable. Also hold it back if an earlier
     // message to the same peer is held, so that messages keep their order.
     //
-    // A `departure` message is always sent at once, because the member may stop right afterwards.
-    if (effect.message.type === 'departure') this.#init.send(effect)
+    // A `departure` message that depends on no write is sent at once, because the member may stop right afterwards.
+    if (effect.message.type === 'departure' && effect.after === 0) this.#init.send(effect)
     else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
     else this.#init.send(effect)
   }

@@ -53,12 +53,13 @@ export function campaign(s: State, transfer: boolean): void {
 }
 
 function requestVotes(s: State, pre: boolean, transfer: boolean): void {
-  const { last } = s.log
-  for (const peer of s.peers.values()) {
-    if (!isVoterPeer(s, peer)) continue
-    s.out.send(peer.id.peerId, { type: 'vote', pre, campaign: pre ? s.term + 1 : s.term, last, transfer })
-  }
+  for (const peer of s.peers.values()) requestVote(s, peer, pre, transfer)
   recordVote(s, s.options.me.peerId, 'granted')
+}
+
+export function requestVote(s: State, peer: Peer, pre: boolean, transfer: boolean): void {
+  if (isVoterPeer(s, peer))
+    s.out.send(peer.id.peerId, { type: 'vote', pre, campaign: pre ? s.term + 1 : s.term, last: s.log.last, transfer })
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { sameMember, voterOf } from './configuration.ts'
+import { requestVote } from './election.ts'
 import { sendHello } from './hello.ts'
 import { followChild, joinKnownLineage } from './lineage/join.ts'
 import { greetLineage } from './lineage/merge.ts'
@@ -79,6 +80,8 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 
 /** Handles a peer's `hello` message. A leader starts replicating to a peer that has the same lineage, or none yet. */
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
+  // A new member may be handed the leadership before it has bonds with enough voters.
+  if (s.role === 'candidate' && peer.introduction === undefined && !s.votes.has(peer.id.peerId)) requestVote(s, peer, false, false)
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
   // A peer without a leader wakes a quiescent group. If that peer was the leader, it evidently no longer leads.

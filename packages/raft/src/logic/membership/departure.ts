@@ -1,3 +1,4 @@
+import type { PeerId } from '@mosaik/core'
 import { isVoter } from '../configuration.ts'
 import { isUpToDate } from '../election.ts'
 import { sendHello } from '../hello.ts'
@@ -22,10 +23,18 @@ const REMINDER_MS = 20
 export function beginClosing(s: State, force: boolean): void {
   if (s.closing === undefined) {
     s.closing = s.now
-    for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
+    for (const peerId of s.peers.keys()) announceDeparture(s, peerId)
     if (leaderSuccessors(s).length > 0) probeFollowers(s)
   }
   if (force) depart(s)
+}
+
+/**
+ * A candidate's announcement waits for the disk, as its vote request does. If it arrived first, the leader would give up its
+ * transfer and append entries, and then refuse its vote.
+ */
+function announceDeparture(s: State, to: PeerId): void {
+  s.out.send(to, { type: 'departure', isLeaving: true }, s.role === 'candidate' ? undefined : 'nothing')
 }
 
 /**
@@ -36,7 +45,7 @@ export function remindLeader(s: State): void {
   if (s.closing === undefined || s.now < s.remindAt) return
   s.remindAt = s.now + REMINDER_MS
   for (const peerId of s.peers.keys()) {
-    if (s.leader === undefined || s.leader === peerId) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
+    if (s.leader === undefined || s.leader === peerId) announceDeparture(s, peerId)
   }
 }
 
