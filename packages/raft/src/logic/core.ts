@@ -225,6 +225,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     applied: 0,
     leading: undefined,
     votes: new Map(),
+    isTransferTarget: false,
     peers: new Map(),
     refused: new Set(),
     absences: new Map(),

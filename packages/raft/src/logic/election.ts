@@ -35,7 +35,7 @@ export function preCampaign(s: State): void {
   setRole(s, 'pre-candidate')
   setLeader(s, undefined)
   resetElectionTimer(s)
-  requestVotes(s, true, false)
+  requestVotes(s)
 }
 
 /**
@@ -49,15 +49,18 @@ export function campaign(s: State, transfer: boolean): void {
   setRole(s, 'candidate')
   setLeader(s, undefined)
   resetElectionTimer(s)
-  requestVotes(s, false, transfer)
+  s.isTransferTarget = transfer
+  requestVotes(s)
 }
 
-function requestVotes(s: State, pre: boolean, transfer: boolean): void {
-  for (const peer of s.peers.values()) requestVote(s, peer, pre, transfer)
+function requestVotes(s: State): void {
+  for (const peer of s.peers.values()) requestVote(s, peer)
   recordVote(s, s.options.me.peerId, 'granted')
 }
 
-export function requestVote(s: State, peer: Peer, pre: boolean, transfer: boolean): void {
+export function requestVote(s: State, peer: Peer): void {
+  const pre = s.role === 'pre-candidate'
+  const transfer = !pre && s.isTransferTarget
   if (isVoterPeer(s, peer))
     s.out.send(peer.id.peerId, { type: 'vote', pre, campaign: pre ? s.term + 1 : s.term, last: s.log.last, transfer })
 }

@@ -26,3 +26,11 @@ export function sendHello(s: State, to: PeerId): void {
 export function sendHellos(s: State): void {
   for (const peerId of s.peers.keys()) sendHello(s, peerId)
 }
+
+/**
+ * Tells a peer that this member is leaving. A candidate's announcement waits for the disk, as its vote request does. If it
+ * arrived first, the leader would give up its transfer and append entries, and then refuse its vote.
+ */
+export function announceDeparture(s: State, to: PeerId): void {
+  s.out.send(to, { type: 'departure', isLeaving: true }, s.role === 'candidate' ? undefined : 'nothing')
+}

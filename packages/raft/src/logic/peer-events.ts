@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { sameMember, voterOf } from './configuration.ts'
 import { requestVote } from './election.ts'
-import { sendHello } from './hello.ts'
+import { announceDeparture, sendHello } from './hello.ts'
 import { followChild, joinKnownLineage } from './lineage/join.ts'
 import { greetLineage } from './lineage/merge.ts'
 import { abandonFetch } from './lineage/recovery-fetch.ts'
@@ -29,7 +29,7 @@ export function onBondUp(s: State, member: MemberId): void {
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
   if (s.absences.size > 0) sendAbsences(s, member.peerId)
-  if (s.closing !== undefined) s.out.send(member.peerId, { type: 'departure', isLeaving: true }, 'nothing')
+  if (s.closing !== undefined) announceDeparture(s, member.peerId)
 }
 
 export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites, isCalm = false }: PeerStatus): void {
@@ -81,7 +81,7 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 /** Handles a peer's `hello` message. A leader starts replicating to a peer that has the same lineage, or none yet. */
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   // A new member may be handed the leadership before it has bonds with enough voters.
-  if (s.role === 'candidate' && peer.introduction === undefined && !s.votes.has(peer.id.peerId)) requestVote(s, peer, false, false)
+  if (s.role === 'candidate' && peer.introduction === undefined && !s.votes.has(peer.id.peerId)) requestVote(s, peer)
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
   // A peer without a leader wakes a quiescent group. If that peer was the leader, it evidently no longer leads.

@@ -107,6 +107,8 @@ export interface State {
   applied: Index
   leading: Leadership | undefined
   readonly votes: Map<PeerId, VoteVerdict>
+  /** Whether a leader requested this member's latest election. */
+  isTransferTarget: boolean
   readonly peers: Map<PeerId, Peer>
   /** The running members whose release is too old. They may hold the group's data, so no lineage starts beside them. */
   readonly refused: Set<PeerId>

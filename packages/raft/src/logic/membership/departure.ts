@@ -1,7 +1,6 @@
-import type { PeerId } from '@mosaik/core'
 import { isVoter } from '../configuration.ts'
 import { isUpToDate } from '../election.ts'
-import { sendHello } from '../hello.ts'
+import { announceDeparture, sendHello } from '../hello.ts'
 import { fetchFrom } from '../lineage/recovery-fetch.ts'
 import { onPeerGone } from '../peer-events.ts'
 import type { Peer } from '../peer.ts'
@@ -27,14 +26,6 @@ export function beginClosing(s: State, force: boolean): void {
     if (leaderSuccessors(s).length > 0) probeFollowers(s)
   }
   if (force) depart(s)
-}
-
-/**
- * A candidate's announcement waits for the disk, as its vote request does. If it arrived first, the leader would give up its
- * transfer and append entries, and then refuse its vote.
- */
-function announceDeparture(s: State, to: PeerId): void {
-  s.out.send(to, { type: 'departure', isLeaving: true }, s.role === 'candidate' ? undefined : 'nothing')
 }
 
 /**
