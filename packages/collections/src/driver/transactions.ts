@@ -106,8 +106,12 @@ export class Transactions {
         attempt = this.#attempt(call)
         if (!attempt.hasWrites) return attempt
         this.#assertTimeLeft(call, progress)
-        // This run may read other keys. Later writers of those queue behind it, but it waits for no one: they may be waiting for it.
-        for (const { contention, reads } of attempt.maps) places.push(contention.queues.enter(reads.keys(), []))
+        // This run may read other keys and other Maps.
+        for (const { contention, reads } of attempt.maps) {
+          const place = places.find(({ owner }) => owner === contention.queues)
+          if (place === undefined) places.push(contention.queues.enter(reads.keys(), []))
+          else place.addReads(reads.keys())
+        }
         if (progress.conflicts > FREE_RETRIES) await this.#wait({ ms: PAUSE_MS }, call, progress)
       }
     } finally {

@@ -3,7 +3,7 @@ import type { CallOptions } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { findKeyText, keyOfText, keyText } from '../../logic/keys/key-text.ts'
 import { isSameStored, type Stored, storedOf } from '../../logic/values/stored.ts'
-import { addendArgument, valueDigestOf } from '../../machines/map/arguments.ts'
+import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../../machines/map/arguments.ts'
 import { type EntryEnding, type MapEntries, incremented } from '../../machines/map/entries.ts'
 import type { CollectionCommand } from '../../machines/types.ts'
 import type { Write } from '../../types/index.ts'
@@ -66,6 +66,7 @@ export class MapDraft<K, V> {
 
   /** Takes a place among this node's transactions. An increment queues like a read, unless the body has also read its key. */
   enqueue(): Place {
+    if (this.increments.size === 0) return this.contention.queues.enter(this.reads.keys(), this.writes.keys())
     const [reads, writes] = [[...this.reads.keys()], [...this.writes.keys()]]
     for (const text of this.increments.keys()) (this.reads.has(text) ? writes : reads).push(text)
     return this.contention.queues.enter(reads, writes)
@@ -134,14 +135,13 @@ export class MapDraft<K, V> {
     throw new MosaikError('ERR_INVALID_OPTION', message)
   }
 
-  #commands(turn: Turn, lease: string | null): CollectionCommand[] {
-    const reads = [...this.reads].map(([text, value]) => ({
-      text,
-      digest: valueDigestOf(this.#entries.value, value),
-      isWanted: this.contention.queues.isWanted(text),
-    }))
-    const writes = [...this.writes].map(([text, { value, lifetime }]) => ({ text, value, ending: lifetime && endingOf(lifetime, lease) }))
-    const commands: CollectionCommand[] = [{ method: 'transaction', args: [reads, writes, ...turn] }]
+  #commands([node, patience]: Turn, lease: string | null): CollectionCommand[] {
+    const reads: KeyRead[] = []
+    const writes: KeyWrite<V>[] = []
+    for (const [text, value] of this.reads)
+      reads.push({ text, digest: valueDigestOf(this.#entries.value, value), isWanted: this.contention.queues.isWanted(text) })
+    for (const [text, { value, lifetime }] of this.writes) writes.push({ text, value, ending: lifetime && endingOf(lifetime, lease) })
+    const commands: CollectionCommand[] = [{ method: 'transaction', args: [reads, writes, node, patience] }]
     for (const [text, { by, lifetime }] of this.increments)
       commands.push({ method: 'increment', args: [], sent: ['increment', keyOfText(text), by, endingOf(lifetime, lease)] })
     return commands

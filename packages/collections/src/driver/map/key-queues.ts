@@ -8,14 +8,6 @@ interface KeyQueue {
   writers: number
 }
 
-/** The place of one transaction in the queues of its keys. */
-export interface Place {
-  /** Resolves when the transactions in front have left. Undefined if there are none. */
-  readonly ready: Promise<unknown> | undefined
-  /** Must be called exactly once. */
-  leave(): void
-}
-
 /**
  * Orders the transactions of one node that would conflict with each other, so that each runs on the result of the one
  * before it. A transaction joins the queues of all its keys at once, so there is no deadlock.
@@ -30,31 +22,56 @@ export class KeyQueues {
 
   /** Queues a transaction behind those that write any of its keys, and behind those that read a key that it writes. */
   enter(reads: Iterable<string>, writes: Iterable<string>): Place {
-    const written = new Set(writes)
-    const texts = new Set([...reads, ...written])
-    const { promise: left, resolve } = Promise.withResolvers<unknown>()
+    return new Place(this, this.#queues, reads, writes)
+  }
+}
+
+/** The place of one transaction in the queues of its keys. */
+export class Place {
+  readonly owner: KeyQueues
+  /** Resolves when the transactions in front have left. Undefined if there are none. */
+  readonly ready: Promise<unknown> | undefined
+  readonly #queues: Map<string, KeyQueue>
+  /** The transaction's keys, and whether it writes each. */
+  readonly #keys = new Map<string, boolean>()
+  readonly #left = Promise.withResolvers<unknown>()
+
+  constructor(owner: KeyQueues, queues: Map<string, KeyQueue>, reads: Iterable<string>, writes: Iterable<string>) {
+    this.owner = owner
+    this.#queues = queues
     const front: Promise<unknown>[] = []
-    for (const text of texts) {
-      const queue = this.#queues.get(text) ?? { writer: undefined, readers: undefined, size: 0, writers: 0 }
-      this.#queues.set(text, queue)
-      queue.size++
-      if (queue.writer !== undefined) front.push(queue.writer)
-      if (written.has(text)) {
-        if (queue.readers !== undefined) front.push(queue.readers)
-        queue.writer = left
-        queue.readers = undefined
-        queue.writers++
-      } else queue.readers = queue.readers?.then(() => left) ?? left
-    }
-    const ready = front.length === 0 ? undefined : Promise.all(front).then(() => {})
-    const leave = (): void => {
-      for (const text of texts) {
-        const queue = this.#queues.get(text) as KeyQueue
-        if (written.has(text)) queue.writers--
-        if (--queue.size === 0) this.#queues.delete(text)
-      }
-      resolve(ready) // a transaction that gives up must not let later ones pass those in front of it
-    }
-    return { ready, leave }
+    for (const text of writes) this.#join(text, true, front)
+    for (const text of reads) this.#join(text, false, front)
+    this.ready = front.length === 0 ? undefined : Promise.all(front).then(() => {})
+  }
+
+  /** Makes later writers of these keys wait too. The transaction itself waits for no one more: they may be waiting for it. */
+  addReads(reads: Iterable<string>): void {
+    for (const text of reads) this.#join(text, false, [])
+  }
+
+  /** Must be called exactly once. */
+  leave(): void {
+    this.#keys.forEach((isWritten, text) => {
+      const queue = this.#queues.get(text) as KeyQueue
+      if (isWritten) queue.writers--
+      if (--queue.size === 0) this.#queues.delete(text)
+    })
+    this.#left.resolve(this.ready) // a transaction that gives up must not let later ones pass those in front of it
+  }
+
+  #join(text: string, isWritten: boolean, front: Promise<unknown>[]): void {
+    if (this.#keys.has(text)) return
+    this.#keys.set(text, isWritten)
+    const left = this.#left.promise
+    const queue = this.#queues.get(text) ?? { writer: undefined, readers: undefined, size: 0, writers: 0 }
+    if (queue.size++ === 0) this.#queues.set(text, queue)
+    if (queue.writer !== undefined) front.push(queue.writer)
+    if (isWritten) {
+      if (queue.readers !== undefined) front.push(queue.readers)
+      queue.writer = left
+      queue.readers = undefined
+      queue.writers++
+    } else queue.readers = queue.readers?.then(() => left) ?? left
   }
 }
