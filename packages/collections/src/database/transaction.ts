@@ -8,11 +8,12 @@ import { Attempt, type Drafts, type TransactionPart } from '../driver/transactio
 import { Transactions } from '../driver/transactions.ts'
 import { attachInput, CollectionHandle } from '../handles/collection.ts'
 import { TRANSACTION } from '../handles/map-options.ts'
+import { attemptEnded } from '../machines/jobs/commands.ts'
 import type { Transaction } from '../types/database.ts'
 import type { Write } from '../types/index.ts'
 import { type DatabaseReplica, HostedReplica } from './replicas.ts'
 
-const TIMEOUT = { default: '15s' } as const
+const TIMEOUT = { default: 15_000 } as const
 
 /** Runs the transactions of one database on this node. */
 export class DatabaseTransactions {
@@ -100,8 +101,7 @@ export class DatabaseTransactions {
         const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
         if (completions.has(attempt))
           throw invalid(`the transaction completes the job ${JSON.stringify(job.id)} twice; call tx.complete once`)
-        if (attempt.isEnding && !completions.isAwaitedBy(attempt))
-          throw new MosaikError('ERR_LEASE_LOST', `this attempt of the job ${JSON.stringify(job.id)} has already ended`)
+        if (attempt.isEnding && !completions.isAwaitedBy(attempt)) throw new MosaikError('ERR_LEASE_LOST', attemptEnded(job.id))
         // What the worker has to report, such as progress or a timeout, must reach the log first.
         attempt.reportProgress()
         void registration.reported()

@@ -35,18 +35,19 @@ export class HeldWrites {
   add(command: CollectionCommand, options: CallOptions | undefined): Execution {
     const codec = this.#replica.machine.codecs?.command as Codec<CollectionCommand>
     const encoded = codec.encode(command) // the caller may change its objects after the call
-    this.#bytes += encoded.length
-    return this.defer(options, (left) => this.#replica.submit({ ...command, sent: decodeCanonical(encoded) as unknown[] }, left))
+    const send = (left: CallOptions): Execution => this.#replica.submit({ ...command, sent: decodeCanonical(encoded) as unknown[] }, left)
+    return this.defer(options, send, encoded.length)
   }
 
   /** Calls `send` after the writes that are held now, with the rest of the timeout. */
-  defer<R>(options: CallOptions | undefined, send: (options: CallOptions) => Promise<R>): Promise<R> {
+  defer<R>(options: CallOptions | undefined, send: (options: CallOptions) => Promise<R>, bytes: number = 0): Promise<R> {
     const { clock } = this.#replica
     const timeout = check.duration('timeout', options?.timeout, TIMEOUT)
     const end = clock.monotonic() + timeout
     const execution = new Promise<R>((resolve) => {
       this.#sends.push(() => resolve(send({ ...options, timeout: Math.max(1, end - clock.monotonic()) })))
     })
+    this.#bytes += bytes
     this.#deadline = Math.min(this.#deadline, end - timeout / 2)
     this.#review()
     return abortable(execution, options?.signal)

@@ -47,6 +47,10 @@ export function queueCommands(queue: JobQueue): Record<string, Method> {
   return Object.fromEntries(Object.entries(all).map(([name, method]) => [name, timed(queue, method)]))
 }
 
+export function attemptEnded(id: string): string {
+  return `this attempt of the job ${JSON.stringify(id)} has already ended`
+}
+
 /** Checks a queue's part of a database's transaction: `report` commands with one completion each, and then `add` commands. */
 export function prepareQueuePart(queue: JobQueue, commands: readonly CollectionCommand[]): PreparedPart {
   const added = commands.length > 1 ? new Set<string>() : undefined
@@ -56,8 +60,7 @@ export function prepareQueuePart(queue: JobQueue, commands: readonly CollectionC
     if (command.method === 'report') {
       const [worker, [[id, serial]]] = command.args as [string, [AttemptReport]]
       const job = queue.job(id)
-      if (job?.worker !== worker || job.serial !== serial)
-        return { refusal: { code: 'ERR_LEASE_LOST', refused: `this attempt of the job ${JSON.stringify(id)} has already ended` } }
+      if (job?.worker !== worker || job.serial !== serial) return { refusal: { code: 'ERR_LEASE_LOST', refused: attemptEnded(id) } }
       uncompleted--
     } else {
       const [id, , , capacity] = command.args as [string, unknown, number, number]
