@@ -35,6 +35,7 @@ const KEPT = {
     2893, // a lineage has promised to absorb one that a third has absorbed, and its last member closes
     3491, // the target of a transfer closes while its vote request waits for the disk
     4788, // the target of a transfer has no bonds with the other voters yet
+    5582, // the uncommitted entries of a member that moves to another lineage hold a merge
   ],
   releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod
 }

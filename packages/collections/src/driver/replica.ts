@@ -330,6 +330,8 @@ export abstract class CollectionReplica<State> {
     // are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and
     // then replays the later log entries.
     if (index <= this.group.position.value.index) return
+    // A member applies its uncommitted entries before it moves to another lineage. If they hold a merge, the move's reset reports it.
+    if (this.#isReplaced && index > this.group.committed.value) return
     const lineage = this.group.lineage ?? NO_LINEAGE
     if (this.#isReplaced) this.#publishReset({ lineage, index: index - 1 })
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
