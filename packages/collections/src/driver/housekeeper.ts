@@ -4,7 +4,7 @@ import { TICK_LIMIT, type Timekeeper, type TimeView } from '../machines/time/tim
 import { LeaseExpiry } from './lease-expiry.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
-import { decodeTimeNote } from './time-notes.ts'
+import { listenToNotes } from './time-notes.ts'
 import { WallClocks } from './wall-clocks.ts'
 
 /** Shortest time between two ticks, ms, unless a tick has left work undone. */
@@ -93,13 +93,11 @@ export class Housekeeper {
       this.#unconfirmed = undefined
       return clock.monotonic() - this.#onlineUntil > ABSENCE_MS
     }
-    group.office.onNote = (peer, bytes) => {
-      const note = decodeTimeNote(bytes)
-      if (note === undefined) return
+    listenToNotes(replica, (peer, note) => {
       this.#clocks.receive(peer, note)
       leases.receive(peer, note)
       this.#plan()
-    }
+    })
   }
 
   /** This member's estimate of the replicated time, ms. */

@@ -3,6 +3,7 @@ import type { LineageId } from '@mosaik/raft'
 import type { LocksState } from '../machines/locks-state.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
+import { listenToNotes, sendNote, type TimeNote } from './time-notes.ts'
 
 /** The longest `leaseTimeout` of Locks, ms. With `quorum`, a lineage waits this long before it grants. */
 export const MAX_LOCK_LEASE_MS = 20_000
@@ -24,6 +25,7 @@ type GateReplica = CollectionReplica<Pick<LocksState, 'gate'>>
 export function driveGate(replica: GateReplica): void {
   const gate = new LockGate(replica)
   replica.listen(() => gate.check())
+  listenToNotes(replica, (_, note) => gate.receive(note))
 }
 
 /** Keeps the metrics of one replica of Locks. */
@@ -38,7 +40,7 @@ export function driveLocks(replica: CollectionReplica<LocksState>): void {
 
 /**
  * Decides, as the leader, from when on locks may be granted: once no holder in another lineage can have a valid lease.
- * Every member keeps the observations for this decision, since it may be the next leader.
+ * Every member keeps the observations for this decision, since it may be the next leader, or know more than a new one.
  */
 class LockGate {
   readonly #replica: GateReplica
@@ -52,8 +54,10 @@ class LockGate {
   #parentHeardAt = 0
   /** Since when this member has been online in its lineage, apart from short interruptions. */
   #steadySince = 0
-  /** Whether this member has seen the gate open, and has not been without a quorum for long since. */
-  #hasSeenOpen = false
+  /** The first term in which this member saw the gate open, or 0. It is forgotten after a long time without a quorum. */
+  #openIn = 0
+  /** The last term in which this member told the leader so. */
+  #toldIn = 0
   /** The term in which this member's process stood still. What it knows of that term's gate may be out of date. */
   #stalledIn = 0
   /** No decision is sent before this time. */
@@ -70,7 +74,7 @@ class LockGate {
     const now = clock.monotonic()
     this.#observe(now, isOnline)
     if (quorum > 1 && isOnline) this.#alarm.ringBy(now + WATCH_MS)
-    if (!this.#replica.isLeading) return
+    if (!this.#replica.isLeading) return this.#tellLeader()
     const { gate } = this.#replica.machine.state
     const opensAt = this.#opensAt()
     const isOpen = opensAt <= now
@@ -87,11 +91,31 @@ class LockGate {
     this.#replica.execute('~gate', args, { timeout: DECIDE_TIMEOUT_MS }).then(answered, answered)
   }
 
+  receive(note: TimeNote): void {
+    if (note.type !== 'gate-was-open') return
+    const { clock, group, isOnline, isLeading } = this.#replica
+    this.#observe(clock.monotonic(), isOnline)
+    // The note may be old. It still holds if this member has led without a pause since it closed the gate.
+    if (!isLeading || note.lineage !== group.lineage || note.term !== group.term || note.term === this.#stalledIn) return
+    this.#openIn ||= note.term - 1
+    this.check()
+  }
+
+  /** Tells a leader that has closed the gate that it need not wait. The leader may only have started recently. */
+  #tellLeader(): void {
+    const { group, machine, quorum, isOnline } = this.#replica
+    const { term, lineage, isOpen } = machine.state.gate
+    if (isOpen || quorum <= 1 || !isOnline || this.#openIn === 0 || term === this.#toldIn) return
+    if (term !== group.term || lineage !== group.lineage || group.leader === undefined) return
+    this.#toldIn = term
+    sendNote(this.#replica, [group.leader], { type: 'gate-was-open', lineage, term })
+  }
+
   #observe(now: number, isOnline: boolean): void {
     const { group, machine, quorum } = this.#replica
     const absence = now - this.#onlineAt
     if (quorum > 1 && absence >= ABSENCE_MS) {
-      this.#hasSeenOpen = false
+      this.#openIn = 0
       if (this.#wasOnline) this.#stalledIn = group.term
     }
     if (absence >= INTERRUPTION_MS) this.#steadySince = now
@@ -99,19 +123,22 @@ class LockGate {
       this.#lineage = group.lineage
       this.#parentHeardAt = this.#wasOnline ? now : this.#onlineAt
       this.#steadySince = now
-      this.#hasSeenOpen = false
+      this.#openIn = 0
+      this.#toldIn = 0
       this.#stalledIn = 0
     }
     if (isOnline || this.#wasOnline) this.#onlineAt = now
     this.#wasOnline = isOnline
     const { term, lineage, isOpen } = machine.state.gate
-    if (isOnline && term === group.term && term !== this.#stalledIn && lineage === group.lineage) this.#hasSeenOpen = isOpen
+    if (!isOnline || term !== group.term || term === this.#stalledIn || lineage !== group.lineage) return
+    if (isOpen) this.#openIn ||= term
+    else if (this.#openIn === term) this.#openIn = 0 // the leader has stood still, so its earlier decision was out of date
   }
 
   /** Returns the monotonic time from which locks may be granted. */
   #opensAt(): number {
     const { machine, group, quorum } = this.#replica
-    if (quorum > 1) return this.#hasSeenOpen ? 0 : this.#steadySince + MAX_LOCK_LEASE_MS
+    if (quorum > 1) return this.#openIn > 0 ? 0 : this.#steadySince + MAX_LOCK_LEASE_MS
     const { term, lineage, isOpen } = machine.state.gate
     if (term === 0 || (isOpen && lineage === group.lineage)) return 0
     return (

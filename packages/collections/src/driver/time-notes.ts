@@ -11,10 +11,21 @@ export type TimeNote =
   | { readonly type: 'clock'; readonly askedAt: number; readonly wall: number }
   | { readonly type: 'ask-leases' }
   | { readonly type: 'leases'; readonly lineage: string; readonly leases: readonly LeaseReport[] }
+  | { readonly type: 'gate-was-open'; readonly lineage: string; readonly term: number }
 
 export function sendNote({ group }: CollectionReplica<unknown>, peers: readonly PeerId[], note: TimeNote): void {
   const bytes = canonical(note)
   for (const peer of peers) group.office.send(peer, bytes)
+}
+
+/** Calls `listener` with each note of a known type, after the earlier listeners. */
+export function listenToNotes({ group: { office } }: CollectionReplica<unknown>, listener: (peer: PeerId, note: TimeNote) => void): void {
+  const earlier = office.onNote
+  office.onNote = (peer, bytes) => {
+    earlier?.(peer, bytes)
+    const note = decodeTimeNote(bytes)
+    if (note !== undefined) listener(peer, note)
+  }
 }
 
 /** Returns the other members that vote or may get a vote. */
@@ -33,10 +44,11 @@ const CHECKS = new Map<unknown, (note: Record<string, unknown>) => boolean>([
     'leases',
     ({ lineage, leases }) => typeof lineage === 'string' && Array.isArray(leases) && leases.length <= MAX_LEASES && leases.every(isReport),
   ],
+  ['gate-was-open', ({ lineage, term }) => typeof lineage === 'string' && isCount(term)],
 ])
 
 /** Returns undefined for a note of a later release. Throws `ERR_PROTOCOL` for a malformed one. */
-export function decodeTimeNote(bytes: Uint8Array): TimeNote | undefined {
+function decodeTimeNote(bytes: Uint8Array): TimeNote | undefined {
   const note = (decodeCanonical(bytes) ?? {}) as Record<string, unknown>
   const isValid = CHECKS.get(note['type'])?.(note)
   if (isValid === false) throw new MosaikError('ERR_PROTOCOL', `a member has sent a malformed note of type ${note['type'] as string}`)

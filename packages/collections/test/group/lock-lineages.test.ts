@@ -112,6 +112,28 @@ describe('with quorum', () => {
     expect(attempt.grantedAt! - healedAt >= 20_000).toBe(waits)
   })
 
+  it.each([
+    { witness: 'has had a quorum all the time', waits: false },
+    { witness: 'was away too', waits: true },
+  ])('if a new leader was away for long, and the other member $witness, waiting again is $waits', async ({ waits }) => {
+    await using world = new CollectionWorld('witness')
+    const options = { quorum: 2, consensus: { preset: 'fast', memberGrace: '1m' } } as const
+    const [a, b] = await members(world, 2, options)
+    const node = await world.node({ logger: silentLogger })
+    const witness = { node, locks: node.collections.writer(Locks, { ...options, preference: { reluctant: 4 } }) }
+    await world.run(a.locks.acquire('first').then((lock) => lock.release()))
+    await world.pass(10_000)
+    const away = waits ? [b, witness] : [b]
+    for (const member of away) world.sim.pause(member.node.endpoint)
+    await world.pass(18_000)
+    world.crash(a.node)
+    for (const member of away) world.sim.resume(member.node.endpoint)
+    const resumedAt = world.sim.now
+    const attempt = follow(world, witness.locks.acquire('x'))
+    await granted(world, attempt)
+    expect([b.locks.group.isLeader, attempt.grantedAt! - resumedAt > 5_000]).toEqual([true, waits])
+  })
+
   it('never has two holders, although the majority moves to another lineage', async () => {
     await using world = new CollectionWorld('exclusion')
     const [a, b, c] = await members(world, 3, { quorum: 2, leaseTimeout: '20s' })
