@@ -54,7 +54,10 @@ class LockGate {
   #parentHeardAt = 0
   /** Since when this member has been online in its lineage, apart from short interruptions. */
   #steadySince = 0
-  /** The first term in which this member saw the gate open, or 0. It is forgotten after a long time without a quorum. */
+  // The next two are 0 at first, and again after a long time without a quorum.
+  /** The first term in which this member was online. The decisions of earlier terms may be out of date. */
+  #onlineIn = 0
+  /** The first term since then in which the gate was open. */
   #openIn = 0
   /** The last term in which this member told the leader so. */
   #toldIn = 0
@@ -115,7 +118,7 @@ class LockGate {
     const { group, machine, quorum } = this.#replica
     const absence = now - this.#onlineAt
     if (quorum > 1 && absence >= ABSENCE_MS) {
-      this.#openIn = 0
+      this.#onlineIn = this.#openIn = 0
       if (this.#wasOnline) this.#stalledIn = group.term
     }
     if (absence >= INTERRUPTION_MS) this.#steadySince = now
@@ -123,14 +126,13 @@ class LockGate {
       this.#lineage = group.lineage
       this.#parentHeardAt = this.#wasOnline ? now : this.#onlineAt
       this.#steadySince = now
-      this.#openIn = 0
-      this.#toldIn = 0
-      this.#stalledIn = 0
+      this.#onlineIn = this.#openIn = this.#toldIn = this.#stalledIn = 0
     }
     if (isOnline || this.#wasOnline) this.#onlineAt = now
     this.#wasOnline = isOnline
     const { term, lineage, isOpen } = machine.state.gate
-    if (!isOnline || term !== group.term || term === this.#stalledIn || lineage !== group.lineage) return
+    if (isOnline && group.term !== this.#stalledIn) this.#onlineIn ||= group.term
+    if (this.#onlineIn === 0 || term < this.#onlineIn || lineage !== this.#lineage) return
     if (isOpen) this.#openIn ||= term
     else if (this.#openIn === term) this.#openIn = 0 // the leader has stood still, so its earlier decision was out of date
   }
