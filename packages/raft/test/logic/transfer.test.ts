@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { Cluster, type Node } from './cluster.ts'
+import { Cluster, LINEAGE, type Node } from './cluster.ts'
 
 let cluster: Cluster
 let leader: Node
@@ -8,7 +8,7 @@ let third: Node
 
 beforeEach(() => {
   cluster = new Cluster('transfer')
-  cluster.found(['a', 'b', 'c'])
+  cluster.found(['a', 'b', 'c'], { timing: { newcomerDelay: 10_000 } })
   cluster.tick(5_000)
   leader = cluster.leader() as Node
   ;[target, third] = cluster.live.filter((node) => node !== leader) as [Node, Node]
@@ -36,4 +36,17 @@ test('the departure of a candidate does not overtake a vote request that waits f
   cluster.storeAll(target)
   const types = cluster.packets.flatMap(({ from, to, message }) => (from === target.name && to === leader.name ? [message.type] : []))
   expect(types.filter((type) => type === 'vote' || type === 'departure')).toEqual(['vote', 'departure'])
+})
+
+test('closing voters hand the group to a learner that their closing leader does not know', () => {
+  const learner = cluster.add('d', { timing: { newcomerDelay: 10_000 } })
+  cluster.unbond(learner.name, target.name)
+  cluster.stabilize()
+  transfer()
+  for (const node of [leader, third, target]) {
+    cluster.stabilize()
+    cluster.step(node, { type: 'close' })
+  }
+  cluster.tick(2_000)
+  expect([cluster.leader()?.name, learner.core.state.lineage?.id]).toEqual([learner.name, LINEAGE])
 })

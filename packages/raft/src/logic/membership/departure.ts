@@ -161,7 +161,16 @@ function release(s: State, peer: Peer): void {
 }
 
 export function onDepartureResponse(s: State): void {
-  s.isReleased = s.closing !== undefined
+  s.isReleased = s.closing !== undefined && !knowsMissedSuccessor(s)
+}
+
+/**
+ * Whether the leader shuts the group down although this voter knows a learner that could continue it. A new learner may
+ * have no bond with the leader yet. The voter then stays for another election.
+ */
+function knowsMissedSuccessor(s: State): boolean {
+  const isLeaderLeaving = s.leader === undefined || s.peers.get(s.leader)?.isLeaving !== false
+  return isLeaderLeaving && standingOf(s) === 'voter' && leaderSuccessors(s).some((peer) => !isVoterPeer(s, peer))
 }
 
 /**
