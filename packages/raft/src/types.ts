@@ -214,7 +214,7 @@ export interface GroupStatus {
   readonly members: readonly MemberStatus[]
   /**
    * Explains why no leader is known: for how long, which voters are missing, and what happens next. Undefined while
-   * there is a leader.
+   * there is a leader, unless its lineage has ended in a merge.
    */
   readonly missing: string | undefined
 }

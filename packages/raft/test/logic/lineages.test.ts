@@ -1,6 +1,7 @@
 import { seededPrng } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
+import { explainUnavailable } from '../../src/driver/status/unavailable.ts'
 import type { Voter } from '../../src/logic/configuration.ts'
 import type { EntryData } from '../../src/logic/entry.ts'
 import type { Disk } from './cluster-parts.ts'
@@ -344,6 +345,7 @@ test('an ended lineage whose successor vanishes before it has sent its state rec
     for (const name of ['a', 'b']) cluster.storeAll(cluster.node(name))
   }
   expect(hasEnded()).toBe(true)
+  expect(explainUnavailable(cluster.node('a').core.state, 0)).toContain('has ended in a merge')
   for (const name of ['c', 'd']) cluster.crash(name)
   for (const name of ['a', 'b']) cluster.node(name).isLazy = false
   for (const name of ['a', 'b']) cluster.storeAll(cluster.node(name))
