@@ -36,6 +36,7 @@ const KEPT = {
     3491, // the target of a transfer closes while its vote request waits for the disk
     4788, // the target of a transfer has no bonds with the other voters yet
     5582, // the uncommitted entries of a member that moves to another lineage hold a merge
+    6506, // a member closes with unmerged state in a lineage that has ended for a third one, whose only member is dead
   ],
   releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod
 }

@@ -262,7 +262,9 @@ export class OperationsCluster {
     const began = run.now
     const neighbours = replicas.map((_, i) => this.running.filter((other) => areConnected(process, other, i)))
     if (machine.role === 'writer') for (const [i, each] of neighbours.entries()) this.#allowForClose(process, each, i, returns)
-    const isStranded = replicas.map(({ isMerging, handle }, i) => isMerging && !this.#hasLeader(handle.group.lineage, i))
+    const merges = replicas.map(({ isMerging, handle: { group } }, i) =>
+      isMerging ? { lineage: group.lineage, leader: this.#leaderOf(group.lineage, i) } : undefined,
+    )
     for (const { oracle } of replicas) oracle.blindUntil = Infinity
     const timeout = run.plan.system.closeTimeoutMs
     await network.close(timeout === undefined ? {} : { timeout })
@@ -272,13 +274,17 @@ export class OperationsCluster {
       if (!this.processes.some(({ state }) => state === 'closing')) oracle.blindUntil = run.now
       copy.isAlive = returns && machine.disk !== undefined
       const hasHeir = this.#lastFaultAt < began && neighbours[i]?.some(({ state }) => state === 'running') === true
-      if (hasHeir && isStranded[i] === true) run.count('excused: closed in a merge without a leader')
-      if (!hasHeir || isStranded[i] === true) oracle.forfeitOrphans()
+      const merge = merges[i]
+      const isStranded = merge !== undefined && (merge.leader === undefined || isStuck(merge.leader, merge.lineage))
+      if (hasHeir && isStranded) run.count('excused: closed in a merge without a leader')
+      if (!hasHeir || isStranded) oracle.forfeitOrphans()
     }
   }
 
-  #hasLeader(lineage: string | undefined, i: number): boolean {
-    return this.running.some(({ replicas }) => replicas[i]?.handle.group.isLeader === true && replicas[i].handle.group.lineage === lineage)
+  #leaderOf(lineage: string | undefined, i: number): ObservedReplica | undefined {
+    return this.running
+      .map(({ replicas }) => replicas[i])
+      .find((each) => each?.handle.group.isLeader && each.handle.group.lineage === lineage)
   }
 
   /**
@@ -371,4 +377,9 @@ export function printingLogger(name: string, print: ((line: string) => void) | u
     (...args: unknown[]): void =>
       print?.(`${name} ${label}: ${format(...args)}`)
   return { debug: level('debug'), info: level('info'), warn: level('warn'), error: level('error') }
+}
+
+/** Whether a leader accepts no writes, because its lineage has ended for a third one that it cannot reach. */
+function isStuck({ handle }: ObservedReplica, lineage: string | undefined): boolean {
+  return handle.group.isLeader && handle.group.lineage === lineage && handle.group.status().missing !== undefined
 }
