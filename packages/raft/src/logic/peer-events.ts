@@ -50,6 +50,8 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
     s.isQuiescent = false
     if (isBroken) startFastElection(s)
   }
+  // A quiescent leader gets few ticks, and would notice late that it has lost its majority.
+  if (s.leading !== undefined && s.isQuiescent) unquiesce(s)
   s.leading?.reports.delete(peerId)
   forgetReadsOf(s, peerId)
   if (s.recovery.fetching?.peerId === peerId) abandonFetch(s)

@@ -136,3 +136,10 @@ test('a quiescent member needs its ticks once it hears of another lineage', () =
   onSighting(state, [...state.peers.values()][0], { other: 'f'.repeat(64) })
   expect(canQuiesce(state, heard, 100)).toBe(false)
 })
+
+test('a leader that loses its bonds skips no more ticks', () => {
+  const leader = cluster.leader()!
+  expect(leader.core.state.isQuiescent).toBe(true)
+  for (const { name } of cluster.live) cluster.unbond(leader.name, name)
+  expect(canQuiesce(leader.core.state, new Map(), 1_000)).toBe(false)
+})
