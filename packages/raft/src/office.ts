@@ -27,6 +27,8 @@ export interface GroupOffice<Command> {
    */
   append(command: Command): void
   open(): void
+  /** The election timeout in force, ms. A slower peer stretches it. */
+  readonly electionTimeout: number
   /** Tells the other members whether this node has reached its memory limit. */
   setFull(isFull: boolean): void
   /** A connected voter that has reached its memory limit. */

@@ -1,5 +1,6 @@
 import { silentLogger } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
+import { defineLocks } from '../../src/index.ts'
 import { endOf, follow, granted, Locks, members, observer } from './lock-world.ts'
 import { CollectionWorld } from './world.ts'
 
@@ -113,14 +114,47 @@ describe('with quorum', () => {
   })
 
   it.each([
+    { why: 'the others stood still for its first half', pause: 10_000, consensus: {} },
+    { why: 'a long election timeout hides its start', pause: 0, consensus: { electionTimeout: '5s' } },
+  ])('waits again after a partition although $why', async ({ pause, consensus }) => {
+    await using world = new CollectionWorld('noticed late')
+    const [a, b, c] = await members(world, 3, { quorum: 3 }, defineLocks('locks', { consensus }))
+    await world.run(a.locks.acquire('first'))
+    await world.pass(100)
+    const heal = world.partition(b.node)
+    for (const { node } of [a, c]) world.sim.pause(node.endpoint)
+    await world.pass(pause)
+    for (const { node } of [a, c]) world.sim.resume(node.endpoint)
+    await world.pass(20_000 - pause)
+    heal()
+    const healedAt = world.sim.now
+    await world.pass(100)
+    const attempt = follow(world, a.locks.acquire('x'))
+    await granted(world, attempt)
+    expect(attempt.grantedAt! - healedAt).toBeGreaterThanOrEqual(20_000)
+  })
+
+  it('goes on granting while all members stand still again and again', async () => {
+    await using world = new CollectionWorld('stalls')
+    const all = await members(world, 3, { quorum: 2 })
+    await world.run(all[0].locks.acquire('first'))
+    for (let i = 0; i < 20; i++) {
+      for (const { node } of all) world.sim.pause(node.endpoint)
+      await world.pass(2_100)
+      for (const { node } of all) world.sim.resume(node.endpoint)
+      await world.pass(3)
+    }
+    expect(await world.run(all[0].locks.tryAcquire('x'))).toBeDefined()
+  })
+
+  it.each([
     { witness: 'has had a quorum all the time', waits: false },
     { witness: 'was away too', waits: true },
   ])('if a new leader was away for long, and the other member $witness, waiting again is $waits', async ({ waits }) => {
     await using world = new CollectionWorld('witness')
-    const options = { quorum: 2, consensus: { preset: 'fast', memberGrace: '1m' } } as const
-    const [a, b] = await members(world, 2, options)
+    const [a, b] = await members(world, 2, { quorum: 2 })
     const node = await world.node({ logger: silentLogger })
-    const witness = { node, locks: node.collections.writer(Locks, { ...options, preference: { reluctant: 4 } }) }
+    const witness = { node, locks: node.collections.writer(Locks, { quorum: 2, preference: { reluctant: 4 } }) }
     await world.run(a.locks.acquire('first').then((lock) => lock.release()))
     await world.pass(10_000)
     const away = waits ? [b, witness] : [b]

@@ -15,9 +15,10 @@ export async function members(
   world: CollectionWorld,
   count: number,
   options?: OpenOptions,
+  definition = Locks,
 ): Promise<[Member, Member, Member, ...Member[]]> {
   const nodes = await world.some(count, { logger: silentLogger })
-  const all = nodes.map((node) => ({ node, locks: node.collections.writer(Locks, options) }))
+  const all = nodes.map((node) => ({ node, locks: node.collections.writer(definition, options) }))
   await world.together(...all.map(({ locks }) => locks))
   const voters = (): number => all[0]!.locks.group.members.value.filter(({ standing }) => standing === 'voter').length
   await world.until(

@@ -31,6 +31,10 @@ export class MemberOffice implements GroupOffice<unknown> {
     return this.#closed !== undefined
   }
 
+  get electionTimeout(): number {
+    return (this.#context.state?.options ?? this.#context.env.settings).timing.electionTimeout
+  }
+
   setFull(isFull: boolean): void {
     if (isFull === this.isFull) return
     this.isFull = isFull
