@@ -29,6 +29,8 @@ export interface GroupOffice<Command> {
   open(): void
   /** The election timeout in force, ms. A slower peer stretches it. */
   readonly electionTimeout: number
+  /** Returns the ms since a majority of the voters and `quorum` members were last known to be alive, or `Infinity`. Stalls count. */
+  quorumSilence(): number
   /** Tells the other members whether this node has reached its memory limit. */
   setFull(isFull: boolean): void
   /** A connected voter that has reached its memory limit. */

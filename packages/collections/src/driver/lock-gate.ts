@@ -7,17 +7,14 @@ import { listenToNotes, sendNote, type TimeNote } from './time-notes.ts'
 
 /** The longest `leaseTimeout` of Locks, ms. With `quorum`, a lineage waits this long before it grants. */
 export const MAX_LOCK_LEASE_MS = 20_000
-/**
- * Time that a member may need to notice that the quorum is gone, in election timeouts and at least in ms. The leader needs one
- * timeout, and a follower that still reaches it needs another.
- */
-const NOTICE = { timeouts: 2.5, ms: 3_000 }
+/** Time without a quorum after which a lineage waits again, ms. It is a little less than the wait of another lineage. */
+const ABSENCE_MS = 17_000
+/** That time is at least so many election timeouts, because a quorum is heard only once in a heartbeat interval. */
+const ABSENCE_TIMEOUTS = 3
 /** Time without a quorum that makes a running wait start again, ms. An ordinary election takes less. */
 const INTERRUPTION_MS = 3_000
-/** Interval at which a member with `quorum` looks at the clock, so that it notices when its process stood still, ms. */
+/** Interval at which a member with `quorum` checks when it has last heard one, ms. */
 const WATCH_MS = 1_000
-/** Time between two such looks from which the process counts as having stood still, ms. */
-const STALL_MS = 2_000
 const DECIDE_TIMEOUT_MS = 1_000
 const RETRY_MS = 50
 
@@ -52,6 +49,8 @@ class LockGate {
   #wasOnline = false
   // The following times are monotonic.
   #onlineAt: number
+  /** When this member last knew that it had a quorum. `#onlineAt` may be much later, since Raft's timeouts do not count a stall. */
+  #quorumAt: number
   /** When this member was last online before it entered its lineage. */
   #parentHeardAt = 0
   /** Since when this member has been online in its lineage, apart from short interruptions. */
@@ -63,25 +62,25 @@ class LockGate {
   #openIn = 0
   /** The last term in which this member told the leader so. */
   #toldIn = 0
-  /** The term in which this member's process stood still for long. What it knows of that term's gate may be out of date. */
+  /** The term in which this member seemed to be online, but long had no quorum. What it knows of that term's gate may be out of date. */
   #stalledIn = 0
-  /** The latest stall, until a strong read that began after it has succeeded. Raft's timeouts do not count a stall. */
-  #stall: { readonly term: number } | undefined
-  /** Time from which the next look shows a stall. */
-  #lateAt = Infinity
   /** No decision is sent before this time. */
   #retryAt = 0
 
   constructor(replica: GateReplica) {
     this.#replica = replica
-    this.#onlineAt = replica.clock.monotonic()
-    this.#alarm = new Alarm(replica.clock, replica.signal, () => this.check())
+    this.#onlineAt = this.#quorumAt = replica.clock.monotonic()
+    this.#alarm = new Alarm(replica.clock, replica.signal, () => {
+      this.check()
+      if (replica.isOnline) this.#quorumAt = Math.max(this.#quorumAt, replica.clock.monotonic() - replica.group.office.quorumSilence())
+    })
   }
 
   check(): void {
-    const { clock, group } = this.#replica
+    const { clock, group, quorum, isOnline } = this.#replica
     const now = clock.monotonic()
-    this.#observe(now)
+    this.#observe(now, isOnline)
+    if (quorum > 1 && isOnline) this.#alarm.ringBy(now + WATCH_MS)
     if (!this.#replica.isLeading) return this.#tellLeader()
     const { gate } = this.#replica.machine.state
     const opensAt = this.#opensAt()
@@ -101,8 +100,8 @@ class LockGate {
 
   receive(note: TimeNote): void {
     if (note.type !== 'gate-was-open') return
-    const { clock, group, isLeading } = this.#replica
-    this.#observe(clock.monotonic())
+    const { clock, group, isOnline, isLeading } = this.#replica
+    this.#observe(clock.monotonic(), isOnline)
     // The note may be old. It still holds if this member has had no long absence since it closed the gate.
     if (!isLeading || note.lineage !== group.lineage || note.term !== group.term || note.term === this.#stalledIn) return
     this.#openIn ||= note.term - 1
@@ -111,67 +110,36 @@ class LockGate {
 
   /** Tells a leader that has closed the gate that it need not wait. The leader may only have started recently. */
   #tellLeader(): void {
-    const { group, machine, quorum } = this.#replica
+    const { group, machine, quorum, isOnline } = this.#replica
     const { term, lineage, isOpen } = machine.state.gate
-    if (isOpen || quorum <= 1 || !this.#wasOnline || this.#openIn === 0 || term === this.#toldIn) return
+    if (isOpen || quorum <= 1 || !isOnline || this.#openIn === 0 || term === this.#toldIn) return
     if (term !== group.term || lineage !== group.lineage || group.leader === undefined) return
     this.#toldIn = term
     sendNote(this.#replica, [group.leader], { type: 'gate-was-open', lineage, term })
   }
 
-  #observe(now: number): void {
+  #observe(now: number, isOnline: boolean): void {
     const { group, machine, quorum } = this.#replica
-    this.#watchForStall(now)
-    const isOnline = this.#replica.isOnline && this.#stall === undefined
-    const absence = now - this.#onlineAt
-    if (quorum > 1 && absence >= this.#maxAbsence()) {
+    if (quorum > 1 && now - this.#quorumAt >= Math.max(ABSENCE_MS, ABSENCE_TIMEOUTS * group.office.electionTimeout)) {
       this.#onlineIn = this.#openIn = 0
-      this.#stalledIn = this.#stall?.term ?? this.#stalledIn
+      this.#steadySince = now
+      if (this.#wasOnline) this.#stalledIn = group.term
     }
-    if (absence >= INTERRUPTION_MS) this.#steadySince = now
+    if (now - this.#onlineAt >= INTERRUPTION_MS) this.#steadySince = now
     if (isOnline && group.lineage !== this.#lineage) {
       this.#lineage = group.lineage
       this.#parentHeardAt = this.#wasOnline ? now : this.#onlineAt
       this.#steadySince = now
       this.#onlineIn = this.#openIn = this.#toldIn = this.#stalledIn = 0
     }
-    if (isOnline || (this.#wasOnline && this.#stall === undefined)) this.#onlineAt = now
+    if (isOnline || this.#wasOnline) this.#onlineAt = now
+    if (isOnline && !this.#wasOnline) this.#quorumAt = now // a strong read has just succeeded
     this.#wasOnline = isOnline
     const { term, lineage, isOpen } = machine.state.gate
     if (isOnline && group.term !== this.#stalledIn) this.#onlineIn ||= group.term
     if (this.#onlineIn === 0 || term < this.#onlineIn || lineage !== this.#lineage) return
     if (isOpen) this.#openIn ||= term
     else if (this.#openIn === term) this.#openIn = 0 // the leader has stood still, so its earlier decision was out of date
-  }
-
-  #watchForStall(now: number): void {
-    const { group, quorum, isOnline } = this.#replica
-    if (quorum <= 1) return
-    const isLate = now >= this.#lateAt
-    this.#lateAt = isOnline ? now + STALL_MS : Infinity
-    if (isOnline) this.#alarm.ringBy(now + WATCH_MS)
-    if (!isLate) return
-    const isConfirming = this.#stall !== undefined
-    this.#stall = { term: group.term }
-    if (!isConfirming) this.#confirmQuorum().catch(() => {}) // it fails only when the replica ends
-  }
-
-  async #confirmQuorum(): Promise<void> {
-    const { clock, membership, signal } = this.#replica
-    while (this.#stall !== undefined) {
-      const [stall, began] = [this.#stall, clock.monotonic()]
-      await membership.confirmCurrent(signal)
-      this.#observe(clock.monotonic())
-      this.#onlineAt = began
-      if (this.#stall === stall) this.#stall = undefined
-    }
-    this.check()
-  }
-
-  /** Returns the time without a quorum after which a lineage waits again, ms. Another lineage may have granted by then. */
-  #maxAbsence(): number {
-    const notice = Math.max(NOTICE.ms, NOTICE.timeouts * this.#replica.group.office.electionTimeout)
-    return Math.max(INTERRUPTION_MS, MAX_LOCK_LEASE_MS - notice)
   }
 
   /** Returns the monotonic time from which locks may be granted. */

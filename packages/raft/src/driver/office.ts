@@ -1,6 +1,8 @@
 import type { PeerId } from '@mosaik/core'
 import { voterOf } from '../logic/configuration.ts'
 import type { EntryData } from '../logic/entry.ts'
+import { quorumSilenceOf } from '../logic/membership/reachability.ts'
+import type { State } from '../logic/state.ts'
 import type { GroupOffice } from '../office.ts'
 import { FieldWriter } from '../wire/bytes.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
@@ -33,6 +35,11 @@ export class MemberOffice implements GroupOffice<unknown> {
 
   get electionTimeout(): number {
     return (this.#context.state?.options ?? this.#context.env.settings).timing.electionTimeout
+  }
+
+  quorumSilence(): number {
+    const { state, env } = this.#context
+    return state === undefined ? Infinity : quorumSilenceOf(state as State, env.ticker.heard())
   }
 
   setFull(isFull: boolean): void {

@@ -100,6 +100,11 @@ export class Ticker {
     }
   }
 
+  /** See `TickCallback`. */
+  heard(): ReadonlyMap<PeerId, number> {
+    return this.#init.heard()
+  }
+
   #schedule(ms: number, interval: Interval): void {
     const { clock } = this.#init
     const due = clock.monotonic() + ms

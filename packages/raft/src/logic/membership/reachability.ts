@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
-import { majorityOf, type Voter } from '../configuration.ts'
+import { isVoter, majorityOf, type Voter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
-import { countMembers, hasQuorumOf, type State } from '../state.ts'
+import { countMembers, hasQuorumOf, isVoterPeer, type State } from '../state.ts'
 
 /** Returns the voters that cannot vote now: those without a bond, in another lineage, or restarted as observers. */
 export function missingVoters(s: State): Voter[] {
@@ -39,6 +39,19 @@ export function isOfLiveLineage(s: State, peer: Peer): boolean {
 export function reachesQuorum(s: State): boolean {
   const { configuration } = s.log
   return configuration.voters.length - missingVoters(s).length >= majorityOf(configuration) && reachesEnoughMembers(s)
+}
+
+/** Returns the ms within which a majority of the voters and `quorum` members were heard. `heard` has that time for each peer. */
+export function quorumSilenceOf(s: State, heard: ReadonlyMap<PeerId, number>): number {
+  const { configuration } = s.log
+  const peers = [...s.peers.values()].filter((peer) => peer.mayVote && !isOfOtherLineage(s, peer))
+  const silenceOf = (some: readonly Peer[], needed: number): number =>
+    needed <= 0 ? 0 : (some.map(({ id }) => heard.get(id.peerId) ?? Infinity).sort((a, b) => a - b)[needed - 1] ?? Infinity)
+  const voters = peers.filter((peer) => isVoterPeer(s, peer))
+  return Math.max(
+    silenceOf(voters, majorityOf(configuration) - Number(isVoter(configuration, s.options.me))),
+    silenceOf(peers, s.options.quorum - Number(s.options.preference !== 'observer')),
+  )
 }
 
 /**
