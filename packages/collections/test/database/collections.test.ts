@@ -424,6 +424,20 @@ it.each(['1m', '500ms'])('a flood that the leader accepts faster than it commits
 )
 
 it(
+  'retries do not fill the log while commits take longer than forwardTimeout',
+  inWorld(async (world) => {
+    const [a, ...followers] = await world.three({ consensus: {} })
+    for (const each of followers) world.sim.shapePath(world.nodeOf(a).endpoint, world.nodeOf(each).endpoint, { bandwidth: 100_000 })
+    const [orders, { index }] = [a.writer(Orders), a.version]
+    const write = async (_, key) => {
+      for (let i = 0; i < 10; i++) await orders.insert(key, new Uint8Array(30_000), { timeout: '5m' })
+    }
+    await Promise.all(Array.from({ length: 8 }, write))
+    expect(a.version.index - index).toBeLessThan(120)
+  }),
+)
+
+it(
   'a storage that is no log store is refused at once',
   inWorld(async (world) => {
     const { collections } = await world.node()

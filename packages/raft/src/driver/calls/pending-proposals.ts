@@ -29,6 +29,7 @@ const PROPOSAL_BYTES = 24
 const DATABASE_WINDOW = { bytes: 2 * 1024 * 1024, callBytes: 512 }
 /** The time that a database may take for its window, in multiples of `forwardTimeout`. An earlier retry would add to a flood. */
 const WINDOW_TIMEOUTS = 3
+const MAX_BACKOFF = 16
 /**
  * How far a call's command number may be ahead of the low-water mark before the mark is recomputed.
  *
@@ -85,6 +86,8 @@ export class PendingProposals {
    * again.
    */
   #mustRetry = false
+  /** Stretches the time until a retry while the leader appends calls but commits them slowly. `at` is the time of the last retry. */
+  #backoff: { readonly factor: number; readonly at: number } | undefined
   /** Whether a retry has found a database's window full, so that the next proposal must have {@link Proposal.again}. */
   #owesAgain = false
   /** The calls of `MergingStateMachine.isUrgent`. They have their own session, window and limit, and get every event from here. */
@@ -219,6 +222,7 @@ export class PendingProposals {
     this.#hasLeader = hasLeader
     this.#abandoned.clear()
     this.#mustRetry = false
+    this.#backoff = undefined
     for (const call of this.#calls.values()) call.accepted = false
     this.#requeue()
     if (hasLeader) this.#proposeNext(true)
@@ -321,6 +325,8 @@ export class PendingProposals {
     if (this.#isDatabase && this.#waiting.length > 0) this.#flushSoon()
     const call = this.#forget(number)
     if (call === undefined) return this.#release(number)
+    if (this.#backoff !== undefined && (call.triedAt ?? 0) > Math.max(this.#backoff.at, this.#clock.monotonic() - this.#patience))
+      this.#backoff = undefined
     if (outcome === undefined) this.#reject(call, unknown('the group no longer remembers its outcome', call))
     else if (outcome.replies.length === 0 && call.method.kind === 'execute') this.#reject(call, appliedElsewhere(call))
     else this.#resolve(call, outcome)
@@ -349,7 +355,8 @@ export class PendingProposals {
     if (this.parked > 0) this.#tickParked()
     if (this.#calls.size === 0 && !this.#mustRetry) return
     const now = this.#clock.monotonic()
-    const patience = this.#patience
+    const factor = this.#backoff?.factor ?? 1
+    const patience = this.#patience * factor
     this.#releaseOverdue()
     const again: AnyCall[] = []
     for (const call of this.#calls.values()) {
@@ -363,6 +370,7 @@ export class PendingProposals {
     this.#mustRetry = false
     if (mustResend) this.#requeue()
     else this.#propose(again)
+    if (again[0]?.accepted === true) this.#backoff = { factor: Math.min(MAX_BACKOFF, 2 * factor), at: this.#clock.monotonic() }
     if (mustResend || !this.#isFlushDue) this.#proposeNext(mustResend)
   }
 
