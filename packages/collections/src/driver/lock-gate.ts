@@ -62,7 +62,7 @@ class LockGate {
   #openIn = 0
   /** The last term in which this member told the leader so. */
   #toldIn = 0
-  /** The term in which this member seemed to be online, but long had no quorum. What it knows of that term's gate may be out of date. */
+  /** The term in which this member seemed to be online, but long had no quorum. It distrusts that term's gate for one whole wait. */
   #stalledIn = 0
   /** No decision is sent before this time. */
   #retryAt = 0
@@ -136,6 +136,7 @@ class LockGate {
     if (isOnline && !this.#wasOnline) this.#quorumAt = now // a strong read has just succeeded
     this.#wasOnline = isOnline
     const { term, lineage, isOpen } = machine.state.gate
+    if (isOnline && now - this.#steadySince >= MAX_LOCK_LEASE_MS) this.#stalledIn = 0
     if (isOnline && group.term !== this.#stalledIn) this.#onlineIn ||= group.term
     if (this.#onlineIn === 0 || term < this.#onlineIn || lineage !== this.#lineage) return
     if (isOpen) this.#openIn ||= term

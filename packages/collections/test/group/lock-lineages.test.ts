@@ -134,6 +134,19 @@ describe('with quorum', () => {
     expect(attempt.grantedAt! - healedAt).toBeGreaterThanOrEqual(20_000)
   })
 
+  it('does not wait after a short pause that follows a long one in the same term', async () => {
+    await using world = new CollectionWorld('two pauses')
+    const all = await members(world, 3, { quorum: 2 })
+    for (const ms of [20_000, 3_500]) {
+      await world.run(all[0].locks.acquire(`before ${ms}`, { timeout: '1m' }))
+      for (const { node } of all) world.sim.pause(node.endpoint)
+      await world.pass(ms)
+      for (const { node } of all) world.sim.resume(node.endpoint)
+      await world.pass(100)
+    }
+    expect(await world.run(all[0].locks.tryAcquire('x'))).toBeDefined()
+  })
+
   it('goes on granting while all members stand still again and again', async () => {
     await using world = new CollectionWorld('stalls')
     const all = await members(world, 3, { quorum: 2 })

@@ -3,6 +3,9 @@ import { isVoter, majorityOf, type Voter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { countMembers, hasQuorumOf, isVoterPeer, type State } from '../state.ts'
 
+/** Time after which a leader without a majority has stepped down, in election timeouts. */
+const STEP_DOWN_TIMEOUTS = 1.5
+
 /** Returns the voters that cannot vote now: those without a bond, in another lineage, or restarted as observers. */
 export function missingVoters(s: State): Voter[] {
   const { me } = s.options
@@ -48,10 +51,14 @@ export function quorumSilenceOf(s: State, heard: ReadonlyMap<PeerId, number>): n
   const silenceOf = (some: readonly Peer[], needed: number): number =>
     needed <= 0 ? 0 : (some.map(({ id }) => heard.get(id.peerId) ?? Infinity).sort((a, b) => a - b)[needed - 1] ?? Infinity)
   const voters = peers.filter((peer) => isVoterPeer(s, peer))
-  return Math.max(
-    silenceOf(voters, majorityOf(configuration) - Number(isVoter(configuration, s.options.me))),
+  const mayLead = isVoter(configuration, s.options.me)
+  const silence = Math.max(
+    silenceOf(voters, majorityOf(configuration) - Number(mayLead)),
     silenceOf(peers, s.options.quorum - Number(s.options.preference !== 'observer')),
   )
+  if (mayLead || s.leader === undefined || s.leader === s.options.me.peerId) return silence
+  // The voters may have lost each other. A member that cannot lead them learns of that only when their leader steps down.
+  return Math.max(silence, heard.get(s.leader) ?? Infinity) + STEP_DOWN_TIMEOUTS * s.options.timing.electionTimeout
 }
 
 /**
