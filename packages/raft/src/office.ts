@@ -27,8 +27,8 @@ export interface GroupOffice<Command> {
    */
   append(command: Command): void
   open(): void
-  /** The election timeout in force, ms. A slower peer stretches it. */
-  readonly electionTimeout: number
+  /** In ms. */
+  readonly heartbeatInterval: number
   /** Returns the ms since a majority of the voters and `quorum` members were last known to be alive, or `Infinity`. Stalls count. */
   quorumSilence(): number
   /** Tells the other members whether this node has reached its memory limit. */

@@ -9,8 +9,8 @@ import { listenToNotes, sendNote, type TimeNote } from './time-notes.ts'
 export const MAX_LOCK_LEASE_MS = 20_000
 /** Time without a quorum after which a lineage waits again, ms. It is a little less than the wait of another lineage. */
 const ABSENCE_MS = 17_000
-/** That time is at least so many election timeouts, because a quorum is heard only once in a heartbeat interval. */
-const ABSENCE_TIMEOUTS = 3
+/** That time is at least so many heartbeat intervals, because a beat may be acknowledged only with the next one. */
+const ABSENCE_BEATS = 3
 /** Time without a quorum that makes a running wait start again, ms. An ordinary election takes less. */
 const INTERRUPTION_MS = 3_000
 /** Interval at which a member with `quorum` checks when it has last heard one, ms. */
@@ -120,7 +120,7 @@ class LockGate {
 
   #observe(now: number, isOnline: boolean): void {
     const { group, machine, quorum } = this.#replica
-    if (quorum > 1 && now - this.#quorumAt >= Math.max(ABSENCE_MS, ABSENCE_TIMEOUTS * group.office.electionTimeout)) {
+    if (quorum > 1 && now - this.#quorumAt >= Math.max(ABSENCE_MS, ABSENCE_BEATS * group.office.heartbeatInterval)) {
       this.#onlineIn = this.#openIn = 0
       this.#steadySince = now
       if (this.#wasOnline) this.#stalledIn = group.term

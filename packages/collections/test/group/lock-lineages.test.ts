@@ -115,7 +115,7 @@ describe('with quorum', () => {
 
   it.each([
     { why: 'the others stood still for its first half', pause: 10_000, consensus: {} },
-    { why: 'a long election timeout hides its start', pause: 0, consensus: { electionTimeout: '5s' } },
+    { why: 'a long election timeout hides its start', pause: 0, consensus: { electionTimeout: '8s' } },
   ])('waits again after a partition although $why', async ({ pause, consensus }) => {
     await using world = new CollectionWorld('noticed late')
     const [a, b, c] = await members(world, 3, { quorum: 3 }, defineLocks('locks', { consensus }))

@@ -33,8 +33,8 @@ export class MemberOffice implements GroupOffice<unknown> {
     return this.#closed !== undefined
   }
 
-  get electionTimeout(): number {
-    return (this.#context.state?.options ?? this.#context.env.settings).timing.electionTimeout
+  get heartbeatInterval(): number {
+    return this.#context.env.settings.timing.heartbeatInterval
   }
 
   quorumSilence(): number {
