@@ -5,8 +5,13 @@ import { cpuSeconds, tell, told } from './role.ts'
 import { closedLoop, orderOf, type ServiceOptions } from './service.ts'
 
 /** The replicas share these, as in the table "As deployed". */
-const IN_FLIGHT = 64
 const KEYS = 1_000
+
+interface Request {
+  readonly figure: string
+  readonly inFlight: number
+  readonly ms: number
+}
 
 /** One of three replicas, with the same collections in a database and standalone. It answers each request with one figure. */
 export async function run({ ports, dataDir, tenants }: Omit<ServiceOptions, 'system'> & { readonly tenants: number }): Promise<void> {
@@ -30,18 +35,14 @@ export async function run({ ports, dataDir, tenants }: Omit<ServiceOptions, 'sys
     transaction: (key) => db.transaction((tx) => (tx.in(hosted.orders).insert(key, orderOf(key)), tx.in(hosted.mails).add(key))),
     two: (key) => standalone.orders.insert(key, orderOf(key)).then(() => standalone.mails.add(key)),
   }
-  const measure = async (figure: string, ms: number): Promise<number> => {
+  const measure = async ({ figure, inFlight, ms }: Request): Promise<number> => {
     const [write, cpu] = [writes[figure], cpuSeconds()]
     if (figure === 'heap') return heap / ports.length
     if (write === undefined) return delay(ms).then(() => (1e5 * (cpuSeconds() - cpu)) / ms)
-    return (await closedLoop((n = Math.floor(Math.random() * KEYS)) => write(`order-${n}`, n), Math.round(IN_FLIGHT / ports.length), ms))
-      .rate
+    return (await closedLoop((n = Math.floor(Math.random() * KEYS)) => write(`order-${n}`, n), inFlight, ms)).rate
   }
   tell({ type: 'ready' })
-  for (;;) {
-    const { figure, ms } = await told<{ figure: string; ms: number }>('measure')
-    tell({ type: 'measured', value: await measure(figure, ms) })
-  }
+  for (;;) tell({ type: 'measured', value: await measure(await told<Request>('measure')) })
 }
 
 function heapBytes(): number {
