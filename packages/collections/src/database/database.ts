@@ -86,7 +86,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#housekeeper = new Housekeeper(replica, machine.time, machine.state.agenda)
     driveGate(replica)
     group.office.onQuestion = (question) => answerQuestion(replica, this.#hosting, question)
-    this.#warnOfNamesake = namesakeWarner(groups, options)
+    this.#warnOfNamesake = namesakeWarner(groups, replica, options)
     this.#hosting = new Hosting(endpoint, replica, this.#guards)
     this.#transactions = new DatabaseTransactions(replica, this.#housekeeper)
   }
