@@ -63,7 +63,11 @@ export class Hosting {
   }
 
   attach(slot: Slot, parts: HandleParts): Hosted {
-    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), this.#measured.opened)
+    const { opened, onDuty } = this.#measured
+    const running = this.#hosted.get(slot)
+    // A replica that runs for its duties may have got no metrics.
+    if (running?.handles === 0 && !onDuty.has(slot) && !opened.has(slot) && opened.size < MAX_MEASURED) this.#end(running)
+    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), opened)
     if (hosted.handles++ > 0) return hosted
     hosted.parts = parts
     slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
@@ -123,7 +127,12 @@ export class Hosting {
     const hosted = this.#hosted.get(slot)
     if ((hosted?.handles ?? 0) > 0) return hosted
     if (hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue, this.#measured.onDuty)
-    if (hosted === undefined) return undefined
+    if (hosted !== undefined) this.#end(hosted)
+    return undefined
+  }
+
+  #end(hosted: Hosted): void {
+    const { slot } = hosted.replica
     const others = this.#namesakes.get(slot.identity)?.filter((other) => other !== slot) ?? []
     if (others.length > 0) this.#namesakes.set(slot.identity, others)
     else this.#namesakes.delete(slot.identity)
@@ -131,12 +140,12 @@ export class Hosting {
     for (const measured of Object.values(this.#measured)) measured.delete(slot)
     void hosted.replica.close()
     for (const other of others) this.#hosted.get(other)?.replica.wake() // the closed replica has reset their shared series
-    return undefined
   }
 }
 
+/** A failed job is a duty, so that the leader's count of failures stays visible after the last worker has gone. */
 function hasDuties({ kind, machine }: Slot): boolean {
   if (kind !== 'work-queue') return false
   const { index, workers } = (machine.state as WorkQueueState<unknown, unknown>).queue
-  return index.schedules.size + index.lost.size + workers.byId.size > 0
+  return index.schedules.size + index.lost.size + workers.byId.size + index.count('failed') > 0
 }
