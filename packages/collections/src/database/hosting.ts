@@ -63,10 +63,10 @@ export class Hosting {
   }
 
   attach(slot: Slot, parts: HandleParts): Hosted {
-    const { opened, onDuty } = this.#measured
+    const { opened } = this.#measured
     const running = this.#hosted.get(slot)
     // A replica that runs for its duties may have got no metrics.
-    if (running?.handles === 0 && !onDuty.has(slot) && !opened.has(slot) && opened.size < MAX_MEASURED) this.#end(running)
+    if (running?.handles === 0 && !this.#isMeasured(slot) && (opened.size < MAX_MEASURED || this.#spareOf(opened))) this.#end(running)
     const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), opened)
     if (hosted.handles++ > 0) return hosted
     hosted.parts = parts
@@ -95,7 +95,25 @@ export class Hosting {
     return hosted
   }
 
+  #isMeasured(slot: Slot): boolean {
+    return this.#measured.opened.has(slot) || this.#measured.onDuty.has(slot)
+  }
+
+  /** Returns a replica that no longer has the handles or the duties for which it got its metrics. */
+  #spareOf(measured: Set<Slot>): Hosted | undefined {
+    for (const slot of measured) {
+      const hosted = this.#hosted.get(slot)
+      if (hosted?.handles === 0 && (measured === this.#measured.opened || !hasDuties(slot))) return hosted
+    }
+    return undefined
+  }
+
   #metricsFor(slot: Slot, measured: Set<Slot>): Metrics {
+    const spare = measured.size < MAX_MEASURED ? undefined : this.#spareOf(measured)
+    if (spare !== undefined) {
+      this.#end(spare)
+      if (hasDuties(spare.replica.slot)) this.#host(spare.replica.slot, driveQueue, this.#measured.onDuty)
+    }
     if (measured.size < MAX_MEASURED) measured.add(slot)
     else if (!this.#hasWarned) {
       this.#hasWarned = true
@@ -126,7 +144,10 @@ export class Hosting {
   #review(slot: Slot): Hosted | undefined {
     const hosted = this.#hosted.get(slot)
     if ((hosted?.handles ?? 0) > 0) return hosted
-    if (hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue, this.#measured.onDuty)
+    const { onDuty } = this.#measured
+    // The count of failures stays visible after the last worker has gone, for as long as no other queue needs the series.
+    const showsFailures = hasFailedJobs(slot) && (hosted === undefined ? onDuty.size < MAX_MEASURED : this.#isMeasured(slot))
+    if (showsFailures || hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue, onDuty)
     if (hosted !== undefined) this.#end(hosted)
     return undefined
   }
@@ -143,9 +164,15 @@ export class Hosting {
   }
 }
 
-/** A failed job is a duty, so that the leader's count of failures stays visible after the last worker has gone. */
-function hasDuties({ kind, machine }: Slot): boolean {
-  if (kind !== 'work-queue') return false
-  const { index, workers } = (machine.state as WorkQueueState<unknown, unknown>).queue
-  return index.schedules.size + index.lost.size + workers.byId.size + index.count('failed') > 0
+function queueOf({ kind, machine }: Slot): WorkQueueState<unknown, unknown>['queue'] | undefined {
+  return kind === 'work-queue' ? (machine.state as WorkQueueState<unknown, unknown>).queue : undefined
+}
+
+function hasDuties(slot: Slot): boolean {
+  const queue = queueOf(slot)
+  return queue !== undefined && queue.index.schedules.size + queue.index.lost.size + queue.workers.byId.size > 0
+}
+
+function hasFailedJobs(slot: Slot): boolean {
+  return (queueOf(slot)?.index.count('failed') ?? 0) > 0
 }

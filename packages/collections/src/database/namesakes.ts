@@ -50,8 +50,8 @@ export function namesakeWarner(
     const opened = { name, version, kind, capacity, publicName }
     known.add(identity)
     unwarned.add(opened)
-    // The database may never come online if the peers still use standalone collections.
+    // The database may never come online if the peers still use standalone collections, and a peer may have just connected.
     if (database.isOnline) check(opened)
-    else checkSoon()
+    checkSoon()
   }
 }

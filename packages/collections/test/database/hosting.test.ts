@@ -18,6 +18,18 @@ it(
 )
 
 it(
+  'a node warns of a standalone namesake that appears on a peer just after it has opened the collection',
+  inWorld(async (world) => {
+    const [db, peer] = [await world.database(), await world.node()]
+    await world.sleep(10_000)
+    db.writer(Orders)
+    peer.collections.writer(Orders)
+    await world.sleep(10_000)
+    expect(world.warnings).toEqual([namesake])
+  }),
+)
+
+it(
   'a node warns of a standalone namesake although its first handle closes at once',
   inWorld(async (world) => {
     await (await world.node()).collections.writer(Orders).when.online()
@@ -51,5 +63,35 @@ it(
     expect([text().includes('name="q99"'), text().includes('name="q100"')]).toEqual([true, false])
     a.writer(defineWorkQueue('q100'))
     expect(text()).toContain('name="q100"')
+  }),
+)
+
+it(
+  'closed queues with failed jobs give their metrics to an open collection and to a queue with a worker',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    for (let i = 0; i < 100; i++) {
+      await using jobs = b.writer(defineWorkQueue(`q${i}`, {}, { attempts: 1 }))
+      await using _ = jobs.work(() => Promise.reject(new Error('no')))
+      await expect(jobs.result((await jobs.add(1)).id)).rejects.toThrow('no')
+    }
+    b.writer(defineWorkQueue('live')).work(() => {})
+    await world.sleep(1_000)
+    for (const db of [a, b]) expect(world.nodeOf(db).endpoint.metrics.text()).toContain('name="live"')
+  }),
+)
+
+it(
+  'a closed queue that gives its metrics to an open collection keeps running its schedule',
+  inWorld(async (world) => {
+    const db = await world.database()
+    for (let i = 0; i < 100; i++) {
+      await using jobs = db.writer(defineWorkQueue(`q${i}`))
+      await jobs.schedule('minutely', { cron: '* * * * *' }, i)
+    }
+    db.writer(Orders)
+    expect(world.nodeOf(db).endpoint.metrics.text()).toContain('name="orders"')
+    await world.sleep(61_000)
+    expect(db.list().filter(({ entries }) => entries > 0)).toHaveLength(100)
   }),
 )
