@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
 import { stubContext } from './context.ts'
 
-test('a call that has timed out holds the window of a database for a while, and the retry is marked after that', async () => {
+/** Returns the pending calls of a database's member with a leader. `sent` has the last id and the `again` of each message. */
+function member() {
   let now = 0
   const sent = []
   const env = {
@@ -12,19 +13,62 @@ test('a call that has timed out holds the window of a database for a while, and 
     settings: { forwardTimeout: 1_000 },
   }
   const state = { term: 1, applied: 1, commit: 1, log: { termAt: () => 1, lastIndex: 1 } }
-  const runner = { propose: (proposals) => sent.push([proposals.at(-1).id, proposals[0].again]) }
-  const calls = new PendingProposals(stubContext(env, { state, incarnation: { runner }, newId: () => 'me', gate: { level: Infinity } }))
-  const method = { kind: 'execute', failureOf: ({ code }) => code }
-  const write = () => calls.call(method, [null], [new Uint8Array(1_500_000)], { timeout: 100 }).catch(({ code }) => code)
+  let session
+  const propose = (proposals) => {
+    session = proposals.at(-1).data.session
+    sent.push([proposals.at(-1).id, proposals[0].again])
+  }
+  const calls = new PendingProposals(
+    stubContext(env, { state, incarnation: { runner: { propose } }, newId: () => 'me', gate: { level: Infinity } }),
+  )
+  const method = { kind: 'execute', failureOf: ({ code }) => code, resultOf: () => {} }
   calls.leaderChanged(true)
+  return {
+    calls,
+    sent,
+    pass: (ms) => (now += ms),
+    write: (size, timeout) => calls.call(method, [null], [new Uint8Array(size)], { timeout }).catch(({ code }) => code),
+    apply: (number) => calls.applied(session, number, { index: number, replies: [null] }),
+  }
+}
+
+test('a call that has timed out holds the window of a database for a while, and the retry is marked after that', async () => {
+  const { calls, sent, pass, write } = member()
   for (const code of ['ERR_UNKNOWN', 'ERR_OFFLINE']) {
-    const call = write()
+    const call = write(1_500_000, 100)
     calls.markRetry()
-    now += 200
+    pass(200)
     calls.tick()
     expect(await call).toBe(code)
   }
-  now += 3_000
-  void write()
+  pass(3_000)
+  void write(1_500_000, 100)
   expect(sent.slice(1)).toEqual([[3, true]])
+})
+
+test('retries of appended calls back off until a call commits in time', () => {
+  const { calls, sent, pass, write, apply } = member()
+  const append = (number) => {
+    void write(1, 600_000)
+    calls.accepted(number, number)
+  }
+  const secondsToRetry = () => {
+    let seconds = 0
+    for (const { length } = sent; sent.length === length && seconds < 60; seconds++) {
+      pass(1_000)
+      calls.tick()
+    }
+    return seconds
+  }
+  append(1)
+  expect(Array.from({ length: 6 }, secondsToRetry)).toEqual([1, 2, 4, 8, 16, 16])
+  apply(1)
+  append(2)
+  expect(secondsToRetry()).toBe(16)
+  apply(2)
+  pass(1)
+  append(3)
+  apply(3)
+  append(4)
+  expect(secondsToRetry()).toBe(1)
 })
