@@ -9,7 +9,7 @@ import { listenToNotes, sendNote, type TimeNote } from './time-notes.ts'
 export const MAX_LOCK_LEASE_MS = 20_000
 /** Time without a quorum after which a lineage waits again, ms. It is a little less than the wait of another lineage. */
 const ABSENCE_MS = 17_000
-/** That time is at least so many heartbeat intervals, because a beat may be acknowledged only with the next one. */
+/** The limit is at least this many heartbeat intervals, because a beat may be acknowledged only with the next one. */
 const ABSENCE_BEATS = 3
 /** Time without a quorum that makes a running wait start again, ms. An ordinary election takes less. */
 const INTERRUPTION_MS = 3_000

@@ -207,7 +207,7 @@ export class LockRequests {
     const holders = machine.state.table.holdersOf(name).length
     const whileOnline = machine.state.gate.isOpen
       ? `it has ${holders} ${holders === 1 ? 'holder' : 'holders'}`
-      : 'the collection grants nothing until the leases of any other Raft log (lineage) have run out, which takes up to 20 s without an outage or a stall'
+      : 'the collection grants nothing until the leases of any other Raft log (lineage) have run out, which takes up to 20 s without an outage or a stall; try again, or raise the timeout'
     const message = `the lock ${name} of ${this.#replica.name} was not granted within ${timeout} ms: ${missing ?? whileOnline}`
     return new MosaikError(mayWait || missing === undefined ? 'ERR_TIMEOUT' : 'ERR_OFFLINE', message)
   }

@@ -30,7 +30,7 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   const { configuration } = s.log
   if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`
   if (s.leader !== undefined && s.ended !== undefined)
-    return `this Raft log (lineage) has ended in a merge, and this member has not received the state of lineage ${shortId(s.ended.to)} yet`
+    return `this Raft log (lineage) has ended in a merge, and this member has not received the state of lineage ${shortId(s.ended.to)} yet; if this lasts, check that it reaches the members of that lineage`
   if (s.leader === s.options.me.peerId) return `this node is the leader, but has not heard from ${needed(s)}: ${reach(s)}`
   if (s.leader !== undefined) return `the leader ${s.leader} has not answered`
   const since = `no leader for ${seconds(leaderless)}`
