@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { format } from 'node:util'
 import { silentLogger } from '@mosaik/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createNetwork, defineCell, defineMap, generateSecretKey, groupKey, healthHandler, memoryLog, peerIdOf } from '../src/index.ts'
@@ -44,6 +45,23 @@ describe('a data directory', () => {
     expect(network.local.id).toBe(first.network.local.id)
     expect([second.total(), ...second.maps.map((map) => map.get('k')), second.cache.read()]).toEqual([7, 0, 1, undefined])
     expect(statSync(join(dataDir, 'secret-key')).mode & 0o777).toBe(0o600)
+  })
+
+  it('is named in a warning if it has a standalone namesake of a collection in a database', async () => {
+    using dataDir = temporary()
+    const Stock = defineMap('stock')
+    const warned = Promise.withResolvers()
+    const logger = { debug() {}, info() {}, error() {}, warn: (...args) => warned.resolve(format(...args)) }
+    const start = () => createNetwork('data', { listen: [], dataDir: dataDir.path, logger })
+    {
+      await using earlier = await start()
+      await earlier.collections.writer(Stock).insert('tea', 1)
+    }
+    const [directory] = readdirSync(join(dataDir.path, 'groups'))
+    await using network = await start()
+    await network.database('shop').ready()
+    network.database('shop').writer(Stock)
+    expect(await warned.promise).toMatch(new RegExp(`stock: .*backup of the earlier release.*groups/${directory}$`, 's'))
   })
 
   it('is refused while another node has it, and is released by a start that fails', async () => {

@@ -428,8 +428,8 @@ export interface Groups extends AsyncDisposable {
   readonly endpoint: Endpoint
   /** The `quorum` of groups that are joined without one. */
   readonly quorum?: number
-  /** @internal Tells whether a peer has a group with this key open, or this node's data directory has the group's store. */
-  traceOf?(group: GroupIdParts): 'peer' | 'disk' | undefined
+  /** @internal Returns 'peer' if a peer has a group with this key open, or the group's id if this node's data directory has its store. */
+  traceOf?(group: GroupIdParts): 'peer' | GroupId | undefined
   /**
    * Joins a group, and returns a handle at once. Throws `ERR_INVALID_OPTION`, `ERR_MACHINE_MISMATCH` and `ERR_CLOSED`.
    * The handle reports all later errors.

@@ -19,6 +19,8 @@ export function namesakeWarner(
   database: DatabaseReplica,
   { secret, consensus, sync, requireTicket }: DatabaseOptions,
 ): (replica: HostedReplica) => void {
+  // A command's copy of a database has no groups, and nobody closes it, so a timer would delay the exit.
+  if (groups.traceOf === undefined) return () => {}
   const { clock, logger, signal } = database
   const known = new Set<string>()
   const unwarned = new Set<Opened>()
@@ -31,10 +33,15 @@ export function namesakeWarner(
       groups.traceOf?.(plain) ??
       groups.traceOf?.({ ...plain, key: groupKeyOf(id, secret), consensus, sync, validators: [requireTicket ?? []].flat() })
     if (trace === undefined || !unwarned.delete(opened)) return
+    if (trace === 'peer')
+      return logger.warn(
+        'collection %s: it is opened in a database, but a peer has a standalone collection of that name, which shares no data and no locks with it; move the data with `mosaik backup` and `mosaik restore --database`',
+        publicName,
+      )
     logger.warn(
-      'collection %s: it is opened in a database, but %s a standalone collection of that name, which shares no data and no locks with it; move the data with `mosaik backup` and `mosaik restore --database`',
+      "collection %s: it is opened in a database, but this node's data directory has a standalone collection of that name, which a backup saves only while a program has it open; move the data with `mosaik restore --database` from a backup of the earlier release, and remove the directory once you no longer need to roll back\ndirectory: groups/%s",
       publicName,
-      trace === 'peer' ? 'a peer has' : "this node's data directory has",
+      trace,
     )
   }
   let lastDue = 0
