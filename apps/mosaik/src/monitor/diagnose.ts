@@ -122,15 +122,19 @@ function options(overview: Overview): readonly Finding[] {
     ({ id }) => id,
   )
   const findings = Array.from(split.values(), (variants): Finding => {
-    const items = variants.map(
-      ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${formatList(replicas.map(({ name }) => name))}`,
-    )
+    const items = variants.map(({ definition: { options: given, hasSecret, validators }, replicas }) => {
+      const guards = [hasSecret && 'a secret', validators > 0 && plural(validators, 'ticket validator')].filter(Boolean).join(' and ')
+      return `${JSON.stringify(given)}${guards && ` with ${guards}`} on ${formatList(replicas.map(({ name }) => name))}`
+    })
     const text = `${variants[0]?.name ?? 'a collection'} is defined in ${variants.length} ways: ${items.join('; ')}`
     return {
       check: 'options',
       verdict: 'problem',
       text,
-      help: 'give all programs the same options: programs with different options never share the collection',
+      help:
+        variants[0]?.kind === 'database'
+          ? 'give all programs the same `secret` and `requireTicket`: programs that differ in them never share the database'
+          : 'give all programs the same options: programs with different options never share the collection',
     }
   })
   for (const { misfits, ...collection } of own) {

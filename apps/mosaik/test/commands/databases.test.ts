@@ -66,6 +66,16 @@ it.each([true, false])('doctor finds a definition that does not fit its database
   }),
 )
 
+it('doctor says that two databases of one name differ in their secret', () =>
+  simulate(async ({ node, mosaik }) => {
+    await Promise.all([(await node('ann')).database('shop', { secret: 'sesame' }).ready(), (await node('bob')).database('shop').ready()])
+    const findings = []
+    await expect(mosaik('doctor', { onValue: (each) => void findings.push(each) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
+    expect(findings).toContainEqual(
+      expect.objectContaining({ text: expect.stringContaining('with a secret on ann'), help: expect.stringContaining('same `secret`') }),
+    )
+  }))
+
 it('many commands that start at once all find the service', async () => {
   await using world = simWorld({ seed: 1, lan: true })
   const { node, mosaik } = createScene((name, discovery) => world.node(name, { discovery }))
