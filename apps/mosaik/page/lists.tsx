@@ -5,7 +5,7 @@ import type { PageFunction, PageNode, PageState, PageStream } from '../src/ui/ty
 import { formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
 import { List } from './list.tsx'
 import type { ListColumn } from './list.tsx'
-import { displayName, Failures, HEALTH, Pips, Spark, StatusLabel } from './parts.tsx'
+import { displayName, Failures, HEALTH, Pips, Spark, StatusLabel, versionedName } from './parts.tsx'
 import type { Selection } from './route.ts'
 import { USAGE_COLUMNS } from './usage.tsx'
 
@@ -20,6 +20,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
   const { groups, streams, functions, collections, databases, nodes, now } = page
   const names = new Map(nodes.map(({ peerId, name }) => [peerId, name]))
   const fits = (...texts: readonly (string | undefined)[]): boolean => texts.some((text) => text?.toLowerCase().includes(search))
+  const ifEmpty = (text: string): string => (search === '' ? text : 'None on this page matches the search.')
   return (
     <>
       {databases.length > 0 && (
@@ -30,7 +31,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
           columns={DATABASE_COLUMNS}
           idOf={({ group }) => group}
           selection={selection}
-          empty="No database has this name."
+          empty={ifEmpty('No node has a database open.')}
         />
       )}
       <List
@@ -40,7 +41,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         columns={COLLECTION_COLUMNS}
         idOf={referenceOf}
         selection={selection}
-        empty="No node has a collection open."
+        empty={ifEmpty('No node has a collection open.')}
         omitted={page.omitted.collections}
       />
       <List
@@ -50,7 +51,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         columns={groupColumns(names)}
         idOf={({ id }) => id}
         selection={selection}
-        empty="No node is in a group."
+        empty={ifEmpty('No node is in a group.')}
       />
       <List
         title="Streams"
@@ -59,7 +60,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         columns={streamColumns(new Set(nodes.filter(({ status }) => status === 'unreachable').map(({ peerId }) => peerId)))}
         idOf={({ id }) => id}
         selection={selection}
-        empty="No node offers a stream."
+        empty={ifEmpty('No node offers a stream.')}
       />
       <List
         title="Functions"
@@ -68,7 +69,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         columns={FUNCTION_COLUMNS}
         idOf={({ id }) => id}
         selection={selection}
-        empty="No node serves or calls a function."
+        empty={ifEmpty('No node serves or calls a function.')}
         omitted={page.omitted.functions}
       />
       <List
@@ -78,7 +79,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         columns={nodeColumns(now)}
         idOf={({ peerId }) => peerId}
         selection={selection}
-        empty="No nodes."
+        empty={ifEmpty('No nodes.')}
       />
     </>
   )
@@ -152,7 +153,7 @@ const DATABASE_COLUMNS: readonly ListColumn<CollectionState>[] = [
 ]
 
 const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
-  { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + displayName(each) },
+  { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + versionedName(each) },
   { title: 'Kind', isExtra: true, cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
   ...USAGE_COLUMNS,

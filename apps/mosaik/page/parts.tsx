@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact'
-import type { GroupState } from '../src/monitor/index.ts'
+import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import { formatCount } from '../src/terminal/units.ts'
 import { hrefOf } from './route.ts'
 import type { SelectionKind } from './route.ts'
@@ -25,6 +25,12 @@ export function StatusLabel({ tone, children }: { readonly tone: Tone; readonly 
 /** Returns the name, or a prefix of the id if the nodes withhold the name. */
 export function displayName({ name, id }: { readonly name: string | undefined; readonly id: string }): string {
   return name ?? `${id.slice(0, 10)}…`
+}
+
+/** Returns a collection's name with the `version` of its definition, which tells it from its namesakes. */
+export function versionedName(collection: CollectionState): string {
+  const { version } = collection.definition.options
+  return displayName(collection) + (version === undefined ? '' : ` (version ${version})`)
 }
 
 export function DetailsLink({

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { activityOf, displacedLines, queueFacts, referenceOf } from '../../src/monitor/collections.ts'
+import { activityOf, displacedLines, queueFacts, referenceOf, shapeOf } from '../../src/monitor/collections.ts'
 import type { CollectionState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
-import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { DetailsLink, displayName, HEALTH, StatusLabel, versionedName } from '../parts.tsx'
 import { usageFacts } from '../usage.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 import { CursorTable, LockTable } from './coordination.tsx'
@@ -25,7 +25,7 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
   const { group, kind, size, replicas, strangers, displaced, details: { topic } = {} } = collection
   const health = HEALTH[page.groups.find(({ id }) => id === group)?.health ?? 'unknown']
   return (
-    <Sheet kind={kind} title={displayName(collection)} state={<StatusLabel tone={health.tone}>{health.text}</StatusLabel>}>
+    <Sheet kind={kind} title={versionedName(collection)} state={<StatusLabel tone={health.tone}>{health.text}</StatusLabel>}>
       <FactList
         facts={{
           Database: collection.database && displayName(collection.database),
@@ -56,7 +56,7 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
           Beware: strangers.length === 0 ? undefined : 'another collection has this name but different options: the two share no data',
         }}
       />
-      <Contents collection={collection} page={page} />
+      <Contents key={shapeOf(collection)} collection={collection} page={page} />
     </Sheet>
   )
 }

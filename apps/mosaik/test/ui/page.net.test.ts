@@ -1,4 +1,4 @@
-import { createNetwork, defineFunction, defineMap, randomId } from '@mosaik/node'
+import { createNetwork, defineFunction, defineMap, defineVec, randomId } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -224,6 +224,21 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     expect([mails.isPaused, mails.counts.waiting]).toEqual([true, 2])
     for (const button of ['Yes, remove', 'Resume']) await click(button)
     await expect.poll(() => [mails.isPaused, Array.from(mails.jobs(), ({ id }) => id)], EVENTUALLY).toEqual([false, ['sent']])
+  })
+
+  it('tells the versions of a collection apart, and follows one that is created again as another kind', async () => {
+    const db = nodes[0]!.database('shop', { consensus: 'fast' })
+    for (const version of [undefined, 2]) {
+      await using items = db.writer(defineMap('items', {}, { version }))
+      await items.insert(`key ${version}`, 1)
+    }
+    await open('collection', 'shop / items (version 2)')
+    await row('key 2').waitFor()
+    const Items = defineVec('items', undefined, { version: 2 })
+    await Promise.all([db.drop(Items), db.writer(Items).pushBack('pushed')])
+    await row('pushed').waitFor()
+    await page.getByRole('searchbox').first().fill('absent')
+    await page.locator('#collections', { hasText: 'matches the search' }).waitFor()
   })
 
   it('has logged no unexpected browser errors', () => {
