@@ -106,7 +106,8 @@ export class MemoryBudget {
     const [largest] = [...this.#holders].reduce((a, b) => (b[1][part] > a[1][part] ? b : a))
     const limit = part === 'heap' ? 'their share of the heap' : 'memoryLimit'
     const taken = `this node's collections take ${mib(this.#used[part])}, and ${limit} is ${mib(this.#limits[part])}`
-    return `${taken}; remove data (${largest.publicName} has the most), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
+    const which = 'isDatabase' in largest.machine ? ', and its list() gives the size of each collection' : ''
+    return `${taken}; remove data (${largest.publicName} has the most${which}), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
   }
 }
 
