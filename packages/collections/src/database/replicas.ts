@@ -55,6 +55,9 @@ export class HostedReplica extends CollectionReplica<unknown> {
     this.#wakeups = wakeups
   }
 
+  override get isDroppable(): boolean {
+    return true
+  }
   override get exists(): boolean {
     return this.slot.exists
   }

@@ -147,6 +147,10 @@ export abstract class CollectionReplica<State> {
     return this.machine.state
   }
 
+  get isDroppable(): boolean {
+    return false
+  }
+
   /** False while a database lacks the collection. */
   get exists(): boolean {
     return true

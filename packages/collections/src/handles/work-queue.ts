@@ -194,7 +194,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       timeout: check.duration('timeout', timeout, { min: 1, default: undefined }),
       onFailure: check.callback('onFailure', onFailure as WorkOptions<unknown>['onFailure']),
       retention: this.#settings.retention,
-      registering: () => this.beforeWrite(),
+      registering: () => this.#limits?.beforeWork(),
       ended: () => void this.#workers.delete(worker),
     })
     this.#workers.add(worker)

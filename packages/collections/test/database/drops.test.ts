@@ -88,6 +88,20 @@ it.each(['ends', 'continues'])('a queue keeps its limits if the side that %s has
 )
 
 it(
+  'a worker that starts before its node has seen a drop keeps to the limits of its queue',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    const jobs = b.writer(Jobs)
+    await world.sleep(1_000)
+    const dropped = a.drop(Jobs)
+    const added = [jobs.add(1), jobs.add(2)]
+    jobs.work(() => world.sleep(5_000), { concurrency: 5 })
+    await Promise.all([dropped, ...added, world.sleep(1_000)])
+    expect(jobs.counts).toMatchObject({ active: 1, waiting: 1 })
+  }),
+)
+
+it(
   'a handle does not restore a limit that another definition has lifted',
   inWorld(async (world) => {
     const db = await world.database()

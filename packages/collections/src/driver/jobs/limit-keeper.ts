@@ -25,6 +25,13 @@ export class QueueLimitKeeper {
     if (!this.#isSending && this.#controls.some(({ control }) => controls[control] === undefined)) void this.#send('complement')
   }
 
+  /** Sends the limits just ahead of a worker's registration, which may follow a drop that this replica has not seen. */
+  beforeWork(): void {
+    const replica = this.#replica
+    // If the command fails, so does the registration, which is then repeated.
+    if (replica.isDroppable) replica.execute('complement', [this.#controls, wallTime(replica.clock)]).catch(() => {})
+  }
+
   /** Only a write creates a dropped queue again. */
   #review(): void {
     if (this.#replica.exists && this.#replica.isOnline) this.beforeWrite()

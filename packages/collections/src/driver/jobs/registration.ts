@@ -21,6 +21,7 @@ export class Registration {
   readonly lease: Lease
   readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
   readonly #retention: GivenRetention | null
+  readonly #registering: () => void
   #reports: AttemptReport[] = []
   /** The stacks of the failures in `#reports`. */
   #stacks: string[] = []
@@ -31,11 +32,17 @@ export class Registration {
   #hasWarnedOfLimit = false
   #isStopping = false
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null) {
+  constructor(
+    replica: CollectionReplica<WorkQueueState<unknown, unknown>>,
+    lease: Lease,
+    retention: GivenRetention | null,
+    registering: () => void,
+  ) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.lease = lease
     this.replica = replica
     this.#retention = retention
+    this.#registering = registering
   }
 
   /** Registers the worker's places, unless the queue has them. The leader withdraws them while it cannot reach this node. */
@@ -125,8 +132,11 @@ export class Registration {
   async #send(method: string, args: readonly unknown[]): Promise<unknown> {
     const replica = this.replica
     try {
-      const send = async (): Promise<unknown> =>
-        method === 'work' && this.#isStopping ? undefined : (await replica.execute(method, args)).result
+      const send = async (): Promise<unknown> => {
+        if (method === 'work' && this.#isStopping) return undefined
+        if (method === 'work') this.#registering()
+        return (await replica.execute(method, args)).result
+      }
       return await replica.retry(send, this.lease.signal)
     } catch (error) {
       this.#onFailed(method, error)

@@ -117,10 +117,9 @@ export class JobWorker implements WorkLoop {
   #register(): void {
     const { replica, leases, retention } = this.#init
     try {
-      this.#init.registering()
       const lease = leases.take()
       const { signal } = lease
-      this.#registration = new Registration(replica, lease, retention)
+      this.#registration = new Registration(replica, lease, retention, this.#init.registering)
       // `{ signal }` removes the listener when the worker ends, since the lease may serve other workers for long.
       signal.addEventListener('abort', () => this.#onLeaseEnded(signal.reason as Error), { once: true, signal: this.#ending.signal })
       lease.ready().then(
