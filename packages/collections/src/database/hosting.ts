@@ -63,11 +63,7 @@ export class Hosting {
   }
 
   attach(slot: Slot, parts: HandleParts): Hosted {
-    const { opened } = this.#measured
-    const running = this.#hosted.get(slot)
-    // A replica that runs for its duties may have got no metrics.
-    if (running?.handles === 0 && !this.#isMeasured(slot) && (opened.size < MAX_MEASURED || this.#spareOf(opened))) this.#end(running)
-    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), opened)
+    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), this.#measured.opened)
     if (hosted.handles++ > 0) return hosted
     hosted.parts = parts
     slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
@@ -85,7 +81,8 @@ export class Hosting {
     const { name, kind, machine } = slot
     const id = storeIdOf(name, slot.version)
     const publicName = options.secret === undefined ? name : shortId(id)
-    const subject = { id, name, publicName, kind, options, machine, metrics: this.#metricsFor(slot, measured) }
+    const metrics = this.#admit(slot, measured) ? this.#endpoint.metrics : UNMEASURED
+    const subject = { id, name, publicName, kind, options, machine, metrics }
     const replica = new HostedReplica(replicaInit(this.#endpoint, database.membership, subject), database, slot)
     const hosted: Hosted = { replica, parts: undefined, handles: 0 }
     this.#hosted.set(slot, hosted)
@@ -95,24 +92,11 @@ export class Hosting {
     return hosted
   }
 
-  #isMeasured(slot: Slot): boolean {
-    return this.#measured.opened.has(slot) || this.#measured.onDuty.has(slot)
-  }
-
-  /** Returns a replica that no longer has the handles or the duties for which it got its metrics. */
-  #spareOf(measured: Set<Slot>): Hosted | undefined {
-    for (const slot of measured) {
-      const hosted = this.#hosted.get(slot)
-      if (hosted?.handles === 0 && (measured === this.#measured.opened || !hasDuties(slot))) return hosted
-    }
-    return undefined
-  }
-
-  #metricsFor(slot: Slot, measured: Set<Slot>): Metrics {
-    const spare = measured.size < MAX_MEASURED ? undefined : this.#spareOf(measured)
-    if (spare !== undefined) {
-      this.#end(spare)
-      if (hasDuties(spare.replica.slot)) this.#host(spare.replica.slot, driveQueue, this.#measured.onDuty)
+  /** Adds a slot to `measured` if there is room. A queue that runs only to show its failed jobs makes room. */
+  #admit(slot: Slot, measured: Set<Slot>): boolean {
+    if (measured === this.#measured.onDuty && measured.size >= MAX_MEASURED) {
+      const spare = measured.values().find((other) => this.#hosted.get(other)?.handles === 0 && !hasDuties(other))
+      if (spare !== undefined) this.#end(this.#hosted.get(spare) as Hosted)
     }
     if (measured.size < MAX_MEASURED) measured.add(slot)
     else if (!this.#hasWarned) {
@@ -123,7 +107,7 @@ export class Hosting {
         MAX_MEASURED,
       )
     }
-    return measured.has(slot) ? this.#endpoint.metrics : UNMEASURED
+    return measured.has(slot)
   }
 
   #wake(): void {
@@ -140,16 +124,22 @@ export class Hosting {
     }
   }
 
-  /** Starts or ends the replica of a collection without handles. Returns the one that continues. */
+  /**
+   * Starts or ends the replica of a collection without handles. Returns the one that continues. A replica with duties is never
+   * replaced, not even to give it metrics, because its `VoterGuard` would forget which voters are blocked.
+   */
   #review(slot: Slot): Hosted | undefined {
     const hosted = this.#hosted.get(slot)
     if ((hosted?.handles ?? 0) > 0) return hosted
-    const { onDuty } = this.#measured
-    // The count of failures stays visible after the last worker has gone, for as long as no other queue needs the series.
-    const showsFailures = hasFailedJobs(slot) && (hosted === undefined ? onDuty.size < MAX_MEASURED : this.#isMeasured(slot))
-    if (showsFailures || hasDuties(slot)) return hosted ?? this.#host(slot, driveQueue, onDuty)
-    if (hosted !== undefined) this.#end(hosted)
-    return undefined
+    const { opened, onDuty } = this.#measured
+    const [isNeeded, hasFailures] = [hasDuties(slot), hasFailedJobs(slot)]
+    if (hosted !== undefined) {
+      if ((isNeeded || hasFailures) && opened.delete(slot) && !this.#admit(slot, onDuty)) hosted.replica.metrics.close()
+      if (isNeeded || (hasFailures && onDuty.has(slot))) return hosted
+      this.#end(hosted)
+    }
+    // The count of failures stays visible after the last worker has gone.
+    return isNeeded || (hasFailures && onDuty.size < MAX_MEASURED) ? this.#host(slot, driveQueue, onDuty) : undefined
   }
 
   #end(hosted: Hosted): void {

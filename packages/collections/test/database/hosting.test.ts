@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { defineMap, defineWorkQueue, openDatabase } from '../../src/index.ts'
 import { metric } from '../group/lock-world.ts'
-import { current, inWorld } from './kit.ts'
+import { inWorld } from './kit.ts'
 
 const Orders = defineMap('orders')
 const namesake = expect.stringMatching(/orders: .* a peer has a standalone/)
@@ -54,19 +54,6 @@ it(
 )
 
 it(
-  'an open queue has metrics although many others run for their schedules',
-  inWorld(async (world) => {
-    const [a, b] = await world.three()
-    for (let i = 0; i <= 100; i++) await b.writer(defineWorkQueue(`q${i}`)).schedule('daily', { every: '1d' }, i)
-    await current(a)
-    const text = () => world.nodeOf(a).endpoint.metrics.text()
-    expect([text().includes('name="q99"'), text().includes('name="q100"')]).toEqual([true, false])
-    a.writer(defineWorkQueue('q100'))
-    expect(text()).toContain('name="q100"')
-  }),
-)
-
-it(
   'closed queues with failed jobs give their metrics to an open collection and to a queue with a worker',
   inWorld(async (world) => {
     const [a, b] = await world.three()
@@ -82,16 +69,54 @@ it(
 )
 
 it(
-  'a closed queue that gives its metrics to an open collection keeps running its schedule',
+  'closed queues leave their metrics to open collections, and keep running their schedules',
   inWorld(async (world) => {
     const db = await world.database()
-    for (let i = 0; i < 100; i++) {
+    for (let i = 0; i < 200; i++) {
       await using jobs = db.writer(defineWorkQueue(`q${i}`))
       await jobs.schedule('minutely', { cron: '* * * * *' }, i)
     }
     db.writer(Orders)
-    expect(world.nodeOf(db).endpoint.metrics.text()).toContain('name="orders"')
+    const text = world.nodeOf(db).endpoint.metrics.text()
+    expect(['orders', 'q99', 'q100'].map((name) => text.includes(`name="${name}"`))).toEqual([true, true, false])
     await world.sleep(61_000)
-    expect(db.list().filter(({ entries }) => entries > 0)).toHaveLength(100)
+    expect(db.list().filter(({ entries }) => entries > 0)).toHaveLength(200)
+  }),
+)
+
+it(
+  'a closed queue keeps showing its failures when many other collections open',
+  inWorld(async (world) => {
+    const db = await world.database()
+    {
+      await using jobs = db.writer(defineWorkQueue('jobs', {}, { attempts: 1 }))
+      await using _ = jobs.work(() => Promise.reject(new Error('no')))
+      await expect(jobs.result((await jobs.add(1)).id)).rejects.toThrow('no')
+    }
+    for (let i = 0; i < 100; i++) db.writer(defineMap(`m${i}`))
+    expect(metric(world.nodeOf(db), 'jobs.failures')).toBe(1)
+  }),
+)
+
+it(
+  'a job that blocks a voter stays held back while handles open and close on the leader',
+  inWorld(async (world) => {
+    const [leader, ...followers] = await world.three({ consensus: {} })
+    const queues = Array.from({ length: 101 }, (_, i) => defineWorkQueue(`q${i}`))
+    for (const queue of queues.slice(0, -1)) await followers[0].writer(queue).schedule('daily', { every: '1d' }, 0)
+    let starts = 0
+    for (const db of followers)
+      db.writer(queues[100]).work(() => {
+        starts++
+        world.sim.pause(world.nodeOf(db).endpoint)
+        return world.sleep(120_000)
+      })
+    await world.sleep(1_000)
+    await followers[0].writer(queues[100]).add(1, { delay: '1s' })
+    await world.sleep(10_000)
+    await leader.reader(queues[100]).close()
+    for (let i = 0; i < 100; i++) leader.reader(defineMap(`m${i}`))
+    await world.sleep(30_000)
+    expect([starts, leader.isOnline]).toEqual([1, true])
   }),
 )
