@@ -9,13 +9,18 @@ import type { HandleParts } from '../open-handles.ts'
 import type { CollectionOptions } from '../types/index.ts'
 import type { Slot } from './machine/slots.ts'
 import { type DatabaseReplica, HostedReplica } from './replicas.ts'
+import { SwitchedMetrics } from './switched-metrics.ts'
 
-/** Number of a database's collections that have series of their own on one node. The database's series count all. */
+/** Number of a database's queues, and of its other collections, that have series on one node. The database's series count all. */
 const MAX_MEASURED = 100
+/** Why a queue's replica runs, by its need of series. */
+const [FAILED, ON_DUTY, OPEN] = [0, 1, 2]
 const UNMEASURED: Metrics = { ...noMetrics, beforeText: () => () => {} }
 
 export interface Hosted {
   readonly replica: HostedReplica
+  /** A queue's replica outlives its handles, and may not be replaced, since its `VoterGuard` would forget the blocked voters. */
+  readonly queueMetrics: SwitchedMetrics | undefined
   /** The definition of the first open handle. */
   parts: HandleParts | undefined
   handles: number
@@ -29,8 +34,8 @@ export class Hosting {
   readonly #hosted = new Map<Slot, Hosted>()
   /** The hosted slots by identity. The reads of one must fail when another is created. */
   readonly #namesakes = new Map<string, readonly Slot[]>()
-  /** The slots with metrics. Queues that are hosted only for their duties have a limit of their own. */
-  readonly #measured = { opened: new Set<Slot>(), onDuty: new Set<Slot>() }
+  readonly #measuredQueues = new Set<Hosted>()
+  readonly #measuredOthers = new Set<Slot>()
   #status: readonly unknown[] = []
   /** The database's last serial at the previous wakeup. */
   #serial = 0
@@ -63,8 +68,9 @@ export class Hosting {
   }
 
   attach(slot: Slot, parts: HandleParts): Hosted {
-    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts), this.#measured.opened)
+    const hosted = this.#hosted.get(slot) ?? this.#host(slot, parts.driver?.bind(parts))
     if (hosted.handles++ > 0) return hosted
+    this.#measure(hosted)
     hosted.parts = parts
     slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
     return hosted
@@ -75,16 +81,17 @@ export class Hosting {
     this.#review(hosted.replica.slot)
   }
 
-  #host(slot: Slot, drive: ((replica: never) => void) | undefined, measured: Set<Slot>): Hosted {
+  #host(slot: Slot, drive: ((replica: never) => void) | undefined): Hosted {
     const database = this.#database
     const options = this.#options
     const { name, kind, machine } = slot
     const id = storeIdOf(name, slot.version)
     const publicName = options.secret === undefined ? name : shortId(id)
-    const metrics = this.#admit(slot, measured) ? this.#endpoint.metrics : UNMEASURED
+    const queueMetrics = kind === 'work-queue' ? new SwitchedMetrics(this.#endpoint.metrics) : undefined
+    const metrics = queueMetrics ?? (this.#admit(slot, this.#measuredOthers) ? this.#endpoint.metrics : UNMEASURED)
     const subject = { id, name, publicName, kind, options, machine, metrics }
     const replica = new HostedReplica(replicaInit(this.#endpoint, database.membership, subject), database, slot)
-    const hosted: Hosted = { replica, parts: undefined, handles: 0 }
+    const hosted: Hosted = { replica, queueMetrics, parts: undefined, handles: 0 }
     this.#hosted.set(slot, hosted)
     this.#namesakes.set(slot.identity, [...(this.#namesakes.get(slot.identity) ?? []), slot])
     drive?.(replica as never)
@@ -92,22 +99,28 @@ export class Hosting {
     return hosted
   }
 
-  /** Adds a slot to `measured` if there is room. A queue that runs only to show its failed jobs makes room. */
-  #admit(slot: Slot, measured: Set<Slot>): boolean {
-    if (measured === this.#measured.onDuty && measured.size >= MAX_MEASURED) {
-      const spare = measured.values().find((other) => this.#hosted.get(other)?.handles === 0 && !hasDuties(other))
-      if (spare !== undefined) this.#end(this.#hosted.get(spare) as Hosted)
+  /** Gives a queue its series if there is room, or if another queue has less need of them. */
+  #measure(hosted: Hosted): void {
+    const measured = this.#measuredQueues
+    if (hosted.queueMetrics === undefined || measured.has(hosted) || hosted.replica.signal.aborted) return
+    for (let need = FAILED; need < needOf(hosted) && measured.size >= MAX_MEASURED; need++) {
+      const spare = measured.values().find((other) => needOf(other) <= need)
+      if (spare === undefined) continue
+      measured.delete(spare)
+      spare.queueMetrics?.close()
+      if (need === FAILED) this.#end(spare)
     }
-    if (measured.size < MAX_MEASURED) measured.add(slot)
+    if (this.#admit(hosted, measured)) hosted.queueMetrics.open()
+  }
+
+  #admit<T>(item: T, measured: Set<T>): boolean {
+    if (measured.size < MAX_MEASURED) measured.add(item)
     else if (!this.#hasWarned) {
       this.#hasWarned = true
-      this.#database.logger.info(
-        'database %s: only its first %d open collections have metrics of their own',
-        this.#database.publicName,
-        MAX_MEASURED,
-      )
+      const text = 'database %s: only %d of its queues and %d other collections have metrics of their own'
+      this.#database.logger.info(text, this.#database.publicName, MAX_MEASURED, MAX_MEASURED)
     }
-    return measured.has(slot)
+    return measured.has(item)
   }
 
   #wake(): void {
@@ -124,22 +137,20 @@ export class Hosting {
     }
   }
 
-  /**
-   * Starts or ends the replica of a collection without handles. Returns the one that continues. A replica with duties is never
-   * replaced, not even to give it metrics, because its `VoterGuard` would forget which voters are blocked.
-   */
+  /** Starts or ends the replica of a collection without handles. Returns the one that continues. */
   #review(slot: Slot): Hosted | undefined {
-    const hosted = this.#hosted.get(slot)
-    if ((hosted?.handles ?? 0) > 0) return hosted
-    const { opened, onDuty } = this.#measured
-    const [isNeeded, hasFailures] = [hasDuties(slot), hasFailedJobs(slot)]
-    if (hosted !== undefined) {
-      if ((isNeeded || hasFailures) && opened.delete(slot) && !this.#admit(slot, onDuty)) hosted.replica.metrics.close()
-      if (isNeeded || (hasFailures && onDuty.has(slot))) return hosted
-      this.#end(hosted)
+    let hosted = this.#hosted.get(slot)
+    if ((hosted?.handles ?? 0) === 0 && !hasDuties(slot)) {
+      // The count of failures stays visible after the last worker has gone.
+      const hasRoom = this.#measuredQueues.size < MAX_MEASURED || (hosted !== undefined && this.#measuredQueues.has(hosted))
+      if (!hasRoom || !hasFailedJobs(slot)) {
+        if (hosted !== undefined) this.#end(hosted)
+        return undefined
+      }
     }
-    // The count of failures stays visible after the last worker has gone.
-    return isNeeded || (hasFailures && onDuty.size < MAX_MEASURED) ? this.#host(slot, driveQueue, onDuty) : undefined
+    hosted ??= this.#host(slot, driveQueue)
+    this.#measure(hosted)
+    return hosted
   }
 
   #end(hosted: Hosted): void {
@@ -148,10 +159,15 @@ export class Hosting {
     if (others.length > 0) this.#namesakes.set(slot.identity, others)
     else this.#namesakes.delete(slot.identity)
     this.#hosted.delete(slot)
-    for (const measured of Object.values(this.#measured)) measured.delete(slot)
+    this.#measuredQueues.delete(hosted)
+    this.#measuredOthers.delete(slot)
     void hosted.replica.close()
     for (const other of others) this.#hosted.get(other)?.replica.wake() // the closed replica has reset their shared series
   }
+}
+
+function needOf({ handles, replica }: Hosted): number {
+  return handles > 0 ? OPEN : hasDuties(replica.slot) ? ON_DUTY : FAILED
 }
 
 function queueOf({ kind, machine }: Slot): WorkQueueState<unknown, unknown>['queue'] | undefined {

@@ -54,7 +54,7 @@ it(
 )
 
 it(
-  'closed queues with failed jobs give their metrics to an open collection and to a queue with a worker',
+  'closed queues with failed jobs give their metrics to a queue with a worker',
   inWorld(async (world) => {
     const [a, b] = await world.three()
     for (let i = 0; i < 100; i++) {
@@ -69,18 +69,37 @@ it(
 )
 
 it(
-  'closed queues leave their metrics to open collections, and keep running their schedules',
+  'a queue that runs without metrics gets them when it is opened, from one that keeps running its schedule',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    for (let i = 0; i <= 100; i++) await b.writer(defineWorkQueue(`q${i}`)).schedule('minutely', { cron: '* * * * *' }, i)
+    await world.sleep(61_000)
+    const { metrics } = world.nodeOf(a).endpoint
+    const measured = () => ['q0', 'q99', 'q100'].filter((name) => metrics.text().includes(`name="${name}"`))
+    expect(measured()).toEqual(['q0', 'q99'])
+    const last = a.writer(defineWorkQueue('q100', {}, { attempts: 1 }))
+    expect(measured()).toEqual(['q99', 'q100'])
+    const [store] = /store="\w+"(?=.*name="q100")|(?<=name="q100".*)store="\w+"/.exec(metrics.text())
+    const valueOf = (name) => metrics.text().split('\n').find((line) => line.includes(name) && line.includes(store))?.split(' ').at(-1) // prettier-ignore
+    expect([valueOf('jobs_size'), valueOf('state="waiting"')]).toEqual(['1', '1'])
+    last.work(() => Promise.reject(new Error('no')))
+    await world.wait(() => last.counts.failed === 1)
+    expect(valueOf('jobs_failures')).toBe('1')
+    const first = b.writer(defineWorkQueue('q0'))
+    await first.removeAll({ state: 'waiting' })
+    await world.wait(() => first.counts.waiting === 1)
+    await a.close()
+    expect(measured()).toEqual([])
+  }),
+)
+
+it(
+  'a queue has metrics although many other collections are open',
   inWorld(async (world) => {
     const db = await world.database()
-    for (let i = 0; i < 200; i++) {
-      await using jobs = db.writer(defineWorkQueue(`q${i}`))
-      await jobs.schedule('minutely', { cron: '* * * * *' }, i)
-    }
-    db.writer(Orders)
-    const text = world.nodeOf(db).endpoint.metrics.text()
-    expect(['orders', 'q99', 'q100'].map((name) => text.includes(`name="${name}"`))).toEqual([true, true, false])
-    await world.sleep(61_000)
-    expect(db.list().filter(({ entries }) => entries > 0)).toHaveLength(200)
+    for (let i = 0; i < 100; i++) db.writer(defineMap(`m${i}`))
+    db.writer(defineWorkQueue('jobs'))
+    expect(world.nodeOf(db).endpoint.metrics.text()).toContain('name="jobs"')
   }),
 )
 
