@@ -81,7 +81,7 @@ it(
     expect(measured()).toEqual(['q99', 'q100'])
     const [store] = /store="\w+"(?=.*name="q100")|(?<=name="q100".*)store="\w+"/.exec(metrics.text())
     const valueOf = (name) => metrics.text().split('\n').find((line) => line.includes(name) && line.includes(store))?.split(' ').at(-1) // prettier-ignore
-    expect([valueOf('jobs_size'), valueOf('state="waiting"')]).toEqual(['1', '1'])
+    expect(['info', 'jobs_size', 'state="waiting"'].map(valueOf)).toEqual(['1', '1', '1'])
     last.work(() => Promise.reject(new Error('no')))
     await world.wait(() => last.counts.failed === 1)
     expect(valueOf('jobs_failures')).toBe('1')
