@@ -14,7 +14,7 @@ import { SwitchedMetrics } from './switched-metrics.ts'
 /** Number of a database's queues, and of its other collections, that have series on one node. The database's series count all. */
 const MAX_MEASURED = 100
 /** Why a queue's replica runs, by its need of series. */
-const [FAILED, ON_DUTY, OPEN] = [0, 1, 2]
+const [FAILED, SCHEDULED, WORKED, OPEN] = [0, 1, 2, 3]
 const UNMEASURED: Metrics = { ...noMetrics, beforeText: () => () => {} }
 
 export interface Hosted {
@@ -103,12 +103,11 @@ export class Hosting {
   #measure(hosted: Hosted): void {
     const measured = this.#measuredQueues
     if (hosted.queueMetrics === undefined || measured.has(hosted) || hosted.replica.signal.aborted) return
-    for (let need = FAILED; need < needOf(hosted) && measured.size >= MAX_MEASURED; need++) {
-      const spare = measured.values().find((other) => needOf(other) <= need)
-      if (spare === undefined) continue
+    const spare = measured.size < MAX_MEASURED ? undefined : leastInNeed(measured, needOf(hosted))
+    if (spare !== undefined) {
       measured.delete(spare)
       spare.queueMetrics?.close()
-      if (need === FAILED) this.#end(spare)
+      if (needOf(spare) === FAILED) this.#end(spare)
     }
     if (this.#admit(hosted, measured)) hosted.queueMetrics.open()
   }
@@ -166,17 +165,35 @@ export class Hosting {
   }
 }
 
-function needOf({ handles, replica }: Hosted): number {
-  return handles > 0 ? OPEN : hasDuties(replica.slot) ? ON_DUTY : FAILED
+function needOf({ handles, replica: { slot } }: Hosted): number {
+  return handles > 0 ? OPEN : hasWorkers(slot) ? WORKED : hasDuties(slot) ? SCHEDULED : FAILED
+}
+
+/** Returns the queue with the least need below `limit`. Among equals it is the last, so that the others keep their series. */
+function leastInNeed(queues: Iterable<Hosted>, limit: number): Hosted | undefined {
+  let found: Hosted | undefined
+  let least = limit - 1
+  for (const queue of queues) {
+    const need = needOf(queue)
+    if (need > least) continue
+    found = queue
+    least = need
+  }
+  return found
 }
 
 function queueOf({ kind, machine }: Slot): WorkQueueState<unknown, unknown>['queue'] | undefined {
   return kind === 'work-queue' ? (machine.state as WorkQueueState<unknown, unknown>).queue : undefined
 }
 
-function hasDuties(slot: Slot): boolean {
+/** A lost worker counts until its jobs are cleared. */
+function hasWorkers(slot: Slot): boolean {
   const queue = queueOf(slot)
-  return queue !== undefined && queue.index.schedules.size + queue.index.lost.size + queue.workers.byId.size > 0
+  return queue !== undefined && queue.workers.byId.size + queue.index.lost.size > 0
+}
+
+function hasDuties(slot: Slot): boolean {
+  return hasWorkers(slot) || (queueOf(slot)?.index.schedules.size ?? 0) > 0
 }
 
 function hasFailedJobs(slot: Slot): boolean {

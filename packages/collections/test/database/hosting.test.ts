@@ -78,18 +78,30 @@ it(
     const measured = () => ['q0', 'q99', 'q100'].filter((name) => metrics.text().includes(`name="${name}"`))
     expect(measured()).toEqual(['q0', 'q99'])
     const last = a.writer(defineWorkQueue('q100', {}, { attempts: 1 }))
-    expect(measured()).toEqual(['q99', 'q100'])
+    expect(measured()).toEqual(['q0', 'q100'])
     const [store] = /store="\w+"(?=.*name="q100")|(?<=name="q100".*)store="\w+"/.exec(metrics.text())
     const valueOf = (name) => metrics.text().split('\n').find((line) => line.includes(name) && line.includes(store))?.split(' ').at(-1) // prettier-ignore
     expect(['info', 'jobs_size', 'state="waiting"'].map(valueOf)).toEqual(['1', '1', '1'])
     last.work(() => Promise.reject(new Error('no')))
     await world.wait(() => last.counts.failed === 1)
     expect(valueOf('jobs_failures')).toBe('1')
-    const first = b.writer(defineWorkQueue('q0'))
-    await first.removeAll({ state: 'waiting' })
-    await world.wait(() => first.counts.waiting === 1)
+    const unmeasured = b.writer(defineWorkQueue('q99'))
+    await unmeasured.removeAll({ state: 'waiting' })
+    await world.wait(() => unmeasured.counts.waiting === 1)
     await a.close()
     expect(measured()).toEqual([])
+  }),
+)
+
+it(
+  'a queue with a worker takes the metrics of one that only has a schedule',
+  inWorld(async (world) => {
+    const [a, b] = await world.three()
+    for (let i = 0; i < 100; i++) await b.writer(defineWorkQueue(`q${i}`)).schedule('daily', { every: '1d' }, i)
+    b.writer(defineWorkQueue('main')).work(() => {})
+    await world.sleep(1_000)
+    await a.reader(defineWorkQueue('q99')).close()
+    expect(world.nodeOf(a).endpoint.metrics.text()).toContain('name="main"')
   }),
 )
 
