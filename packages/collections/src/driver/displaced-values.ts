@@ -9,6 +9,10 @@ import type { CollectionOptions, Displaced } from '../types/index.ts'
 const MAX_SHOWN = 5
 const MAX_TEXT = 100
 const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
+const OF_COLLECTION =
+  'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; set `replicas` to prevent conflicting writes%s'
+const OF_DATABASE =
+  'database %s: a merge displaced %d values of collections that this node does not have open, or that the two sides created with different kinds: members that could not reach each other made conflicting writes, and these values lost. Only a handle that is open during a merge lists its values in changes(); set `replicas` to prevent conflicting writes%s'
 
 /**
  * A value that lost a conflict in a merge, formatted for display. Each field is cut to 100 characters.
@@ -56,9 +60,11 @@ export class DisplacedLog {
   readonly #logger: Logger
   readonly #name: string
   readonly #isProtected: boolean
+  readonly #warning: string
 
-  constructor(logger: Logger, publicName: string, { secret, requireTicket }: CollectionOptions) {
+  constructor(logger: Logger, publicName: string, { secret, requireTicket }: CollectionOptions, isDatabase: boolean) {
     this.#logger = logger
+    this.#warning = isDatabase ? OF_DATABASE : OF_COLLECTION
     this.#name = publicName
     this.#isProtected = secret !== undefined || [requireTicket ?? []].flat().length > 0
   }
@@ -73,7 +79,7 @@ export class DisplacedLog {
     // configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
-      'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; set `replicas` to prevent conflicting writes%s',
+      this.#warning,
       this.#name,
       displaced.length,
       keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,

@@ -269,6 +269,7 @@ it(
       { key: "[ 'kept', 'k' ]", kept: "'c'", value: "'a'" },
       { key: "'twice'", kept: "'map'", value: "'vec'" },
     ])
+    expect(world.warnings).toContainEqual(expect.stringMatching(/database shop: a merge displaced 2 values .* Only a handle that is open/))
     for (const db of [a, b, c]) {
       expect(names(db)).toEqual(['dropped', 'events', 'kept', 'twice'])
       expect([[...map(db, 'dropped').keys()], map(db, 'kept').size, [...db.reader(Events).snapshot()]]).toEqual([['new'], 2, [1, 2, 3]])
