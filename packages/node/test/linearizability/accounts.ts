@@ -3,6 +3,8 @@ import { type Database, defineLocks, defineMap, defineWorkQueue } from '../../sr
 import { JOBS, type Request } from './messages.ts'
 
 const CALL = { timeout: '5s' } as const
+/** For the last jobs, which all members compete to add. With all scenarios running, one round trip can take a second. */
+const DRAIN = { timeout: '1m' } as const
 const BATCH = 25
 const IMPORT = { ms: 60_000, inFlight: 20_000 }
 
@@ -14,21 +16,21 @@ export function serveAccounts(db: Database): (request: Request) => Promise<numbe
   const [checking, savings] = [db.writer(defineMap<string, number>('checking')), db.writer(defineMap<string, number>('savings'))]
   const jobs = db.writer(defineWorkQueue<null>('jobs', {}, { attempts: 1_000, retention: { entries: 100 } }))
   jobs.work(async (job) => void (await db.transaction((tx) => (tx.in(savings).increment('sum'), tx.complete(job)))), { concurrency: 32 })
-  const addJobs = () =>
+  const addJobs = (options: typeof CALL | typeof DRAIN) =>
     db.transaction((tx) => {
       const added = tx.in(checking).get('added') ?? 0
       if (added === JOBS) return false
       tx.in(checking).insert('added', added + BATCH)
       for (let i = 0; i < BATCH; i++) tx.in(jobs).add(null)
       return true
-    }, CALL)
-  const addLater = (): void => void setTimeout(() => void addJobs().then(addLater, addLater), 500).unref()
+    }, options)
+  const addLater = (): void => void setTimeout(() => void addJobs(CALL).then(addLater, addLater), 500).unref()
   addLater() // a later call adds what a failed one has not
 
   return async ({ kind, key, expected, value }) => {
     if (key === 'import') return importBesideLeases(db)
     if (key === 'sum') {
-      while ((await addJobs()).result);
+      while ((await addJobs(DRAIN)).result);
       while (jobs.counts.waiting + jobs.counts.active + jobs.counts.delayed > 0)
         await jobs.when.updated({ signal: AbortSignal.timeout(60_000) })
     }
