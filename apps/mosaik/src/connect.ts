@@ -18,6 +18,8 @@ export interface NetworkClient extends Disposable {
   readonly monitor: Monitor
   /** The command's own logger. The node's warnings may be demoted. */
   readonly logger: Logger
+  /** Runs `cleanUp` when the client is disposed of. */
+  defer(cleanUp: () => void): void
 }
 
 /**
@@ -59,7 +61,10 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
 
 export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger): NetworkClient {
   const monitor = createMonitor(network, { ask: inspect, compare: withRates })
-  return { network, monitor, logger, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
+  const resources = new DisposableStack()
+  resources.use(monitor)
+  const defer = (cleanUp: () => void): void => (resources.disposed ? cleanUp() : resources.defer(cleanUp))
+  return { network, monitor, logger, defer, [Symbol.dispose]: () => resources.dispose() }
 }
 
 /** Polls the nodes that are in a group. When many commands start at once, they may at first find only each other. */

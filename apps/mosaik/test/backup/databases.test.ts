@@ -193,35 +193,6 @@ it('a command that writes moves on when its member has left', () =>
     expect(second.reader(Orders).get(1)).toBe(1)
   }))
 
-it('the copy that a command reads leaves no timer, which would delay its exit', () =>
-  inWorld(async ({ world, node }) => {
-    const [ann, client] = [await node(), await node()]
-    const db = ann.database('shop')
-    await db.writer(Orders).insert(0, 0, { ttl: '1h' })
-    await db.writer(Jobs).add(0)
-    await db.writer(Jobs).schedule('daily', { every: '1d' }, 0)
-    const { endpoint } = client.discovery
-    const timers = new Set()
-    const after = (ms, ring) => {
-      const stop = endpoint.clock.after(ms, () => (timers.delete(stop), ring()))
-      timers.add(stop)
-      return () => (timers.delete(stop), stop())
-    }
-    const watched = withField(endpoint, 'clock', withField(endpoint.clock, 'after', after))
-    const asking = { member: ann.local.id, group: db.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    for (const definition of [Orders, Jobs]) {
-      const remote = await new RemoteDatabase(watched, asking).open('shop', { name: definition.name })
-      await remote.writer(definition).close()
-    }
-    await sleep(world.clock, 10)
-    expect(timers.size).toBe(0)
-  }))
-
-function withField(object, name, value) {
-  const get = (_, key) => (key === name ? value : typeof object[key] === 'function' ? object[key].bind(object) : object[key])
-  return new Proxy({}, { get })
-}
-
 it('a write through a member that closes its database has an unknown outcome', () =>
   inWorld(async ({ world, node }) => {
     const [ann, client] = [await node(), await node()]

@@ -19,7 +19,7 @@ export function namesakeWarner(
   database: DatabaseReplica,
   { secret, consensus, sync, requireTicket }: DatabaseOptions,
 ): (replica: HostedReplica) => void {
-  // A command's copy of a database has no groups, and nobody closes it, so a timer would delay the exit.
+  // A command's copy of a database has no groups to look at.
   if (groups.traceOf === undefined) return () => {}
   const { clock, logger, signal } = database
   const known = new Set<string>()

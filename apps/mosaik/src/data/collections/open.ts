@@ -57,6 +57,7 @@ export async function openFound(client: NetworkClient, found: CollectionState, a
           name,
           ...(keys && { keys }),
         })
+        client.defer(() => void opened.close()) // its timers would delay the exit
         return { copy: opened, index: opened.version.index }
       },
     )
