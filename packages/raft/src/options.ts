@@ -204,6 +204,7 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
 
 export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
   compatibleWith: true,
+  zone: true,
   handshakeTimeout: true,
   replicas: true,
   quorum: true,

@@ -207,6 +207,10 @@ export interface MemberStatus extends Member {
    * messages of other groups between the two nodes also count as contact.
    */
   readonly silence?: number
+  /** The member's `zone`, if it has announced one. */
+  readonly zone?: string
+  /** A phrase for display that says why the member votes or does not. Set only on the leader. */
+  readonly reason?: string
 }
 
 /** The current status of a group, for display. */
@@ -492,6 +496,11 @@ export interface GroupsOptions extends ReplicaOptions {
    * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Default: no such limit.
    */
   compatibleWith?: '0.5'
+  /**
+   * The failure domain of this node, such as `eu-1a`: any text of 1 to 256 characters. Groups spread their voters over
+   * the zones. Default: a zone of its own.
+   */
+  zone?: string
   /** Creates the store of each group and collection that has no `storage` option of its own. Default: `memoryLog()`. */
   storage?: (group: GroupId) => LogStore
   /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */
