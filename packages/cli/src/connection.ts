@@ -22,6 +22,7 @@ export function networkOptionsOf({
   nodeLabel,
   groupReplicas,
   joinsExisting,
+  nodeZone,
 }: ConnectionOptions): NetworkOptions {
   const networkSecret = secretOfTexts(networkSecretText, previousNetworkSecretText)
   return {
@@ -32,6 +33,7 @@ export function networkOptionsOf({
     ...(zeroConfig !== undefined && { zeroConfig }),
     ...(groupReplicas !== undefined && { replicas: groupReplicas }),
     ...(joinsExisting !== undefined && { existing: joinsExisting }),
+    ...(nodeZone !== undefined && { zone: nodeZone }),
     ...(relays.length > 0 && { relay: { servers: relays } }),
     discovery: { bootstrap: [...peers], tags: [...tags], ...(nodeLabel !== undefined && { about: { label: nodeLabel } }) },
   }

@@ -43,6 +43,8 @@ export interface ConnectionOptions extends OutputOptions {
   readonly groupReplicas?: number
   /** Value of `--existing`: the network's option `existing`. */
   readonly joinsExisting?: boolean
+  /** Value of `--zone`: the network's option `zone`. */
+  readonly nodeZone?: string
   /** Multiaddrs to listen on. If the list is empty, the program's default applies, or else the library's. */
   readonly listen: readonly string[]
   /** Address at which to serve `/metrics`, `/healthz` and `/readyz`. */
@@ -99,6 +101,7 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
       .default([], defaults.listen ?? 'QUIC and TLS on every interface, free ports'),
     storedAs('groupReplicas', new Option('--replicas <count>', 'number of members that each group normally has').argParser(wholeNumber(1))),
     storedAs('joinsExisting', new Option('--existing', 'only join running groups, and never help to start one')),
+    storedAs('nodeZone', new Option('--zone <text>', 'zone of this node, like eu-1a; groups spread their voters over zones')),
     new Option('--metrics <address>', 'serve /metrics, /healthz and /readyz here: host:port or port').argParser(hostAndPort),
     ...outputFlags(json),
   ]

@@ -105,7 +105,7 @@ function flagsOf(line: CommandLine): readonly Option[] {
   const own = line.flags ?? []
   // Older programs may define the flags that were built in later, and their own then apply.
   const isTaken = ({ long }: Option): boolean =>
-    /-network-secret$|^--replicas$|^--existing$/.test(long ?? '') && own.some((option) => option.long === long)
+    /-network-secret$|^--(?:replicas|existing|zone)$/.test(long ?? '') && own.some((option) => option.long === long)
   return [...own, ...shared.filter((option) => !isTaken(option))]
 }
 

@@ -217,9 +217,9 @@ describe('networkOptionsOf', () => {
     expect(options.secretKey && peerIdOf(options.secretKey)).toBe(peerIdOf(secretKey('seed')))
   })
 
-  it('passes --replicas and --existing through', () => {
-    const { options } = parseProgram(market, ['buyer', '--replicas', '3', '--existing'], {})
-    expect(networkOptionsOf(options)).toMatchObject({ replicas: 3, existing: true })
+  it('passes --replicas, --existing and --zone through', () => {
+    const { options } = parseProgram(market, ['buyer', '--replicas', '3', '--existing', '--zone', 'eu-1a'], {})
+    expect(networkOptionsOf(options)).toMatchObject({ replicas: 3, existing: true, zone: 'eu-1a' })
   })
 
   it("lets a program's variables override those of the library", () => {
@@ -232,10 +232,10 @@ describe('networkOptionsOf', () => {
     expect(printed((configure) => parseProgram(market, ['buyer', '--replicas', count], {}, configure))).toContain('1 or more')
   })
 
-  it("leaves a program's own --replicas and --existing to that program", () => {
-    const flags = [new Option('--replicas <names>', 'its own'), new Option('--existing', 'its own')]
-    const { options } = parseProgram({ name: 'x', description: 'X.', flags }, ['--replicas', 'a,b', '--existing'], {})
-    expect(options).toMatchObject({ replicas: 'a,b', existing: true })
+  it("leaves a program's own --replicas, --existing and --zone to that program", () => {
+    const flags = [new Option('--replicas <names>', 'its own'), new Option('--existing', 'its own'), new Option('--zone', 'its own')]
+    const { options } = parseProgram({ name: 'x', description: 'X.', flags }, ['--replicas', 'a,b', '--existing', '--zone'], {})
+    expect(options).toMatchObject({ replicas: 'a,b', existing: true, zone: true })
     expect(Object.keys(networkOptionsOf(options))).toEqual(['zeroConfig', 'discovery'])
   })
 

@@ -17,6 +17,7 @@ const VARIABLES: readonly string[] = [
   'MOSAIK_REPLICAS',
   'MOSAIK_QUORUM',
   'MOSAIK_EXISTING',
+  'MOSAIK_ZONE',
   'MOSAIK_MEMORY_LIMIT',
   'MOSAIK_COMPATIBLE_WITH',
   'MOSAIK_DATA_DIR',
@@ -50,6 +51,7 @@ export function withGroupVariables(options: NetworkOptions, env: Environment): N
       replicas: options.replicas ?? membersVariable(env, 'MOSAIK_REPLICAS'),
       quorum: options.quorum ?? membersVariable(env, 'MOSAIK_QUORUM'),
       existing: options.existing ?? existingVariable(env),
+      zone: env['MOSAIK_ZONE']?.trim() || undefined,
       memoryLimit: options.memoryLimit ?? memoryLimitOf('MOSAIK_MEMORY_LIMIT', env['MOSAIK_MEMORY_LIMIT']?.trim() || undefined),
     },
   )

@@ -17,7 +17,7 @@ import type { Network, NetworkOptions } from './types.ts'
 
 type LayerOptions = Pick<
   NetworkOptions,
-  'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'memoryLimit' | 'inspect' | 'signal'
+  'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'zone' | 'memoryLimit' | 'inspect' | 'signal'
 >
 
 /**

@@ -30,6 +30,7 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
   replicas: true,
   quorum: true,
   existing: true,
+  zone: true,
   memoryLimit: true,
   inspect: optionNames<Exclude<NetworkOptions['inspect'], false | undefined>>('inspect', { requireTicket: true }),
   logger: true,
@@ -41,12 +42,13 @@ export function closeTimeout(timeout: Duration | undefined): number {
   return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: DEFAULT_CLOSE_MS })
 }
 
-/** Returns the network's `groups` options, completed from its own {@link ReplicaOptions}. */
-export function groupsOptions(options: ReplicaOptions & Pick<NetworkOptions, 'groups'>): GroupsOptions {
+/** Returns the network's `groups` options, completed from its own {@link ReplicaOptions} and `zone`. */
+export function groupsOptions(options: ReplicaOptions & Pick<NetworkOptions, 'groups' | 'zone'>): GroupsOptions {
   return withDefaults(check.options('groups', options.groups), {
     replicas: check.integer('replicas', options.replicas, MEMBERS),
     quorum: check.integer('quorum', options.quorum, MEMBERS),
     existing: check.boolean('existing', options.existing, { default: undefined }),
+    zone: options.zone,
   })
 }
 

@@ -128,6 +128,11 @@ export interface NetworkOptions {
   /** Whether this node only joins running groups, and never helps to start one. Default: `MOSAIK_EXISTING`, or false. */
   existing?: boolean
   /**
+   * The part of the infrastructure that may fail together with this node, such as the availability zone `eu-1a`. Groups
+   * spread their voters over the zones. Default: `MOSAIK_ZONE`; without it, the node is a zone of its own.
+   */
+  zone?: string
+  /**
    * The memory that this node's collections may take together, in bytes or as text such as `200MiB`. Beyond the limit of
    * any voter, writes that add data reject with `ERR_FULL`. At least 1 MiB; `Infinity` lifts the limit. Default:
    * `MOSAIK_MEMORY_LIMIT`, or a quarter of the container's or machine's memory beyond 128 MiB.

@@ -345,3 +345,9 @@ it('the variables give the options, and a bad value is named', () => {
   expect(withEnvironment({ replicas: 5, existing: false }, env)).toMatchObject({ replicas: 5, existing: false })
   for (const name of Object.keys(env)) expect(() => withEnvironment({}, { [name]: 'three' })).toThrow(new RegExp(`${name}.*three`))
 })
+
+it('MOSAIK_ZONE gives the zone, unless it is blank or the code names one', () => {
+  expect(withEnvironment({}, { MOSAIK_ZONE: 'eu-1a\n' }).zone).toBe('eu-1a')
+  expect(withEnvironment({ zone: 'rack 7' }, { MOSAIK_ZONE: 'eu-1a' }).zone).toBe('rack 7')
+  expect(withEnvironment({}, { MOSAIK_ZONE: ' ' })).not.toHaveProperty('zone')
+})

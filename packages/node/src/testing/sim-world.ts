@@ -12,7 +12,7 @@ import type { Network, NetworkOptions } from '../types.ts'
 export type SimNodeOptions = SimEndpointOptions &
   Pick<
     NetworkOptions,
-    'bootstrap' | 'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'memoryLimit' | 'inspect'
+    'bootstrap' | 'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'zone' | 'memoryLimit' | 'inspect'
   >
 
 /** One or more simulated machines, each identified by the network or endpoint that runs on it. */
