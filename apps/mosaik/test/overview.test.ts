@@ -292,3 +292,21 @@ it.each([
   const overview = look(observedNode('a', {}, { mosaik: first }), observedNode('b', {}, { mosaik: second }))
   expect(diagnose(overview, NOW).find(({ check }) => check === 'versions')).toMatchObject({ verdict, text: expect.stringContaining(text) })
 })
+
+it.each([
+  ['no zones', [undefined, undefined, undefined], [], []],
+  ['a single voter', ['a'], [], []],
+  ['three zones', ['a', 'b', 'c'], ['a'], [{ verdict: 'ok' }]],
+  ['voters without a zone', ['a', undefined, undefined], [], [{ verdict: 'ok' }]],
+  ['two zones', ['b', 'a', 'a'], ['b'], [{ verdict: 'warning', help: 'run replicas in at least 3 zones' }]],
+  [
+    'a third zone that does not vote',
+    ['b', 'a', 'a'],
+    ['c'],
+    [{ text: expect.stringMatching(/^a holds a majority of the voters of .*stock/), help: expect.stringContaining('mosaik group prices') }],
+  ],
+])('doctor judges groups with %s', (_, voters, learners, findings) => {
+  const members = [...voters, ...learners].map((zone, i) => member(`m${i}`, { zone, standing: i < voters.length ? 'voter' : 'learner' }))
+  const overview = look(observedNode('m0', { groups: [group('prices', { members }), group('stock', { members })] }))
+  expect(diagnose(overview, NOW).filter(({ check }) => check === 'zones')).toMatchObject(findings)
+})

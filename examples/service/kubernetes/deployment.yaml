@@ -16,6 +16,11 @@ spec:
       securityContext: { runAsNonRoot: true }
       topologySpreadConstraints:
         - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: shop }
+        - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
@@ -26,6 +31,9 @@ spec:
           env:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
             - { name: MOSAIK_REPLICAS, value: '3' }
+            - name: MOSAIK_ZONE # Kubernetes 1.35 and later copy this label from the machine to the pod
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
             - name: MOSAIK_NETWORK_SECRET
               valueFrom:
                 secretKeyRef: { name: shop, key: network-secret }

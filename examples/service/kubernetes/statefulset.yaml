@@ -16,6 +16,11 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
       topologySpreadConstraints:
         - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: shop }
+        - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
@@ -27,6 +32,9 @@ spec:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
             - { name: MOSAIK_REPLICAS, value: '3' }
             - { name: MOSAIK_DATA_DIR, value: /data }
+            - name: MOSAIK_ZONE # Kubernetes 1.35 and later copy this label from the machine to the pod
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
             - name: MOSAIK_NETWORK_SECRET
               valueFrom:
                 secretKeyRef: { name: shop, key: network-secret }

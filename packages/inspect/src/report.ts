@@ -217,6 +217,10 @@ export interface MemberReport {
   readonly lag: number | undefined
   /** Time since the leader last had contact with the member, in ms. Only the leader reports this. */
   readonly silence: number | undefined
+  /** The member's option `zone`. Missing if it has none, or if the reporting node runs release 0.6. */
+  readonly zone?: string | undefined
+  /** A short phrase that says why the member votes or does not. Missing if the reporting node runs release 0.6. */
+  readonly reason?: string | undefined
 }
 
 export type ReportedCollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue' | 'locks' | 'work-queue' | 'topic'

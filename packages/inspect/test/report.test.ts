@@ -36,7 +36,7 @@ function handler(parts: Partial<FunctionReport> = {}): FunctionReport {
 function group(parts: Partial<GroupReport> = {}): GroupReport {
   return {
     id: randomId(), name: undefined, kind: 'map', role: 'leader', leader: PEER, term: 4, lineage: randomId(), committed: 7, applied: 7,
-    members: [{ peerId: PEER, standing: 'voter', isReachable: true, lag: 0, silence: 12.5 }], omittedMembers: 0,
+    members: [{ peerId: PEER, standing: 'voter', isReachable: true, lag: 0, silence: 12.5, zone: 'eu-1a', reason: 'has a disk' }], omittedMembers: 0,
     voters: { total: 1, up: 1, needed: 1 }, mayLose: 0, missing: undefined, isDurable: true, ...parts,
   } // prettier-ignore
 }
@@ -112,7 +112,7 @@ describe('a report on the wire', () => {
         report({
           streams: [stream({ name: evil })],
           functions: [handler({ name: evil, total: { ...calls(1), errors: { [evil]: 1 } } })],
-          groups: [group({ name: evil, missing: evil })],
+          groups: [group({ name: evil, missing: evil, members: [{ ...group().members[0]!, zone: evil, reason: evil }] })],
           warnings: [{ level: 'warning', component: evil, text: evil, count: 1, lastAt: 1 }],
         }),
       ),

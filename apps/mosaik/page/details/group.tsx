@@ -15,6 +15,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
   const { tone, text } = HEALTH[health]
   const advice = groupAdvice(group, page.now)
   const collection = page.collections.find((each) => each.group === id && each.database === undefined)
+  const hasZones = members.some(({ zone }) => zone !== undefined)
   const database = page.databases.find((each) => each.group === id)
   return (
     <Sheet
@@ -48,6 +49,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
         <thead>
           <tr>
             <th scope="col">Member</th>
+            {hasZones && <th scope="col">Zone</th>}
             <th scope="col">Role</th>
             <th scope="col" class="number">
               Behind by
@@ -57,12 +59,16 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
         <tbody>
           {members.slice(0, MOST).map((member) => (
             <tr key={member.peerId}>
-              <td>
+              <td class="party">
                 <DetailsLink kind="node" id={member.peerId}>
                   {member.name}
                 </DetailsLink>
               </td>
-              <td>{roleOf(member, page.now)}</td>
+              {hasZones && <td class="party">{member.zone ?? '–'}</td>}
+              <td>
+                {roleOf(member, page.now)}
+                {member.reason !== undefined && <p class="reason">{member.reason}</p>}
+              </td>
               <td class="number">{member.lag === undefined ? '–' : formatCount(member.lag)}</td>
             </tr>
           ))}

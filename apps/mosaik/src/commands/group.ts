@@ -35,7 +35,9 @@ const MEMBERS: readonly TableColumn[] = [
   { title: 'ROLE' },
   { title: 'LAG', align: 'right' },
   { title: 'LOG' },
+  { title: 'ZONE', min: 12 },
   { title: 'STATE', min: 10 },
+  { title: 'REASON', min: 20 },
 ]
 
 export const group: ProgramCommand<GroupFlags> = {
@@ -122,7 +124,8 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
   for (const line of advice) screen.line(`→ ${sanitize(line.replace('NAME', nameOrId(state)))}`)
 }
 
-function memberRow({ name, standing, isLeader, isReachable, missingSince, lag, isDurable }: MemberState): readonly (Cell | string)[] {
+function memberRow(member: MemberState): readonly (Cell | string)[] {
+  const { name, standing, isLeader, isReachable, missingSince, lag, isDurable, zone = '', reason = '' } = member
   const since = missingSince === undefined ? '' : ` for ${formatDuration(Date.now() - missingSince)}`
   const state: Cell = !isReachable
     ? { text: `missing${since}`, colour: 'red' }
@@ -134,7 +137,9 @@ function memberRow({ name, standing, isLeader, isReachable, missingSince, lag, i
     isLeader ? { text: 'leader', colour: 'bold' } : standing,
     lag === undefined ? '-' : formatCount(lag),
     isDurable === undefined ? '-' : isDurable ? 'disk' : 'memory',
+    sanitize(zone),
     state,
+    sanitize(reason),
   ]
 }
 

@@ -22,6 +22,8 @@ const NOTABLE_DRIFT_MS = 2_000
  */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
 const WARNINGS = 3
+/** Number of zones from which a group can survive the loss of any one. */
+const MIN_ZONES = 3
 
 /**
  * Checks the nodes' reports for current and imminent problems.
@@ -41,6 +43,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     linkRoutes(nodes),
     ...disks(nodes),
     ...groups(overview.groups, now),
+    ...zones(overview.groups),
     streams(overview),
     ...warnings.slice(0, WARNINGS).map(({ name, text, count: times, lastAt }): Finding => ({
       check: 'log',
@@ -211,6 +214,39 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
       ...(help !== undefined && { help }),
     }
   })
+}
+
+/** Finds the zones that hold a majority of a group's voters. A member without a zone is a zone of its own. */
+function zones(all: readonly GroupState[]): readonly Finding[] {
+  const check = 'zones'
+  const zoned = all.filter(({ members, voters }) => voters.total > 1 && members.some(({ zone }) => zone !== undefined))
+  const dependent = zoned.flatMap((group) => {
+    const held = group.members.flatMap(({ standing, zone }) => (standing === 'voter' && zone !== undefined ? zone : []))
+    const zone = held.find((each) => 2 * held.filter((other) => other === each).length > group.voters.total)
+    return zone === undefined ? [] : { zone, name: group.name ?? group.id.slice(0, 10), members: group.members }
+  })
+  if (dependent.length === 0)
+    return zoned.length === 0 ? [] : [{ check, verdict: 'ok', text: "no zone holds a majority of a group's voters" }]
+  return Array.from(
+    Map.groupBy(dependent, ({ zone }) => zone),
+    ([zone, those]): Finding => {
+      const spread = those.find(({ members }) => zoneCount(members) >= MIN_ZONES)
+      return {
+        check,
+        verdict: 'warning',
+        text: `${zone} holds a majority of the voters of ${formatList(those.map(({ name }) => name))}, so writes stop if that zone fails`,
+        help:
+          spread === undefined
+            ? `run replicas in at least ${MIN_ZONES} zones`
+            : `give replicas in other zones a disk and enough memory: mosaik group ${spread.name} shows why they do not vote`,
+      }
+    },
+  )
+}
+
+function zoneCount(members: GroupState['members']): number {
+  const replicas = members.filter(({ standing }) => standing === 'voter' || standing === 'learner')
+  return new Set(replicas.map(({ zone, peerId }) => zone ?? peerId)).size
 }
 
 function streams({ streams: all }: Overview): Finding {

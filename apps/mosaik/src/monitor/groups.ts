@@ -99,10 +99,21 @@ function membersOf(
   const seen = new Map(claimed.map((observedNode) => [observedNode.peerId, observedNode]))
   const durable = new Map(statements.map(({ by, report }) => [by.peerId, report.isDurable]))
   const members = (authority?.report.members ?? []).map((member): MemberState => {
-    const { peerId, standing, isReachable, lag } = member
+    const { peerId, standing, isReachable, lag, zone, reason } = member
     const isLeader = peerId === authority?.report.leader
     const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
-    return { peerId, name: nameOf(peerId), standing, isLeader, isReachable, missingSince, lag, isDurable: durable.get(peerId) }
+    return {
+      peerId,
+      name: nameOf(peerId),
+      standing,
+      isLeader,
+      isReachable,
+      missingSince,
+      lag,
+      isDurable: durable.get(peerId),
+      zone,
+      reason,
+    }
   })
   // A group's report truncates a long member list, so check whether this report lists all members. The code below
   // treats an unlisted node as not being a member, which is safe only if the list is complete.
@@ -125,6 +136,8 @@ function membersOf(
       missingSince: unreachableSince ?? (isGone ? authority?.at : undefined),
       lag: undefined,
       isDurable: durable.get(peerId),
+      zone: undefined,
+      reason: undefined,
     })
   }
   return members.toSorted((a, b) => STANDINGS.indexOf(a.standing) - STANDINGS.indexOf(b.standing) || byName(a, b))

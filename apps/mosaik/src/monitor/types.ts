@@ -166,6 +166,10 @@ export interface MemberState {
   readonly lag: number | undefined
   /** Whether the member keeps its log on disk. Undefined if it has sent no report. */
   readonly isDurable: boolean | undefined
+  /** The member's zone, which may be any text. Undefined if it names none. */
+  readonly zone: string | undefined
+  /** Why the member votes or does not. Undefined if the group's report does not say. */
+  readonly reason: string | undefined
 }
 
 export interface StreamState {

@@ -119,7 +119,15 @@ export class NodeReporter {
     return {
       ...group,
       name: this.#named(name),
-      members: members.map(({ peerId, standing, isReachable, lag, silence }) => ({ peerId, standing, isReachable, lag, silence })),
+      members: members.map(({ peerId, standing, isReachable, lag, silence, zone, reason }) => ({
+        peerId,
+        standing,
+        isReachable,
+        lag,
+        silence,
+        zone,
+        reason,
+      })),
       omittedMembers: 0,
       voters,
       mayLose: voters.up - voters.needed,

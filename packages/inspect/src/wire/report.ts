@@ -195,6 +195,8 @@ function readMember(member: ReportFields): MemberReport | undefined {
       isReachable: member.flag('isReachable'),
       lag: member.number('lag'),
       silence: member.number('silence'),
+      zone: member.text('zone', MAX_REPORT_TEXT),
+      reason: member.text('reason', MAX_REPORT_TEXT),
     }
   )
 }
