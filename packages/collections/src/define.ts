@@ -172,9 +172,9 @@ export function definePriorityQueue<P extends Priority, K, V, PriorityInput = ne
 /**
  * Defines a set of locks, each of which has a name of its own. Throws `ERR_INVALID_OPTION` for invalid arguments.
  *
- * A lock excludes other holders within a lineage. It always does if `quorum` is above half of the members that may vote;
- * without that, each side of a long partition grants locks. A lineage that continues another one grants nothing until
- * the leases that it has inherited have run out. With `quorum`, every lineage grants nothing in its first 20 s.
+ * A lock excludes other holders within a lineage. Without `replicas` or `quorum`, each side of a long partition grants
+ * locks. A lineage that continues another one grants nothing until the leases that it has inherited have run out. With
+ * a `quorum` above 1, such a lineage and one that starts in memory grant nothing in their first 20 s.
  */
 export function defineLocks(name: string, options?: CollectionOptions): Definition<LocksReader, LocksWriter> {
   return define(name, options, {

@@ -5,6 +5,14 @@ interface Items {
   items(): Iterable<readonly [key: Uint8Array, value: Uint8Array]>
 }
 
+interface Situation {
+  /** Whether a majority of the voters keeps its log on disk. */
+  readonly isOnDisks: boolean
+  readonly isChild: boolean
+  /** Whether this member is connected to a member of another lineage, or has recently heard of one. */
+  readonly seesOtherLineage: boolean
+}
+
 /**
  * The part of a group with which a collection keeps time. A new leader may need to bring the state up to date before it
  * serves calls, using what the other members know outside the log.
@@ -31,6 +39,8 @@ export interface GroupOffice<Command> {
   readonly heartbeatInterval: number
   /** Returns the ms since a majority of the voters and `quorum` members were last known to be alive, or `Infinity`. Stalls count. */
   quorumSilence(): number
+  /** @internal Describes this member's lineage. */
+  situation(): Situation
   /** Tells the other members whether this node has reached its memory limit. */
   setFull(isFull: boolean): void
   /** A connected voter that has reached its memory limit. */

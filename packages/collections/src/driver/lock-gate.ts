@@ -5,7 +5,7 @@ import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 import { listenToNotes, sendNote, type TimeNote } from './time-notes.ts'
 
-/** The longest `leaseTimeout` of Locks, ms. With `quorum`, a lineage waits this long before it grants. */
+/** The longest `leaseTimeout` of Locks, ms. With `quorum`, a lineage in memory or a child waits this long before it grants. */
 export const MAX_LOCK_LEASE_MS = 20_000
 /** Time without a quorum after which a lineage waits again, ms. It is a little less than the wait of another lineage. */
 const ABSENCE_MS = 17_000
@@ -62,8 +62,11 @@ class LockGate {
   #openIn = 0
   /** The last term in which this member told the leader so. */
   #toldIn = 0
-  /** The term in which this member seemed to be online, but long had no quorum. It distrusts that term's gate for one whole wait. */
-  #stalledIn = 0
+  /**
+   * The term whose gate this member distrusts for one whole wait. Either it seemed to be online in that term but long had
+   * no quorum, or it has opened the gate without waiting.
+   */
+  #distrustedIn = 0
   /** No decision is sent before this time. */
   #retryAt = 0
 
@@ -83,7 +86,13 @@ class LockGate {
     if (quorum > 1 && isOnline) this.#alarm.ringBy(now + WATCH_MS)
     if (!this.#replica.isLeading) return this.#tellLeader()
     const { gate } = this.#replica.machine.state
-    const opensAt = this.#opensAt()
+    let opensAt = this.#opensAt()
+    if (opensAt > now && quorum > 1 && this.#mayOpenEarly()) {
+      // The leader closes the gate again if another lineage appears during the wait that it skips.
+      this.#distrustedIn = group.term
+      this.#onlineIn = 0
+      opensAt = now
+    }
     const isOpen = opensAt <= now
     if (!isOpen) this.#alarm.ringBy(opensAt)
     if (gate.term === group.term && gate.lineage === group.lineage && gate.isOpen === isOpen) return
@@ -103,7 +112,7 @@ class LockGate {
     const { clock, group, isOnline, isLeading } = this.#replica
     this.#observe(clock.monotonic(), isOnline)
     // The note may be old. It still holds if this member has had no long absence since it closed the gate.
-    if (!isLeading || note.lineage !== group.lineage || note.term !== group.term || note.term === this.#stalledIn) return
+    if (!isLeading || note.lineage !== group.lineage || note.term !== group.term || note.term === this.#distrustedIn) return
     this.#openIn ||= note.term - 1
     this.check()
   }
@@ -123,24 +132,36 @@ class LockGate {
     if (quorum > 1 && now - this.#quorumAt >= Math.max(ABSENCE_MS, ABSENCE_BEATS * group.office.heartbeatInterval)) {
       this.#onlineIn = this.#openIn = 0
       this.#steadySince = now
-      if (this.#wasOnline) this.#stalledIn = group.term
+      if (this.#wasOnline) this.#distrustedIn = group.term
     }
     if (now - this.#onlineAt >= INTERRUPTION_MS) this.#steadySince = now
     if (isOnline && group.lineage !== this.#lineage) {
       this.#lineage = group.lineage
       this.#parentHeardAt = this.#wasOnline ? now : this.#onlineAt
       this.#steadySince = now
-      this.#onlineIn = this.#openIn = this.#toldIn = this.#stalledIn = 0
+      this.#onlineIn = this.#openIn = this.#toldIn = this.#distrustedIn = 0
     }
     if (isOnline || this.#wasOnline) this.#onlineAt = now
     if (isOnline && !this.#wasOnline) this.#quorumAt = now // a strong read has just succeeded
     this.#wasOnline = isOnline
     const { term, lineage, isOpen } = machine.state.gate
-    if (isOnline && now - this.#steadySince >= MAX_LOCK_LEASE_MS) this.#stalledIn = 0
-    if (isOnline && group.term !== this.#stalledIn) this.#onlineIn ||= group.term
+    if (isOnline && now - this.#steadySince >= MAX_LOCK_LEASE_MS) this.#distrustedIn = 0
+    if (isOnline && group.term !== this.#distrustedIn) this.#onlineIn ||= group.term
     if (this.#onlineIn === 0 || term < this.#onlineIn || lineage !== this.#lineage) return
     if (isOpen) this.#openIn ||= term
     else if (this.#openIn === term) this.#openIn = 0 // the leader has stood still, so its earlier decision was out of date
+  }
+
+  /**
+   * Whether the leader may skip the wait of a `quorum`. A lineage on disks does not fork by itself, and its log lists all
+   * its holders. A child waits once, for the holders of its parent. A wait that has begun is finished.
+   */
+  #mayOpenEarly(): boolean {
+    const { machine, group } = this.#replica
+    const { term, lineage, isOpen } = machine.state.gate
+    if (term > 0 && !(isOpen && lineage === group.lineage)) return false
+    const { isOnDisks, isChild, seesOtherLineage } = group.office.situation()
+    return isOnDisks && !seesOtherLineage && !(isChild && term === 0)
   }
 
   /** Returns the monotonic time from which locks may be granted. */

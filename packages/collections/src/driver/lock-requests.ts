@@ -5,14 +5,22 @@ import type { LocksState } from '../machines/locks-state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from '../machines/locks.ts'
 import type { HeldLock, LockHolder } from '../types/locks.ts'
 import { type Lease, type LeaseKeeper, wallTime } from './lease-keeper.ts'
+import { MAX_LOCK_LEASE_MS } from './lock-gate.ts'
 import { addListener, type CollectionReplica, endsLeases } from './replica.ts'
+
+/** The default timeout of `tryAcquire`, ms. */
+const TRY_TIMEOUT_MS = 15_000
+/** The time that such a call gains once if it has met a closed gate, ms. */
+const GATE_TIMEOUT_MS = MAX_LOCK_LEASE_MS + 5_000
+const GATE_IS_CLOSED =
+  'collection %s: free locks are not granted for up to 20 s, because a holder in another Raft log (lineage) may still be at work; calls wait until then. %s'
 
 export interface Asked {
   readonly name: string
   readonly mode: LockHolder['mode']
   /** False for `tryAcquire`. */
   readonly mayWait: boolean
-  /** In ms. Undefined for no deadline. */
+  /** In ms. Undefined for the default. */
   readonly timeout: number | undefined
   readonly signal: AbortSignal | undefined
 }
@@ -23,6 +31,7 @@ interface Call extends Asked {
   reject(error: unknown): void
   /** The call's current request. A call makes a new one when it loses its lease. */
   request?: OwnRequest
+  hasMetClosedGate?: boolean
 }
 
 interface OwnRequest {
@@ -43,6 +52,8 @@ export class LockRequests {
   #numbers = 0
   /** Number of locks whose release has not been committed yet. */
   #releasing = 0
+  /** Whether the current wait for the gate has been logged. */
+  #isWaitLogged = false
 
   /** Works until `closed` aborts. */
   constructor(replica: CollectionReplica<LocksState>, leases: LeaseKeeper, closed: AbortSignal) {
@@ -50,6 +61,7 @@ export class LockRequests {
     this.#leases = leases
     const onGrant = (request: LockRequest): void => void (request.lease === this.#lease?.id && this.#granted.push(request))
     replica.listen(() => this.#passOnGrants(), closed)
+    replica.listen(() => this.#logWait(), closed)
     replica.onReplaced((cause) => !endsLeases(cause) && this.#checkAll(), closed)
     addListener(replica.machine.state.onGrant, onGrant, closed)
   }
@@ -60,10 +72,15 @@ export class LockRequests {
 
   acquire(asked: Asked): Promise<HeldLock | undefined> {
     return new Promise((resolve, reject) => {
-      const { signal, timeout } = asked
+      const { signal, mayWait, timeout = mayWait ? undefined : TRY_TIMEOUT_MS } = asked
+      const { clock } = this.#replica
       signal?.throwIfAborted()
       const onAbort = (): void => this.#giveUp(call, signal?.reason)
-      const cancel = timeout === undefined ? undefined : this.#replica.clock.after(timeout, () => this.#giveUp(call, this.#late(call)))
+      const expire = (ms: number): void => {
+        if (asked.timeout !== undefined || ms > TRY_TIMEOUT_MS || call.hasMetClosedGate !== true) this.#giveUp(call, this.#late(call, ms))
+        else cancel = clock.after(GATE_TIMEOUT_MS, () => expire(ms + GATE_TIMEOUT_MS))
+      }
+      let cancel = timeout === undefined ? undefined : clock.after(timeout, () => expire(timeout))
       const answered = (): void => {
         cancel?.()
         signal?.removeEventListener('abort', onAbort)
@@ -104,13 +121,39 @@ export class LockRequests {
       const args = [lease.id, number, call.name, call.mode, call.mayWait, wallTime(clock)]
       return (await this.#replica.execute<AcquireResult>('acquire', args, { signal: lease.signal })).result
     }
+    const isTaken = (): boolean =>
+      machine.state.table.holdersOf(call.name).some(({ mode }) => mode === 'exclusive' || call.mode === 'exclusive')
     for (;;) {
+      const asked = machine.state.gate
       const result = await this.#replica.retry(ask, lease.signal)
       if (result === 'full') throw this.#full()
-      if (result === 'busy' && this.#requests.delete(number)) call.resolve(undefined)
-      if (result !== 'undecided') return
-      await this.#replica.until(() => machine.state.gate.term === group.term, { signal: lease.signal })
+      if (result !== 'busy' && result !== 'undecided') return
+      // A closed gate also gives the result `busy`. The lock may then be free.
+      const wasOpen = asked.isOpen && asked === machine.state.gate
+      if (result === 'busy' && (wasOpen || isTaken())) return void (this.#requests.delete(number) && call.resolve(undefined))
+      const mayAskAgain = (): boolean => {
+        call.hasMetClosedGate ||= this.#isGateClosed
+        return !this.#isWaiting(request) || (machine.state.gate.term === group.term && (machine.state.gate.isOpen || isTaken()))
+      }
+      await this.#replica.until(mayAskAgain, { signal: lease.signal })
     }
+  }
+
+  get #isGateClosed(): boolean {
+    const { machine, group } = this.#replica
+    const { term, lineage, isOpen } = machine.state.gate
+    return !isOpen && term === group.term && lineage === group.lineage
+  }
+
+  /** Warns once for each time that a closed gate keeps a call of this handle waiting. */
+  #logWait(): void {
+    const { machine, group, logger, publicName } = this.#replica
+    if (machine.state.gate.isOpen) this.#isWaitLogged = false
+    if (this.#isWaitLogged || !this.#isGateClosed || !this.#requests.values().some(({ lock }) => lock === undefined)) return
+    this.#isWaitLogged = true
+    const { isOnDisks, isChild } = group.office.situation()
+    const cause = isOnDisks || isChild ? 'This follows a recovery or a fork' : 'Replicas on disks start without this wait'
+    logger.warn(GATE_IS_CLOSED, publicName, cause)
   }
 
   #isWaiting(request: OwnRequest): boolean {
@@ -201,7 +244,7 @@ export class LockRequests {
     for (const { lock } of ended) lock?.end(() => reason)
   }
 
-  #late({ name, mayWait, timeout }: Call): MosaikError {
+  #late({ name, mayWait }: Call, timeout: number): MosaikError {
     const { group, machine } = this.#replica
     const { missing } = group.status()
     const holders = machine.state.table.holdersOf(name).length

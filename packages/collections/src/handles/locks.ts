@@ -73,7 +73,7 @@ export class LocksWriterHandle extends LocksReaderHandle implements LocksWriter 
     const asked = {
       name: check.text<string>('name', name, { max: MAX_LOCK_NAME }),
       mode: check.oneOf<LockHolder['mode'], 'exclusive'>('mode', mode, MODES, { default: 'exclusive' }),
-      timeout: check.duration('timeout', timeout, { default: mayWait ? undefined : '15s' }),
+      timeout: check.duration('timeout', timeout, { default: undefined }),
       mayWait,
       signal,
     }

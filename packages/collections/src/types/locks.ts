@@ -58,9 +58,9 @@ export interface LocksWriter extends LocksReader {
    */
   acquire(name: string, options?: AcquireOptions): Promise<HeldLock>
   /**
-   * Like `acquire`, but returns undefined instead of waiting for another holder, an earlier request, or the leases of
-   * another lineage. It does wait for a leader, by default for 15 s, and then rejects with `ERR_OFFLINE`. If
-   * that time passes although there is a leader, as in a paused process, it rejects with `ERR_TIMEOUT`.
+   * Like `acquire`, but returns undefined instead of waiting for another holder or an earlier request. It does wait for a
+   * leader, by default for 15 s, and then rejects with `ERR_OFFLINE`. It also waits for the leases of another lineage,
+   * which extends the default to 40 s. If the time passes although there is a leader, it rejects with `ERR_TIMEOUT`.
    */
   tryAcquire(name: string, options?: AcquireOptions): Promise<HeldLock | undefined>
 }

@@ -1,6 +1,6 @@
 import { silentLogger } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { defineLocks } from '../../src/index.ts'
+import { defineLocks, type HeldLock } from '../../src/index.ts'
 import { endOf, follow, granted, Locks, members, observer } from './lock-world.ts'
 import { CollectionWorld } from './world.ts'
 
@@ -14,8 +14,8 @@ describe('a child lineage', () => {
     for (const { node } of [a, b]) world.crash(node)
     await world.run(c.locks.when.offline())
     await world.run(c.locks.group.recover())
-    expect([c.locks.group.lineage === parent, await world.run(c.locks.tryAcquire('free'))]).toEqual([false, undefined])
-    const attempts = [follow(world, c.locks.acquire('free')), follow(world, c.locks.acquire('x'))]
+    expect(c.locks.group.lineage).not.toBe(parent)
+    const attempts = [follow(world, c.locks.tryAcquire('free') as Promise<HeldLock>), follow(world, c.locks.acquire('x'))]
     for (const attempt of attempts) {
       await granted(world, attempt)
       expect(attempt.grantedAt! - diedAt).toBeGreaterThan(20_000)
@@ -75,14 +75,14 @@ describe('a merge', () => {
 })
 
 describe('with quorum', () => {
-  it('even a first lineage grants nothing for 20 s, but a new leader does not wait again', async () => {
+  it('even a first lineage in memory grants nothing for 20 s, but a new leader does not wait again', async () => {
     await using world = new CollectionWorld('first')
     const nodes = await world.some(3)
     const all = nodes.map(({ collections }) => collections.writer(Locks, { quorum: 2 }))
     const attempt = follow(world, all[0]!.acquire('x'))
     await world.run(Promise.race(all.map(({ when }) => when.online())))
     const foundedAt = world.sim.now
-    expect(await world.run(all[1]!.tryAcquire('y'))).toBeUndefined()
+    await expect(world.run(all[1]!.tryAcquire('y', { timeout: '1s' }))).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })
     await granted(world, attempt)
     expect(attempt.grantedAt! - foundedAt).toBeGreaterThanOrEqual(20_000)
     expect(attempt.grantedAt! - foundedAt).toBeLessThan(21_000)

@@ -1,6 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { voterOf } from '../logic/configuration.ts'
 import type { EntryData } from '../logic/entry.ts'
+import { isOnDisks, seesOtherLineage } from '../logic/lineage/disks.ts'
 import { quorumSilenceOf } from '../logic/membership/reachability.ts'
 import type { State } from '../logic/state.ts'
 import type { GroupOffice } from '../office.ts'
@@ -40,6 +41,15 @@ export class MemberOffice implements GroupOffice<unknown> {
   quorumSilence(): number {
     const { state, env } = this.#context
     return state === undefined ? Infinity : quorumSilenceOf(state as State, env.ticker.heard())
+  }
+
+  situation(): ReturnType<GroupOffice<unknown>['situation']> {
+    const state = this.#context.state as State | undefined
+    return {
+      isOnDisks: state !== undefined && isOnDisks(state.log.configuration),
+      isChild: state?.lineage?.parent !== undefined,
+      seesOtherLineage: state !== undefined && seesOtherLineage(state),
+    }
   }
 
   setFull(isFull: boolean): void {

@@ -118,6 +118,14 @@ export const LOCKS_FAULTS: readonly Fault[] = [
     invariant: 'quorum-waits',
     seed: 1,
   },
+  {
+    name: 'disks-wait-like-memory',
+    file: 'collections/src/driver/lock-gate.ts',
+    find: 'return isOnDisks && ',
+    replacement: 'return false && ',
+    invariant: 'free-locks-are-granted',
+    seed: 16,
+  },
 ]
 
 /** Deliberate bugs in WorkQueue or in leases that the `jobs` simulation must catch. */

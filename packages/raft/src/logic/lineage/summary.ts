@@ -1,8 +1,8 @@
-import { majorityOf } from '../configuration.ts'
 import { LEVELS, MAX_LEVEL } from '../level.ts'
 import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
+import { isOnDisks } from './disks.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
 /**
@@ -17,8 +17,7 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   const { log, holdings } = s
   const { configuration, binding } = log
   const { forks, ...ancestry } = ancestryOf(id, binding.line, binding.took)
-  const durable = configuration.voters.filter((voter) => voter.durable).length >= majorityOf(configuration)
-  const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable }
+  const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable: isOnDisks(configuration) }
   const handover = { mergesStates: holdings?.hasStamps === true, first: holdings?.first ?? 0, forks }
   const allowed = LEVELS.findLast((level) => votersAllow(s, level)) ?? 0
   return { ...claim, handover, canUpgrade: true, maxLevel: Math.max(allowed, holdings?.level ?? 0) }

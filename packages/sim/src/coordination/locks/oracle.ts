@@ -4,7 +4,7 @@ import type { CoordinationMember } from '../harness/member.ts'
 import type { LocksRun } from './rules.ts'
 
 export const LOCK_NAMES = ['leader', 'a', 'b'] as const
-/** Time for which a lineage with a `quorum` grants nothing, in ms. */
+/** Time for which a lineage in memory or a child with a `quorum` grants nothing, in ms. */
 const QUORUM_WAIT_MS = 20_000
 
 type Member = CoordinationMember<LocksWriter>
@@ -14,6 +14,8 @@ export interface AskedLock {
   readonly member: Member
   readonly name: string
   readonly mode: 'exclusive' | 'shared'
+  /** False for `tryAcquire`, which has no place in the queue while it waits for the gate. */
+  readonly mayQueue: boolean
   readonly requestedAt: number
   /** The member's lineage at the time of the call. */
   readonly lineage: string | undefined
@@ -58,8 +60,8 @@ export class LockOracle {
     })
   }
 
-  requested(member: Member, name: string, mode: AskedLock['mode']): AskedLock {
-    const request: AskedLock = { member, name, mode, requestedAt: this.#run.now, lineage: member.lineage, endedAt: Infinity }
+  requested(member: Member, name: string, mode: AskedLock['mode'], mayQueue: boolean): AskedLock {
+    const request: AskedLock = { member, name, mode, mayQueue, requestedAt: this.#run.now, lineage: member.lineage, endedAt: Infinity }
     this.#run.detail?.(`${textOf(request)} begins`)
     this.#requests.push(request)
     this.#open.add(request)
@@ -79,7 +81,7 @@ export class LockOracle {
     this.#checkOrder(request)
     this.#countGrant(request)
     const beganAt = this.#lineages.get(grant.lineage)?.beganAt ?? run.now
-    if (run.plan.quorum !== undefined && run.now + run.interruptions.slackMs < run.interruptions.earliest(beganAt, QUORUM_WAIT_MS))
+    if (this.#waits(grant.lineage) && run.now + run.interruptions.slackMs < run.interruptions.earliest(beganAt, QUORUM_WAIT_MS))
       run.violate('quorum-waits', `${textOf(request)} is granted ${Math.round(run.now - beganAt)} ms after its lineage began`)
     request.grant = grant
     this.#heldAt.set(name, run.now)
@@ -112,7 +114,7 @@ export class LockOracle {
     const since = request.requestedAt - run.interruptions.slackMs
     run.count('tries refused')
     const hasRival = this.#requests.some((other) => other !== request && conflict(request, other) && other.endedAt >= since)
-    if (!hasRival && this.#isGrantingSince(since)) run.violate('free-locks-are-granted', `${textOf(request)} is refused for no reason`)
+    if (!hasRival && this.#areLeasesOver(since)) run.violate('free-locks-are-granted', `${textOf(request)} is refused for no reason`)
   }
 
   ended(request: AskedLock): void {
@@ -151,10 +153,21 @@ export class LockOracle {
   /** Whether neither a lost holder's lease nor the wait of a `quorum` can have delayed a grant since `time`. */
   #isGrantingSince(time: number): boolean {
     const { interruptions, plan } = this.#run
-    const calmSince = time - 1.02 * plan.leaseMs - 1_000 - interruptions.slackMs
     const waitSince = time - 1.02 * QUORUM_WAIT_MS - 1_000 - interruptions.slackMs
-    if (!interruptions.isSteadySince(calmSince)) return false
-    return plan.quorum === undefined || interruptions.isSteadySince(waitSince)
+    const mayWait = plan.quorum !== undefined && (plan.storage === 'memory' || this.#lineages.size > 1)
+    return this.#areLeasesOver(time) && (!mayWait || interruptions.isSteadySince(waitSince))
+  }
+
+  /** Whether no lost holder's lease can have lasted until `time`. */
+  #areLeasesOver(time: number): boolean {
+    const { interruptions, plan } = this.#run
+    return interruptions.isSteadySince(time - 1.02 * plan.leaseMs - 1_000 - interruptions.slackMs)
+  }
+
+  /** Whether a lineage must wait before its first grant. */
+  #waits(lineage: string | undefined): boolean {
+    const { quorum, storage } = this.#run.plan
+    return quorum !== undefined && (storage === 'memory' || this.#lineages.get(lineage)?.parent !== undefined)
   }
 
   #checkToken(request: AskedLock, grant: Grant): void {
@@ -179,7 +192,7 @@ export class LockOracle {
     for (const other of this.#open) {
       const { member, requestedAt } = other
       if (other.grant !== undefined || !conflict(request, other) || !member.isServed || member.mayLoseLease) continue
-      const isQueued = other.lineage !== undefined && requestedAt + 1_000 < request.requestedAt
+      const isQueued = other.mayQueue && other.lineage !== undefined && requestedAt + 1_000 < request.requestedAt
       if (isQueued && interruptions.isSteadySince(requestedAt))
         this.#run.violate('grants-keep-order', `${textOf(request)} is granted before ${textOf(other)}`)
     }

@@ -8,7 +8,7 @@ export const LOCK_RULES = {
   'free-locks-are-granted': 'a request waits only for a holder, an earlier request or the leases of another lineage (LocksWriter)',
   'holders-tell-the-truth': 'holders() lists the holders that have a lock, and none that has released it (LocksReader.holders)',
   'merges-fence': 'after a merge, only holders of the continuing lineage with a token above those of the other keep a lock (defineLocks)',
-  'quorum-waits': 'with `quorum`, no lineage grants a lock in its first 20 s (defineLocks)',
+  'quorum-waits': 'with `quorum`, no lineage in memory and no child grants a lock in its first 20 s (defineLocks)',
   'release-ends': 'release() aborts the signal, and returns within `leaseTimeout` (HeldLock.release)',
 } as const
 

@@ -55,7 +55,7 @@ class LocksWorkload implements KindWorkload<LocksWriter> {
   /** Acquires a lock, holds it for `holdMs` or until it is lost, and releases it. */
   async #use(member: Member, name: string, mode: AskedLock['mode'], manner: Manner, holdMs: number): Promise<void> {
     const [run, oracle] = [this.#run, this.#oracle]
-    const request = oracle.requested(member, name, mode)
+    const request = oracle.requested(member, name, mode, manner !== 'try')
     const lock = await this.#acquire(request, manner)
     if (member.state === 'killed') return
     if (lock === undefined) return oracle.ended(request)
@@ -76,9 +76,17 @@ class LocksWorkload implements KindWorkload<LocksWriter> {
     const { member, name, mode } = request
     const { handle, draw } = member
     if (manner === 'try') {
-      const end = await member.call(`tryAcquire(${name}, ${mode})`, () => handle.tryAcquire(name, { mode }))
+      const end = await member.call(`tryAcquire(${name}, ${mode})`, () =>
+        handle.tryAcquire(name, { mode }).catch((error: unknown) => {
+          // Each interruption may start the wait of a `quorum` again.
+          const { plan, interruptions } = this.#run
+          if (MosaikError.is(error, 'ERR_TIMEOUT') && plan.quorum !== undefined && !interruptions.isSteadySince(request.requestedAt))
+            return null
+          throw error
+        }),
+      )
       if (end.type === 'returned' && end.value === undefined) this.#oracle.refused(request)
-      return end.type === 'returned' ? end.value : undefined
+      return end.type === 'returned' ? (end.value ?? undefined) : undefined
     }
     const patienceMs = 1 + Math.round(draw.around(draw.pick([10, 500])))
     const giveUp = new AbortController()
