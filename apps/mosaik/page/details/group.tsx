@@ -15,7 +15,6 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
   const { tone, text } = HEALTH[health]
   const advice = groupAdvice(group, page.now)
   const collection = page.collections.find((each) => each.group === id && each.database === undefined)
-  const hasZones = members.some(({ zone }) => zone !== undefined)
   const database = page.databases.find((each) => each.group === id)
   return (
     <Sheet
@@ -49,7 +48,6 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
         <thead>
           <tr>
             <th scope="col">Member</th>
-            {hasZones && <th scope="col">Zone</th>}
             <th scope="col">Role</th>
             <th scope="col" class="number">
               Behind by
@@ -63,11 +61,11 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
                 <DetailsLink kind="node" id={member.peerId}>
                   {member.name}
                 </DetailsLink>
+                {member.zone !== undefined && <p class="note">zone {member.zone}</p>}
               </td>
-              {hasZones && <td class="party">{member.zone ?? '–'}</td>}
               <td>
                 {roleOf(member, page.now)}
-                {member.reason !== undefined && <p class="reason">{member.reason}</p>}
+                {member.reason !== undefined && <p class="note">{member.reason}</p>}
               </td>
               <td class="number">{member.lag === undefined ? '–' : formatCount(member.lag)}</td>
             </tr>
