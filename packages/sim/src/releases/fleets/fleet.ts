@@ -1,0 +1,116 @@
+import type { Endpoint } from '@mosaik/core'
+import { fileLog, networkOn, secretKey } from '@mosaik/node'
+import type { Network } from '@mosaik/node'
+import { printingLogger } from '../../operations/cluster.ts'
+import { MIB } from './plan.ts'
+import type { Slot } from './plan.ts'
+import type { FleetRun } from './run.ts'
+import { openStore } from './store.ts'
+import type { Store } from './store.ts'
+
+export interface FleetProcess {
+  readonly endpoint: Endpoint
+  readonly network: Network
+  readonly store: Store
+  isClosing: boolean
+}
+
+/** A volume with the processes that use it one after another, or a single process in memory. */
+export interface Replica {
+  readonly name: string
+  readonly slot: Slot
+  readonly createdAt: number
+  process: FleetProcess | undefined
+}
+
+export const namesOf = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
+
+/** Starts and ends the processes of a fleet. */
+export class Fleet {
+  /** The replicas that the platform wants, the oldest first. Those that are down have no process. */
+  replicas: readonly Replica[] = []
+  /** Every node that has run. */
+  readonly networks: Network[] = []
+  /** For each peer id, the name of its replica. */
+  readonly names: Map<string, string> = new Map()
+  readonly #run: FleetRun
+  #created = 0
+
+  constructor(run: FleetRun) {
+    this.#run = run
+  }
+
+  get running(): Replica[] {
+    return this.replicas.filter(({ process }) => process?.isClosing === false)
+  }
+
+  get disks(): Replica[] {
+    return this.replicas.filter(({ slot }) => slot.hasDisk)
+  }
+
+  get pods(): Replica[] {
+    return this.replicas.filter(({ slot }) => !slot.hasDisk)
+  }
+
+  async add(slot: Slot): Promise<Replica> {
+    const name = `${slot.hasDisk ? 'disk' : 'pod'}${++this.#created}${slot.zone ?? ''}`
+    const replica: Replica = { name, slot, createdAt: this.#run.now, process: undefined }
+    this.replicas = [...this.replicas, replica]
+    await this.#start(replica)
+    return replica
+  }
+
+  remove(replicas: readonly Replica[]): void {
+    this.replicas = this.replicas.filter((replica) => !replicas.includes(replica))
+  }
+
+  /** Restarts a replica on its volume, or replaces one in memory. */
+  async revive(replica: Replica): Promise<void> {
+    if (replica.slot.hasDisk) return this.#start(replica)
+    this.remove([replica])
+    await this.add(replica.slot)
+  }
+
+  kill(replica: Replica, how: 'exits' | 'loses power'): void {
+    if (replica.process === undefined) return
+    const { world } = this.#run
+    this.#run.log(`${replica.name} ${how}`)
+    world.crash(replica.process.endpoint)
+    if (how === 'exits') world.disk(replica.name).killAll()
+    else world.disk(replica.name).cutPower()
+    replica.process = undefined
+  }
+
+  /** Ends a process as `closeOnSignal` does. */
+  async close(replica: Replica): Promise<void> {
+    if (replica.process === undefined) return
+    this.#run.log(`${replica.name} closes`)
+    replica.process.isClosing = true
+    await replica.process.network.close({ timeout: '10s' })
+    this.kill(replica, 'exits')
+  }
+
+  /** The process knows the addresses of all others, as from DNS. */
+  async #start(replica: Replica): Promise<void> {
+    const run = this.#run
+    const { name, slot } = replica
+    const { hasDisk, zone, memoryLimit } = slot
+    const endpoint = await run.world.endpoint('fleet', {
+      logger: run.detail === undefined ? false : printingLogger(name, run.detail),
+      ...(hasDisk && { secretKey: secretKey(`fleet ${run.plan.seed} ${name}`) }),
+    })
+    const disk = hasDisk ? run.world.disk(name).mount({ clock: endpoint.clock }) : undefined
+    const network = await networkOn(endpoint, {
+      discovery: { bootstrap: this.running.flatMap(({ process }) => process?.network.local.addresses ?? []) },
+      replicas: run.plan.service.replicas,
+      memoryLimit,
+      ...(zone !== undefined && { zone }),
+      ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk }) } }),
+    })
+    // A group in memory may fork, and then keeps its writes only by `resubmit`. On disks, that would replay a stranger's.
+    replica.process = { endpoint, network, store: openStore(network, run.plan.service.form, !run.isOnDisks), isClosing: false }
+    this.networks.push(network)
+    this.names.set(network.local.id, name)
+    run.log(`start ${name} (${network.local.id.slice(-6)}) with ${memoryLimit / MIB} MiB`)
+  }
+}
