@@ -96,8 +96,11 @@ export interface StateMerging<Command, Reply> {
    * entry.
    */
   records(): Iterable<Uint8Array>
-  /** Shrinks one of another state's `records()` by the values that the current state has under the same stamp. */
-  abridge(record: Uint8Array): Uint8Array
+  /**
+   * Shrinks one of another state's `records()` by the values that the current state has under the same stamp. With
+   * `winner`, it also rewrites the entries so that `merge` decides conflicts for that side, in every release.
+   */
+  abridge(record: Uint8Array, winner?: 'continuing' | 'incoming'): Uint8Array
   /**
    * Converts a record to the form that every release with this machine reads, so that a lineage of a lower level can
    * absorb the state. `isLossy` says that the result lacks something that a caller has asked for.

@@ -11,6 +11,11 @@ interface Situation {
   readonly isChild: boolean
   /** Whether this member is connected to a member of another lineage, or has recently heard of one. */
   readonly seesOtherLineage: boolean
+  /** Whether this member or a connected one has a disk. */
+  readonly hasDisk: boolean
+  /** This member's options. */
+  readonly replicas: number | undefined
+  readonly existing: boolean
 }
 
 /**
@@ -39,7 +44,7 @@ export interface GroupOffice<Command> {
   readonly heartbeatInterval: number
   /** Returns the ms since a majority of the voters and `quorum` members were last known to be alive, or `Infinity`. Stalls count. */
   quorumSilence(): number
-  /** @internal Describes this member's lineage. */
+  /** @internal Describes this member and its lineage. */
   situation(): Situation
   /** Tells the other members whether this node has reached its memory limit. */
   setFull(isFull: boolean): void

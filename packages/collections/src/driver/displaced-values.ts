@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import type { CollectionOptions, Displaced } from '../types/index.ts'
+import type { JoinedGroup } from './membership.ts'
 
 /**
  * Maximum number of displaced values (values that lost a conflict in a merge) to show in a warning or a summary. Older
@@ -10,9 +11,9 @@ const MAX_SHOWN = 5
 const MAX_TEXT = 100
 const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
 const OF_COLLECTION =
-  'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; set `replicas` to prevent conflicting writes%s'
+  'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; %s%s'
 const OF_DATABASE =
-  'database %s: a merge displaced %d values of collections that this node does not have open, or that the two sides created with different kinds: members that could not reach each other made conflicting writes, and these values lost. Only a handle that is open during a merge lists its values in changes(); set `replicas` to prevent conflicting writes%s'
+  'database %s: a merge displaced %d values of collections that this node does not have open, or that the two sides created with different kinds: members that could not reach each other made conflicting writes, and these values lost. Only a handle that is open during a merge lists its values in changes(); %s%s'
 
 /**
  * A value that lost a conflict in a merge, formatted for display. Each field is cut to 100 characters.
@@ -58,12 +59,14 @@ export interface DisplacedSummary {
 export class DisplacedLog {
   summary: DisplacedSummary | undefined
   readonly #logger: Logger
+  readonly #group: JoinedGroup
   readonly #name: string
   readonly #isProtected: boolean
   readonly #warning: string
 
-  constructor(logger: Logger, publicName: string, { secret, requireTicket }: CollectionOptions, isDatabase: boolean) {
+  constructor(logger: Logger, group: JoinedGroup, publicName: string, { secret, requireTicket }: CollectionOptions, isDatabase: boolean) {
     this.#logger = logger
+    this.#group = group
     this.#warning = isDatabase ? OF_DATABASE : OF_COLLECTION
     this.#name = publicName
     this.#isProtected = secret !== undefined || [requireTicket ?? []].flat().length > 0
@@ -82,9 +85,21 @@ export class DisplacedLog {
       this.#warning,
       this.#name,
       displaced.length,
+      remedyOf(this.#group),
       keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,
     )
   }
+}
+
+/** Returns what would have prevented the fork. It names no setting that this member already has. */
+function remedyOf({ office }: JoinedGroup): string {
+  const { replicas, hasDisk, existing } = office.situation()
+  if (replicas === undefined) return 'set `replicas` to prevent conflicting writes'
+  if (!hasDisk) return 'give the replicas a `dataDir` to prevent conflicting writes'
+  const afterRecovery = 'call recover() only if the missing members will not return'
+  return existing
+    ? afterRecovery
+    : `set \`existing: true\` on processes without a disk, so that they wait for the stored data, and ${afterRecovery}`
 }
 
 /** Leaves out a value that this node's codec cannot read. */

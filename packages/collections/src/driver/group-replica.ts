@@ -29,7 +29,7 @@ export function replicaInit<State>(endpoint: Endpoint, membership: Membership, s
   const publicName = subject.publicName ?? (options.secret === undefined ? name : shortId(group.id))
   const logger = replicaLoggerOf(endpoint)
   const metrics = new ReplicaMetrics({ metrics: registry, network, group: group.id, store, name: publicName, kind })
-  const displaced = new DisplacedLog(logger, publicName, options, kind === 'database')
+  const displaced = new DisplacedLog(logger, group, publicName, options, kind === 'database')
   return { name, publicName, machine, membership, wakeups, peer, connections, clock, prng, logger, metrics, displaced }
 }
 

@@ -45,10 +45,14 @@ export class MemberOffice implements GroupOffice<unknown> {
 
   situation(): ReturnType<GroupOffice<unknown>['situation']> {
     const state = this.#context.state as State | undefined
+    const { settings, store } = this.#context.env
     return {
       isOnDisks: state !== undefined && isOnDisks(state.log.configuration),
       isChild: state?.lineage?.parent !== undefined,
       seesOtherLineage: state !== undefined && seesOtherLineage(state),
+      hasDisk: store.durable || state?.peers.values().some(({ introduction }) => introduction?.durable) === true,
+      replicas: settings.replicas,
+      existing: settings.existing,
     }
   }
 

@@ -1,6 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import { LEVELS } from '../logic/level.ts'
 import type { StampRange } from '../logic/lineage/coverage.ts'
+import type { FormerFacts } from '../logic/lineage/disks.ts'
 import type { BatchName } from '../logic/lineage/unmerged.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
@@ -74,6 +75,8 @@ export interface Contribution extends Records {
    * brought the state. Absent if the state combines the writes of several former lineages.
    */
   readonly lastWrite?: BatchName
+  /** Releases before 0.7 neither record nor read it. */
+  readonly former?: FormerFacts
   /** The level of the state. Default 0. */
   readonly level?: number
 }
@@ -119,6 +122,7 @@ const contributionShape = struct<Omit<Contribution, keyof Records | 'level'> & {
   id: text,
   lineages: listOf(text, MAX_IDS),
   lastWrite: optional(struct<BatchName>({ session: text, number: count })),
+  former: optional(struct<FormerFacts>({ isOnDisks: flag, line: listOf(text, MAX_IDS) })),
   coverage: count,
 })
 

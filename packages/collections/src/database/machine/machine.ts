@@ -42,7 +42,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
       stamps: () => databaseStamps(state),
       receiver: (stamps, isOwn) => this.receiver(stamps, isOwn),
       records: () => databaseRecords(state),
-      abridge: (record) => abridgeRecord(state, record),
+      abridge: (record, winner) => abridgeRecord(state, record, winner),
       merge: (records, coverages) => mergeDatabase(state, records, coverages, (displaced) => this.#replaced(displaced)),
     }
   }

@@ -1,6 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { MergeCoverages, PreparedMerge, Steps } from '@mosaik/raft'
 import type { LocksState } from '../../machines/locks-state.ts'
+import type { WinningSide } from '../../machines/merge/context.ts'
 import type { Displaced } from '../../types/collection.ts'
 import { addressed, splitAddressed } from './commands.ts'
 import type { Slot } from './slots.ts'
@@ -20,10 +21,12 @@ export function databaseRecords({ slots, token }: DatabaseState): Iterable<Uint8
   }
 }
 
-export function abridgeRecord({ slots }: DatabaseState, record: Uint8Array): Uint8Array {
+export function abridgeRecord({ slots }: DatabaseState, record: Uint8Array, winner: WinningSide | undefined): Uint8Array {
   const { address, rest } = splitAddressed(record)
   const slot = address === '' ? undefined : slots.at(address)
-  return slot?.exists === true ? addressed(address, slot.machine.merging.abridge(rest)) : record
+  // The collection may be created before the merge, so a winner applies to it in any case.
+  if (slot === undefined || (!slot.exists && winner === undefined)) return record
+  return addressed(address, slot.machine.merging.abridge(rest, winner))
 }
 
 /**

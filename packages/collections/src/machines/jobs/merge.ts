@@ -28,8 +28,20 @@ export function mergeableQueue(queue: JobQueue, committed: () => void): Mergeabl
     decode: (key, bytes, misfit) => decodeQueueEntry(key, bytes, elements, misfit),
     displaced: (_, kept, lost) => displacedOf(kept as QueueEntry, lost, elements),
   }
+  const keyed = mergeableKeyed(kind)
   return {
-    ...mergeableKeyed(kind),
+    ...keyed,
+    favour: (winner, entry) => {
+      const { key, value } = entry
+      if (key === undefined || value === undefined) return entry
+      const theirs = kind.decode(key, value, () => {})
+      if (!isJob(theirs)) return keyed.favour?.(winner, entry) ?? entry
+      // A completed job ends a job with the same id. If its data differs, it is sent in the state of that job instead.
+      const ours = queue.entries.get(key) as Job | undefined
+      if (winner === 'incoming' || ours === undefined || theirs.state !== 'completed') return entry
+      if (sameElement(elements.data, ours.spec.data, theirs.spec.data)) return entry
+      return { ...entry, value: Uint8Array.from(kind.encode({ ...ours, spec: theirs.spec })) }
+    },
     lower: (entry) => {
       const value = itemBelowLevel2(entry.key as string, entry.value as Uint8Array)
       return value && { ...entry, value }

@@ -58,6 +58,8 @@ export function mergeableKeyed<V>(kind: KeyedKind<V>): Mergeable<V> {
     view: () => kind.tree().clone(),
     encode: kind.encode,
     restamp: () => restamp(kind),
+    // An incoming entry wins a conflict if and only if its write was plain.
+    favour: (winner, entry) => ({ ...entry, stamp: { ...entry.stamp, isPlain: winner === 'incoming' } }),
     holds: (entries, table) => {
       const tree = kind.tree()
       return entries.map((entry) => holds(kind, tree, table, entry))

@@ -7,6 +7,8 @@ import { readMergeRecord, type RecordEntry, RecordWriter } from '../../wire/merg
 import { type EntryView, recordsOf, stampSource } from '../../wire/stamped-state.ts'
 import type { CollectionCommand, MachineObserver, CollectionReply } from '../types.ts'
 
+export type WinningSide = NonNullable<Parameters<StateMerging<unknown, unknown>['abridge']>[1]>
+
 const STEP_ENTRIES = 2_000
 /**
  * The amount of work that a merge counts for one edit of the collection's tree. A merge counts its work in compared
@@ -23,6 +25,8 @@ export interface Mergeable<V> {
   restamp(): Steps<void>
   /** Returns an entry in the form of release 0.5, or undefined if it has no such form. See `StateMerging.lower`. */
   lower?(entry: RecordEntry): RecordEntry | undefined
+  /** Rewrites an incoming entry so that `winner` wins a conflict over its key. A kind without conflicts omits it. */
+  favour?(winner: WinningSide, entry: RecordEntry): RecordEntry
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
   /**
@@ -166,12 +170,15 @@ export function mergingOf<V>(
       const [view, { table }] = [entries.view(), stamper]
       return { [Symbol.iterator]: () => recordsOf(view, table, (value) => entries.encode(value)) }
     },
-    abridge: (record) => {
+    abridge: (record, winner) => {
       const found = readMergeRecord(record)
       if (found === undefined) return record // pass a malformed record on unchanged; the merge will report it
       const isHeld = entries.holds(found, stamper.table)
       const writer = new RecordWriter()
-      found.forEach((entry, i) => writer.add(isHeld[i] === true ? { ...entry, value: undefined } : entry))
+      for (const [i, entry] of found.entries()) {
+        if (isHeld[i] === true) writer.add({ ...entry, value: undefined })
+        else writer.add((winner && entries.favour?.(winner, entry)) ?? entry)
+      }
       return writer.finish()
     },
     ...(entries.lower !== undefined && {

@@ -1,6 +1,7 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import type { PieceData } from '../../logic/entry.ts'
 import { knowsOlderMember } from '../../logic/upgrade.ts'
+import { mergeWinnerOf } from '../../logic/lineage/disks.ts'
 import { containmentTestOf } from '../../logic/lineage/unmerged.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
@@ -254,6 +255,7 @@ export class Contributor {
     const { env, gate } = this.#context
     const merger = this.#merger
     const { id, level = 0 } = contribution
+    const winner = this.#context.state && mergeWinnerOf(this.#context.state, contribution.former)
     const pieces = this.#pieces(contribution)
     const window: Window = { pieces: [], sent: 0 }
     this.#isProbing = true
@@ -268,7 +270,9 @@ export class Contributor {
       else {
         if (piece.number >= staged)
           window.pieces.push(
-            piece.part === 'entries' ? { ...piece, record: merger.abridge(await this.#fitted(piece.record, level, signal)) } : piece,
+            piece.part === 'entries'
+              ? { ...piece, record: merger.abridge(await this.#fitted(piece.record, level, signal), winner) }
+              : piece,
           )
         await env.background.next()
         signal.throwIfAborted()

@@ -3,6 +3,7 @@ import { applyPositionOf } from '../../logic/apply-position.ts'
 import type { Effect } from '../../logic/effects.ts'
 import type { Entry } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
+import { isOnDisks } from '../../logic/lineage/disks.ts'
 import type { Lineage, LogOutline } from '../../logic/lineage/lineage.ts'
 import { expectsJoiners } from '../../logic/lineage/readiness.ts'
 import { needsRecovery } from '../../logic/lineage/recovery-timing.ts'
@@ -346,6 +347,7 @@ export class LineageMigration {
     const contribution = {
       id,
       lineages,
+      former: { isOnDisks: isOnDisks(log.configuration), line: log.binding.line.map((each) => each.id) },
       level: Math.max(applier.level, earlier?.level ?? 0),
       ...(earlier === undefined && lastWrite !== undefined && { lastWrite }),
       ...merger.records(),

@@ -1,6 +1,7 @@
 import type { CommandsData, PieceData } from '../../logic/entry.ts'
 import { CoverageSet } from '../../logic/lineage/coverage.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
+import type { MergeWinner } from '../../logic/lineage/disks.ts'
 import type { PreparedMerge, StateMerging, Steps } from '../../merging.ts'
 import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
@@ -175,8 +176,8 @@ export class StateMerger {
     return { coverage: encodeCoverage(this.coverage.ranges()), entries: this.#machine.records() }
   }
 
-  abridge(record: Uint8Array): Uint8Array {
-    return this.#machine.abridge(record)
+  abridge(record: Uint8Array, winner: MergeWinner | undefined): Uint8Array {
+    return this.#machine.abridge(record, winner)
   }
 
   /**

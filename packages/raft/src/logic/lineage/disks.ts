@@ -1,6 +1,16 @@
-import { type Configuration, countDurable, majorityOf } from '../configuration.ts'
+import { type Configuration, countDurable, majorityOf, withoutVoter } from '../configuration.ts'
 import { isOfOtherLineage } from '../membership/reachability.ts'
 import type { State } from '../state.ts'
+
+/** What a member remembers of the lineage from which it brings a state. */
+export interface FormerFacts {
+  readonly isOnDisks: boolean
+  /** Ids of its ancestors, oldest first, and then its own. */
+  readonly line: readonly string[]
+}
+
+/** The side whose value stays where two merging states have both written a key. */
+export type MergeWinner = 'continuing' | 'incoming'
 
 /** Whether a lineage is on disks: a majority of its voters keeps its log there. */
 export function isOnDisks(configuration: Configuration): boolean {
@@ -10,4 +20,19 @@ export function isOnDisks(configuration: Configuration): boolean {
 /** Whether this member is connected to a member of another lineage, or has recently heard of one. */
 export function seesOtherLineage(s: State): boolean {
   return s.merge.heard.size > 0 || s.peers.values().some((peer) => isOfOtherLineage(s, peer))
+}
+
+/**
+ * Returns the side that wins all conflicts when this member merges a former state into its lineage, if there is one.
+ * With `replicas`, a lineage on disks wins against one in memory that does not descend from it, because the members in
+ * memory have written without seeing the stored values.
+ */
+export function mergeWinnerOf({ options, log }: State, former: FormerFacts | undefined): MergeWinner | undefined {
+  if (options.replicas === undefined || former === undefined) return undefined
+  // This member's own disk does not count. It may have got its vote before its state is merged.
+  if (former.isOnDisks === isOnDisks(withoutVoter(log.configuration, options.me.peerId))) return undefined
+  const line: readonly string[] = log.binding.line.map(({ id }) => id)
+  const [onDisks, inMemory] = former.isOnDisks ? [former.line, line] : [line, former.line]
+  if (inMemory.includes(onDisks.at(-1) as string)) return undefined
+  return former.isOnDisks ? 'incoming' : 'continuing'
 }

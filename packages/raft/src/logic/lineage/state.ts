@@ -122,6 +122,8 @@ export interface MergeState {
   bridgedAt: number
   /** The keys of `heard` whose voters do not allow this lineage's level. */
   readonly older: Set<LineageId>
+  /** The keys of `heard` that are in memory, and neither an ancestor nor a descendant of this lineage. */
+  readonly strangers: Set<LineageId>
 }
 
 export interface KnownLineage {
@@ -146,6 +148,7 @@ export function initialMergeState(): MergeState {
     markedAt: -Infinity,
     bridgedAt: -Infinity,
     older: new Set(),
+    strangers: new Set(),
   }
 }
 
