@@ -63,7 +63,10 @@ class NodeCollections extends OpenHandles {
     super(endpoint, 'the collections of this node are closed')
     this.#groups = groups
     this.#metrics = metricsScope(endpoint.metrics)
-    this.#memory = new MemoryBudget(limits, replicaLoggerOf(endpoint), this.#metrics, { network: shortId(endpoint.networkId) })
+    const labels = { network: shortId(endpoint.networkId) }
+    this.#memory = new MemoryBudget(limits, replicaLoggerOf(endpoint), this.#metrics, labels, (share) =>
+      groups.reportMemory?.(limits.total, share),
+    )
   }
 
   describe(): readonly CollectionDescription[] {

@@ -70,8 +70,12 @@ class DiscoveryHandle implements Discovery {
   }
 
   get isIsolated(): boolean {
-    const { isUnreachable, connections } = this.endpoint
-    return isUnreachable === true && !this.#hasDialled && connections.value.size + this.catalog.value.size === 0
+    return this.endpoint.isUnreachable === true && this.hasNobodyToDial
+  }
+
+  get hasNobodyToDial(): boolean {
+    const { isSearching, connections } = this.endpoint
+    return isSearching !== true && !this.#hasDialled && connections.value.size + this.catalog.value.size === 0
   }
 
   get me(): PeerEntry {

@@ -252,6 +252,8 @@ export interface Discovery extends AsyncDisposable {
   readonly isBootstrapping?: boolean
   /** @internal True if nobody can dial this node, and it has nobody to dial. */
   readonly isIsolated?: boolean
+  /** @internal True if this node knows no peer, has no address to dial, and does not search for any. */
+  readonly hasNobodyToDial?: boolean
   /**
    * This node's current entry. Each change creates a new object with a later version; otherwise the object stays the
    * same.

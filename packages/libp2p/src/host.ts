@@ -115,6 +115,8 @@ export interface Services {
   readonly rendezvous: Rendezvous
   /** Looks up a peer's addresses in the sources that support it, and adds them to the address book. Never rejects. */
   seek(peer: PeerId): Promise<void>
+  /** See `Endpoint.isSearching`. */
+  isSearching(): boolean
   /** Stops all services, and settles within 500 ms. It is called while the connections are still open. */
   close(): Promise<void>
 }

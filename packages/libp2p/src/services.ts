@@ -36,7 +36,7 @@ export async function startServices(host: ServiceHost): Promise<Services> {
   }
   try {
     const { gossip } = started(await createGossip(host))
-    const { rendezvous, seek } = started(await createRendezvous(host))
+    const { rendezvous, seek, isSearching } = started(await createRendezvous(host))
     started(await serveObservedAddress(host))
     started(await createDialBack(host))
     started(await createDirectUpgrades(host))
@@ -44,7 +44,7 @@ export async function startServices(host: ServiceHost): Promise<Services> {
     if (typeof relay === 'object' && 'servers' in relay) started((await import('./relay/client.ts')).createRelayClient(host, relay.servers))
     if (relay === 'found') started((await import('./relay/client.ts')).createRelayFinder(host))
     if (upnp) started(await (await import('./nat/upnp.ts')).createPortMapping(host))
-    return { gossip, rendezvous, seek, close: () => closing.run(close) }
+    return { gossip, rendezvous, seek, isSearching, close: () => closing.run(close) }
   } catch (error) {
     await close()
     throw error

@@ -1,4 +1,12 @@
 import type { PeerId } from '@mosaik/core'
+import type { MemoryUse } from './logic/membership/voter-selection.ts'
+
+/** What a node's groups know of its memory limit, so that they choose voters with room. */
+export interface NodeMemory {
+  /** In bytes. Undefined for a node without collections. */
+  readonly limit: number | undefined
+  readonly use: MemoryUse
+}
 
 interface Items {
   readonly count: number
@@ -46,8 +54,6 @@ export interface GroupOffice<Command> {
   quorumSilence(): number
   /** @internal Describes this member and its lineage. */
   situation(): Situation
-  /** Tells the other members whether this node has reached its memory limit. */
-  setFull(isFull: boolean): void
   /** A connected voter that has reached its memory limit. */
   readonly fullVoter: PeerId | undefined
   /** Called before each of a new member's first commands is sent, once it has caught up. If it throws, the call rejects. */

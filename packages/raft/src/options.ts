@@ -110,6 +110,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     recoveryTimeout: recoveryTimeout(given.recoveryTimeout, base.recoveryTimeout),
     queryTimeout: ms('queryTimeout', 1),
   }
+  const sizing = sizingOf(options, ofNode)
   const preference = resolvePreference(options.preference)
   const mayVote = durable || check.oneOf('consensus.voters', given.voters, VOTERS, { default: 'any' }) === 'any'
   return {
@@ -117,9 +118,9 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     heartbeat,
     forwardTimeout: ms('forwardTimeout', 1),
     sync: syncSettings(options.sync),
-    maxVoters: check.integer('consensus.maxVoters', given.maxVoters, { min: 1, max: 255, default: MAX_VOTERS }),
+    maxVoters: maxVotersOf(given, sizing.replicas),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
-    ...sizingOf(options, ofNode),
+    ...sizing,
     maxLevel,
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
@@ -127,6 +128,10 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     limits: limitsFor(options.retention),
     resubmitBytes: check.integer('retention.resubmitBytes', options.retention?.resubmitBytes, { min: 0, default: undefined }),
   }
+}
+
+export function maxVotersOf({ maxVoters }: ConsensusOptions, replicas = 0): number {
+  return check.integer('consensus.maxVoters', maxVoters, { min: 1, max: 255, default: Math.max(MAX_VOTERS, replicas) })
 }
 
 function syncSettings(options: SyncOptions | undefined): SyncSettings {

@@ -432,6 +432,8 @@ export interface Groups extends AsyncDisposable {
   readonly endpoint: Endpoint
   /** The `quorum` of groups that are joined without one. */
   readonly quorum?: number
+  /** @internal Tells the groups this node's memory limit in bytes, and the share of it that is used. */
+  reportMemory?(limit: number, share: number): void
   /** @internal Returns 'peer' if a peer has a group with this key open, or the group's id if this node's data directory has its store. */
   traceOf?(group: GroupIdParts): 'peer' | GroupId | undefined
   /**

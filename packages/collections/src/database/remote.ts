@@ -122,7 +122,7 @@ export class RemoteDatabase {
       position: createWatch({ term: 0, index }),
       members: createWatch([]),
       bonds: createWatch([]),
-      office: { setFull: () => {}, send: () => {} },
+      office: { send: () => {} },
       when: { online: done, offline: () => new Promise(() => {}) },
       events: () => [],
       status: () => ({ members: [] }),

@@ -29,13 +29,16 @@ export class MemoryBudget {
   readonly #limits: MemoryLimits
   readonly #logger: Logger
   readonly #share: Gauge
+  readonly #onShare: (share: number) => void
   readonly #used = { total: 0, heap: 0 }
   readonly #holders = new Map<Holder, { total: number; heap: number }>()
   #isFull = false
   /** The share that has been warned of. */
   #warned = 0
 
-  constructor(limits: MemoryLimits, logger: Logger, metrics: MetricsScope, labels: Labels) {
+  constructor(limits: MemoryLimits, logger: Logger, metrics: MetricsScope, labels: Labels, onShare: (share: number) => void = () => {}) {
+    this.#onShare = onShare
+    onShare(0)
     this.#limits = limits
     this.#logger = logger
     this.#share = metrics.gauge('mosaik.collections.memory.used_ratio', labels)
@@ -50,7 +53,6 @@ export class MemoryBudget {
 
   add(holder: Holder): void {
     this.#holders.set(holder, { total: 0, heap: 0 })
-    holder.group.office.setFull(this.#isFull)
   }
 
   /** Called when a collection may have changed. */
@@ -84,8 +86,8 @@ export class MemoryBudget {
     const share = Math.max(this.#shareOf('total'), this.#shareOf('heap'))
     const isFull = share >= 1
     this.#share.set(share)
-    if (isFull !== this.#isFull) for (const { group } of this.#holders.keys()) group.office.setFull(isFull)
     this.#isFull = isFull
+    this.#onShare(share)
     if (share < SHARES.calm) this.#warned = 0
     const reached = isFull ? 1 : SHARES.warn
     if (share < reached || reached <= this.#warned) return

@@ -121,6 +121,8 @@ export interface Endpoint extends AsyncDisposable {
   readonly program?: ProgramInfo
   /** @internal True if the endpoint neither listens nor looks for peers by itself. */
   readonly isUnreachable?: boolean
+  /** @internal True if the endpoint looks for peers by itself, and may find one. */
+  readonly isSearching?: boolean
   /** Detects the exit of peers on the same machine. Undefined if the system cannot prove that a process has exited. */
   readonly processes?: LocalProcesses | undefined
   /** Returns the warnings and errors that the endpoint's logger wrote in the last hour, newest first. */

@@ -94,6 +94,10 @@ class MachinePeers implements PeerSource {
     return stop
   }
 
+  get isEmpty(): boolean {
+    return this.#entries.values().every((addresses) => addresses.length === 0)
+  }
+
   async close(): Promise<void> {
     this.#cancel()
     this.#listeners.clear()

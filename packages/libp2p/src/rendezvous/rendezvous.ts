@@ -9,6 +9,8 @@ export interface RendezvousPart {
   readonly rendezvous: Rendezvous
   /** Looks up a peer's addresses in the sources that support it. Never rejects. */
   seek(peer: PeerId): Promise<void>
+  /** Whether a source has found a peer, or may still find one. */
+  isSearching(): boolean
   /** Leaves every DHT and stops all discovery sources. Idempotent. */
   close(): Promise<void>
 }
@@ -77,6 +79,7 @@ export async function createRendezvous(host: ServiceHost): Promise<RendezvousPar
   return {
     rendezvous: { join, onLocalPeer },
     seek: async (peer) => void (await Promise.all(sources.map(async (source) => source.seek?.(peer)))),
+    isSearching: () => sources.some(({ isEmpty }) => isEmpty !== true),
     close: () => closing.run(close),
   }
 }

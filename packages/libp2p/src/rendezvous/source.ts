@@ -9,6 +9,8 @@ export interface PeerSource {
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void
   /** Looks up one peer's addresses and adds them to the address book. Never rejects. */
   seek?(peer: PeerId): Promise<void>
+  /** Whether the source knows that it has no peer to report. A search of a network never does. */
+  readonly isEmpty?: boolean
   close(): Promise<void>
 }
 

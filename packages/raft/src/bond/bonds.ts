@@ -82,6 +82,10 @@ class BondedGroupTransport implements GroupTransport {
     return this.#group.pieceTimes.get(peer)
   }
 
+  roundTrip(peer: PeerId): number | undefined {
+    return this.#node.findPeer(peer)?.bond?.roundTrip
+  }
+
   want(peers: Iterable<PeerId>): void {
     if (this.#group.left) return
     const before = this.#group.configured

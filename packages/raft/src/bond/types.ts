@@ -123,6 +123,8 @@ export interface GroupTransport {
    * (bond) to the peer.
    */
   lastPieceAt(peer: PeerId): number | undefined
+  /** Returns the shortest recent round trip to a peer, in ms. Of a bond's two ends, only the one that sends heartbeats first knows it. */
+  roundTrip(peer: PeerId): number | undefined
   /**
    * Sets the peers to which this group should connect (bond) even if their catalog entries do not list the group.
    * Replaces the previous set.

@@ -9,7 +9,7 @@ import type { Holdings } from '../logic/lineage/state.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { State } from '../logic/state.ts'
-import type { GroupOffice } from '../office.ts'
+import type { GroupOffice, NodeMemory } from '../office.ts'
 import type { GroupSettings } from '../options.ts'
 import type { LogStore } from '../storage/types.ts'
 import type { GroupTransition } from '../types.ts'
@@ -52,6 +52,10 @@ export interface MemberEnvironment {
   readonly isBootstrapping: () => boolean
   /** Returns true if nobody can dial the node, and it has nobody to dial. */
   readonly isIsolated: () => boolean
+  /** Returns true if the node knows no peer and looks for none. Others may still dial it. */
+  readonly hasNobodyToDial: () => boolean
+  readonly zone: string | undefined
+  readonly memory: () => NodeMemory
   /** Whether the node has `VISITOR_TAG`. Its copy of the state must not bring back data that an operator has wiped. */
   readonly isVisitor: boolean
   readonly catalog: Discovery['catalog']
@@ -96,8 +100,10 @@ export interface Incarnation {
    * Tells the core and the peers about changes of this member's {@link Holdings}, and of `PeerStatus.mayLackWrites`.
    */
   report(holdings: Holdings, mayLackWrites: boolean): void
-  /** Sends this member's status to its peers. */
-  announce(isUrgent?: boolean): void
+  /** Tells the core and the peers how much of its memory limit this node uses. */
+  reportMemory(): void
+  /** Tells the core and the peers about changes of this member's round trips to the voters. */
+  reportRoundTrips(): void
   /** The bonded peers whose status says that they are full. */
   readonly fullPeers: ReadonlySet<PeerId>
   /** Sets how willing this member is to vote and to lead. Callers only ever make it more willing. */
@@ -146,8 +152,10 @@ export interface DriverContext {
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */
   missing(): string
-  /** Returns a random id for an incarnation or a client session. */
+  /** Returns a random id for a client session. */
   newId(): string
+  /** Returns the id of this member's next incarnation. */
+  newIncarnationId(): string
   /** Resumes regular ticks if this member has slowed them down because its group was idle (quiescent). */
   wake(): void
   /** Calls {@link Incarnation.report} with the current facts. */

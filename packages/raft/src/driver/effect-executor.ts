@@ -109,6 +109,8 @@ export class EffectExecutor {
         return env.logger.warn(STALLED, Math.round(effect.ms))
       case 'relieved':
         return env.logger.warn(RELIEVED, effect.by)
+      case 'centred':
+        return env.logger.info('this node transfers leadership to %s, which is nearer to the other voters', effect.by)
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':

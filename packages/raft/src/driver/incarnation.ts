@@ -4,6 +4,7 @@ import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
 import { lastIndexOf } from '../logic/entry.ts'
+import { changedRoundTrips } from '../logic/leader-placement.ts'
 import { explainRefusal, versionOfLevel } from '../logic/level.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.ts'
@@ -117,6 +118,8 @@ class RunningIncarnation implements Incarnation {
         quorum: settings.quorum,
         replicas: settings.replicas,
         existing: settings.existing,
+        zone: context.env.zone,
+        memoryLimit: context.env.memory().limit,
         isVisitor: context.env.isVisitor,
         maxLevel: settings.maxLevel,
         preferredLevel: context.env.host.preferredLevel,
@@ -146,7 +149,9 @@ class RunningIncarnation implements Incarnation {
     this.membership = this.#bond()
     this.#tickedAt = clock.monotonic()
     this.#gatherUntil = this.#tickedAt + GATHER_MS
-    this.#cancelGather = clock.after(context.env.isIsolated() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
+    this.#cancelGather = clock.after(this.#waitsForNobody() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
+    if (this.core.state.randomizedElectionTimeout === 0) this.tickIn(0)
+    if (context.env.memory().use > 0) this.reportMemory()
   }
 
   async stop(reason?: CloseReason): Promise<void> {
@@ -162,23 +167,34 @@ class RunningIncarnation implements Incarnation {
     if (mayLackWrites !== this.#mayLackWrites || isCalm !== this.#isCalm) {
       this.#isCalm = isCalm
       this.#mayLackWrites = mayLackWrites
-      this.announce()
+      this.#announce()
     }
     const before = this.#holdings
     const isSame = before?.hasStamps === holdings.hasStamps && before.level === holdings.level
     if (isSame && before.first === holdings.first && before.isClosing === holdings.isClosing) return
     this.#holdings = holdings
     this.runner.submit({ type: 'holdings', holdings })
-    if (before?.hasStamps !== holdings.hasStamps) this.announce()
+    if (before?.hasStamps !== holdings.hasStamps) this.#announce()
   }
 
-  announce(isUrgent?: boolean): void {
-    const { processes, settings, label } = this.#context.env
+  reportMemory(): void {
+    this.runner.submit({ type: 'memory-use', use: this.#context.env.memory().use })
+    this.#announce(true)
+  }
+
+  reportRoundTrips(): void {
+    const trips = changedRoundTrips(this.core.state, (peerId) => this.membership.roundTrip(peerId))
+    if (trips !== undefined) this.runner.submit({ type: 'round-trips', trips })
+  }
+
+  /** Sends this member's status to its peers. */
+  #announce(isUrgent?: boolean): void {
+    const { processes, settings, label, memory } = this.#context.env
     const status = encodeStatus({
       version: versionOfLevel(settings.maxLevel),
       hasStamps: this.#holdings?.hasStamps === true,
       mayLackWrites: this.#mayLackWrites,
-      isFull: this.#context.office.isFull,
+      memoryUse: memory().use,
       isCalm: this.#isCalm,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,
@@ -195,7 +211,7 @@ class RunningIncarnation implements Incarnation {
   prefer(preference: Preference): void {
     this.#isObserver = preference === 'observer'
     this.membership.setObserver(this.#isObserver)
-    this.announce()
+    this.#announce()
     this.runner.submit({ type: 'preference', preference })
   }
 
@@ -265,17 +281,23 @@ class RunningIncarnation implements Incarnation {
    *   which may be long before it joined this group.
    *
    * The time required is normally `bootstrapDelay`. If `minMembers` is above 1, `GATHER_MS` is enough, because the user
-   * has then stated how many members start together. An isolated node, as in a unit test, waits for nobody.
+   * has then stated how many members start together.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer') return
-    if (this.#context.env.isIsolated()) return this.runner.submit({ type: 'all-met' })
+    if (this.#waitsForNobody()) return this.runner.submit({ type: 'all-met' })
     if (now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
     // Only a tick updates `isContactPending`, and an outdated value would block the bootstrap.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
+  }
+
+  /** Whether this node is isolated, as in a unit test, or is the only replica and has nobody to dial. */
+  #waitsForNobody(): boolean {
+    const { env } = this.#context
+    return env.isIsolated() || (env.settings.replicas === 1 && env.hasNobodyToDial())
   }
 
   /**
@@ -359,7 +381,7 @@ class RunningIncarnation implements Incarnation {
         const held = this.#admission.admit(peerId, announced.version)
         if (held === undefined) return
         this.runner.submit({ type: 'peer-status', peerId, ...announced })
-        if (announced.isFull) this.fullPeers.add(peerId)
+        if (announced.memoryUse === 10) this.fullPeers.add(peerId)
         else this.fullPeers.delete(peerId)
         this.#noteInterval(peerId, announced)
         context.compareQuorum(peerId, announced.quorum)

@@ -21,7 +21,6 @@ export class MemberOffice implements GroupOffice<unknown> {
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
   onFirstSend?: (command: unknown) => void
   onQuestion?: NonNullable<GroupOffice<unknown>['onQuestion']>
-  isFull = false
   readonly #context: OfficeContext
   /** While calls wait: the term, and the client session of the appended commands, with their number. */
   #closed: { readonly term: number; readonly session: string; count: number } | undefined
@@ -54,12 +53,6 @@ export class MemberOffice implements GroupOffice<unknown> {
       replicas: settings.replicas,
       existing: settings.existing,
     }
-  }
-
-  setFull(isFull: boolean): void {
-    if (isFull === this.isFull) return
-    this.isFull = isFull
-    this.#context.incarnation?.announce(true)
   }
 
   get fullVoter(): PeerId | undefined {

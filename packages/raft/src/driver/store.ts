@@ -1,10 +1,10 @@
-import { canonical, type Clock, decodeCanonical, type Logger, MosaikError } from '@mosaik/core'
+import { canonical, type Clock, decodeCanonical, type Logger, MosaikError, uniqueId } from '@mosaik/core'
 import { groupHint } from '../group-id.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { HardState, RestoredState } from '../logic/effects.ts'
 import { entryCountOf, lastIndexOf, type Span } from '../logic/entry.ts'
 import { Log } from '../logic/log.ts'
-import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
+import type { Meet, SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
 import type { LogEntry, LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
 import { lineageShape, memberShape, viewEntryData } from '../wire/entry-codec.ts'
@@ -154,6 +154,26 @@ const storedSnapshotShape = struct<{ incarnation: string; snapshot: SnapshotMeta
 })
 
 /**
+ * Stands for `Configuration.isMixed` in stored metadata. Earlier releases refuse a store with an unknown field, but skip
+ * a record of a merge whose two ids differ.
+ */
+const MIXED: Meet = { other: uniqueId('mixed'), facts: { id: uniqueId(''), commands: 0, entries: 0, quorum: false } }
+
+export function encodeStoredSnapshot(incarnation: string, meta: SnapshotMeta): Uint8Array {
+  const { isMixed, ...configuration } = meta.configuration
+  const snapshot = { ...meta, configuration, meets: isMixed === true ? [...meta.meets, MIXED] : meta.meets }
+  return canonical(toCanonical({ incarnation, snapshot }))
+}
+
+function decodeStoredSnapshot(bytes: Uint8Array): { incarnation: string; snapshot: SnapshotMeta } {
+  const stored = decodeStored(bytes, 'snapshot metadata', storedSnapshotShape)
+  const { snapshot } = stored
+  const meets = snapshot.meets.filter(({ other }) => other !== MIXED.other)
+  if (meets.length === snapshot.meets.length) return stored
+  return { ...stored, snapshot: { ...snapshot, meets, configuration: { ...snapshot.configuration, isMixed: true } } }
+}
+
+/**
  * Reads the incarnation id, hard state, snapshot metadata and log from an open store. Returns undefined for a new
  * store. It awaits `pause` between the parts of a long log.
  */
@@ -166,10 +186,7 @@ export async function restoreFrom(
   // Ignore a snapshot at index 0, because it holds no state. `resetStore` writes such a snapshot when the member's
   // lineage ends and the member starts over with an empty log.
   const isEmptySnapshot = (store.snapshot?.at.index ?? 0) === 0
-  const held =
-    store.snapshot === undefined || isEmptySnapshot
-      ? undefined
-      : decodeStored(store.snapshot.meta, 'snapshot metadata', storedSnapshotShape)
+  const held = store.snapshot === undefined || isEmptySnapshot ? undefined : decodeStoredSnapshot(store.snapshot.meta)
   const snapshot = held?.incarnation === incarnation ? held.snapshot : undefined
   // The core does not need the entries that the snapshot covers.
   const first = Math.max(store.first, (snapshot?.index ?? 0) + 1)

@@ -15,7 +15,8 @@ export async function transferAndWait(to: PeerId | undefined, context: DriverCon
   const { leader } = context.view
   const before = leader.value
   const isDone = (now: PeerId | undefined): boolean => now !== undefined && (to === undefined ? now !== before : now === to)
-  if (isDone(before)) return
+  // The request also keeps the leadership where it is.
+  if (isDone(before)) return context.incarnation?.runner.submit({ type: 'transfer', to })
   const hopeless = new AbortController()
   let cancel = (): void => {}
   const ask = (): void => {

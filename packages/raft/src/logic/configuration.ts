@@ -10,6 +10,11 @@ export interface Voter extends MemberId {
 /** The set of voters. It changes by only one voter at a time. */
 export interface Configuration {
   readonly voters: readonly Voter[]
+  /**
+   * Whether members in memory have run beside all replicas on disk. They are then no replacements for those replicas,
+   * and never vote. Releases up to 0.6 ignore the field.
+   */
+  readonly isMixed?: boolean
 }
 
 export const NO_VOTERS: Configuration = { voters: [] }
@@ -37,13 +42,18 @@ export function countDurable(configuration: Configuration): number {
   return configuration.voters.filter(({ durable }) => durable).length
 }
 
+/** Whether most voters are on disk. Such a group waits for them instead of being led by a client in memory. */
+export function hasDurableMajority(configuration: Configuration): boolean {
+  return countDurable(configuration) >= majorityOf(configuration)
+}
+
 export function withVoter(configuration: Configuration, voter: Voter): Configuration {
   const voters = [...configuration.voters, voter]
-  return { voters: voters.sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) }
+  return { ...configuration, voters: voters.sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) }
 }
 
 export function withoutVoter(configuration: Configuration, peerId: PeerId): Configuration {
-  return { voters: configuration.voters.filter((voter) => voter.peerId !== peerId) }
+  return { ...configuration, voters: configuration.voters.filter((voter) => voter.peerId !== peerId) }
 }
 
 export function sameMember(a: MemberId | undefined, b: MemberId | undefined): boolean {

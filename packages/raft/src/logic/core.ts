@@ -4,6 +4,7 @@ import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
 import { onSnapshotInstalled } from './follower.ts'
 import { sendHellos } from './hello.ts'
+import { pinLeadership } from './leader-placement.ts'
 import { advanceTransfer, onLoopStalling, transferLeadership } from './leader-transfer.ts'
 import { onAllMet } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
@@ -23,7 +24,7 @@ import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
 import { onSnapshotTaken, proposeMark } from './snapshot.ts'
-import { initialReadState, type State } from './state.ts'
+import { initialReadState, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
 
@@ -52,6 +53,8 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
   const state = initialState(options, prng, restored?.log ?? new Log())
   if (restored !== undefined) restore(state, restored)
   resetElectionTimer(state)
+  // Nobody else can lead, so the only voter has no reason to wait.
+  if (state.log.configuration.voters.length === 1 && standingOf(state) === 'voter') state.randomizedElectionTimeout = 0
   applyCommitted(state)
   return {
     state,
@@ -128,7 +131,15 @@ function dispatch(s: State, event: Event): void {
     case 'cancel-read':
       return cancelRead(s, event.id)
     case 'transfer':
+      pinLeadership(s)
       return transferLeadership(s, event.to)
+    case 'round-trips':
+      s.roundTrips = event.trips
+      s.mustSendHello = true
+      return
+    case 'memory-use':
+      s.memoryUse = event.use
+      return
     case 'loop-stalling':
       return onLoopStalling(s)
     case 'election-timeout':
@@ -231,6 +242,9 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     absences: new Map(),
     mustSendAbsences: false,
     vacancy: undefined,
+    memoryUse: 0,
+    roundTrips: [],
+    pinnedFor: 0,
     headcounts: new Map(),
     reads: initialReadState(),
     snapshot: undefined,

@@ -1,7 +1,8 @@
 import type { PeerId } from '@mosaik/core'
 import type { EntryData } from './entry.ts'
 import type { Holdings } from './lineage/state.ts'
-import type { Message, Proposal, Upgrade } from './messages.ts'
+import type { MemoryUse } from './membership/voter-selection.ts'
+import type { Message, Proposal, RoundTrip, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
@@ -47,6 +48,9 @@ export type Event =
    * is its size in chunks. Larger snapshots are taken less often.
    */
   | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
+  | { readonly type: 'memory-use'; readonly use: MemoryUse }
+  /** This member's round trips to the voters have changed. */
+  | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
   /** This node's event loop keeps stalling. */
   | { readonly type: 'loop-stalling' }
   /** The state has shrunk, so that a new snapshot would free memory. */

@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import type { LineageFacts } from './lineage/lineage.ts'
+import type { HelloMessage } from './messages.ts'
 import { committedCursor, type State } from './state.ts'
 
 /** Returns this member's lineage together with statistics about its log, for a `hello` message. */
@@ -20,7 +21,23 @@ export function sendHello(s: State, to: PeerId): void {
   const { last, configuration } = s.log
   const committed = committedCursor(s)
   const led = isLed(s)
-  s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...(existing && { existing }) })
+  // Release 0.1 closes the bond at an unknown field, and could then not be told apart from a broken member.
+  const more = { ...(existing && { existing }), ...(s.peers.get(to)?.version !== undefined && placementOf(s)) }
+  s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more })
+}
+
+/** Returns the facts by which a leader chooses the voters and its successor. */
+function placementOf({
+  options: { zone, memoryLimit },
+  roundTrips,
+  pinnedFor,
+}: State): Pick<HelloMessage, 'zone' | 'memoryLimit' | 'roundTrips' | 'pinnedFor'> {
+  return {
+    roundTrips,
+    ...(zone !== undefined && { zone }),
+    ...(memoryLimit !== undefined && { memoryLimit }),
+    ...(pinnedFor > 0 && { pinnedFor: Math.floor(pinnedFor) }),
+  }
 }
 
 export function sendHellos(s: State): void {

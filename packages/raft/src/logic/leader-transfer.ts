@@ -5,7 +5,7 @@ import { electionDelayFactor } from './options.ts'
 import type { Peer } from './peer.ts'
 import { hasLiveLeader } from './role.ts'
 import { reportSnapshot } from './snapshot.ts'
-import { isVoterPeer, standingOf, type State } from './state.ts'
+import { isVoterPeer, type Leadership, standingOf, type State } from './state.ts'
 
 /** Starts a leadership transfer (Raft thesis, 3.10). A follower forwards the request to the leader. */
 export function transferLeadership(s: State, to: PeerId | undefined): void {
@@ -92,23 +92,36 @@ export function tickBridgeTransfer(s: State): void {
   }
 }
 
-/** Transfers leadership to a caught-up voter whose event loop is calm, and that is as fit to lead as this member. */
+/** Transfers leadership to a voter whose event loop is calm. */
 export function onLoopStalling(s: State): void {
+  const [by] = fitSuccessors(s)
+  if (s.leading === undefined || by === undefined) return
+  s.out.emit({ type: 'relieved', by })
+  offerLeadership(s, s.leading, by)
+}
+
+/**
+ * Returns the voters to which this leader may hand over for the sake of speed, the best first. They have caught up,
+ * have a calm event loop, and are as fit to lead as this member.
+ */
+export function fitSuccessors(s: State): PeerId[] {
   const { leading, options, log } = s
-  if (leading === undefined || leading.transfer !== undefined || log.yieldIndex !== undefined) return
+  if (leading === undefined || leading.transfer !== undefined || log.yieldIndex !== undefined) return []
   // In a group that only elects, the leader delays nobody, and a transfer would interrupt its work.
-  if (log.commandsUpTo(s.commit) === 0) return
-  if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
+  if (log.commandsUpTo(s.commit) === 0) return []
+  if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return []
   const isFit = ({ introduction: hello }: Peer): boolean =>
     hello !== undefined &&
     (hello.durable || !options.durable) &&
     electionDelayFactor(hello.preference) <= electionDelayFactor(options.preference)
   const calm = [...s.peers.values()].filter((peer) => peer.isCalm && !peer.isLeaving && isFit(peer))
-  const by = calm.sort(byReadiness).find((peer) => isVoterPeer(s, peer) && isCaughtUp(s, peer))?.id.peerId
-  if (by === undefined) return
+  return calm.sort(byReadiness).flatMap((peer) => (isVoterPeer(s, peer) && isCaughtUp(s, peer) ? peer.id.peerId : []))
+}
+
+/** Starts a transfer on the leader's own initiative. */
+export function offerLeadership(s: State, leading: Leadership, to: PeerId): void {
   leading.offeredAt = s.now
-  s.out.emit({ type: 'relieved', by })
-  transferLeadership(s, by)
+  transferLeadership(s, to)
 }
 
 /**
@@ -137,7 +150,5 @@ export function checkStoreStall(s: State): void {
   // so constant retries would keep them blocked.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < 2 * electionTimeout) return
   const [best] = [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && !peer.isLeaving && isCaughtUp(s, peer)).sort(byReadiness)
-  if (best === undefined) return
-  leading.offeredAt = s.now
-  transferLeadership(s, best.id.peerId)
+  if (best !== undefined) offerLeadership(s, leading, best.id.peerId)
 }

@@ -66,6 +66,19 @@ export interface HelloMessage {
    * for.
    */
   readonly configuration: Configuration
+  // The following fields are sent once the receiver has announced its version. Releases up to 0.6 send none of them.
+  readonly zone?: string
+  /** The sender's `memoryLimit`, in bytes. */
+  readonly memoryLimit?: number
+  /** The sender's round trips to the voters, as far as it has measured them. */
+  readonly roundTrips?: readonly RoundTrip[]
+  /** See `State.pinnedFor`. */
+  readonly pinnedFor?: number
+}
+
+export interface RoundTrip {
+  readonly peerId: PeerId
+  readonly ms: number
 }
 
 /** Raft's RequestVote, sent only to voters. With `pre` it is a pre-vote, which changes no state (Raft thesis, 9.6). */

@@ -5,6 +5,7 @@ import { announceDeparture, sendHello } from './hello.ts'
 import { followChild, joinKnownLineage } from './lineage/join.ts'
 import { greetLineage } from './lineage/merge.ts'
 import { abandonFetch } from './lineage/recovery-fetch.ts'
+import { discountMember } from './lineage/recovery-timing.ts'
 import { forgetAbsence, noteAbsences, sendAbsences, witnessAbsence } from './membership/absence.ts'
 import { probeFollowers } from './membership/follower-health.ts'
 import type { Envelope, HelloMessage } from './messages.ts'
@@ -32,12 +33,15 @@ export function onBondUp(s: State, member: MemberId): void {
   if (s.closing !== undefined) announceDeparture(s, member.peerId)
 }
 
-export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites, isCalm = false }: PeerStatus): void {
+export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites, isCalm = false, memoryUse = 0 }: PeerStatus): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
+  const isFirst = peer.version === undefined
   peer.version = version
+  if (isFirst) sendHello(s, peerId)
   peer.mayLackWrites = mayLackWrites
   peer.isCalm = isCalm
+  peer.memoryUse = memoryUse
 }
 
 export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
@@ -58,6 +62,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   const absence = witnessAbsence(s, peer.id)
   if (absence !== undefined) {
     absence.version = peer.version
+    absence.zone = peer.introduction?.zone
     probeFollowers(s)
   }
   noteAbsences(s)
@@ -73,7 +78,11 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
  *   the group could split into two histories when it returns.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
-  if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
+  const peer = s.peers.get(member.peerId)
+  if (peer !== undefined && sameMember(peer.id, member)) {
+    if (hasLeft && peer.mayVote) discountMember(s)
+    onBondDown(s, member.peerId, true)
+  }
   const absence = witnessAbsence(s, member)
   if (absence === undefined) return
   absence.hasLeft ||= hasLeft
@@ -85,6 +94,7 @@ export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void 
   // A new member may be handed the leadership before it has bonds with enough voters.
   if (s.role === 'candidate' && peer.introduction === undefined && !s.votes.has(peer.id.peerId)) requestVote(s, peer)
   peer.introduction = m
+  s.pinnedFor = Math.max(s.pinnedFor, m.pinnedFor ?? 0)
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
   // A peer without a leader wakes a quiescent group. If that peer was the leader, it evidently no longer leads.
   if (s.isQuiescent && !m.led) {

@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { versionOfLevel } from './level.ts'
+import type { MemoryUse } from './membership/voter-selection.ts'
 import type { HelloMessage } from './messages.ts'
 import { Progress, type WindowLimits } from './progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
@@ -14,6 +15,8 @@ export interface PeerStatus {
   readonly mayLackWrites: boolean
   /** Whether the peer's event loop runs without stalls. Releases up to 0.5 never say so. */
   readonly isCalm?: boolean
+  /** Releases up to 0.6 say only whether they are full. */
+  readonly memoryUse?: MemoryUse
 }
 
 /**
@@ -63,6 +66,7 @@ export class Peer {
   version: number | undefined
   mayLackWrites = false
   isCalm = false
+  memoryUse: MemoryUse = 0
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
 
@@ -114,6 +118,8 @@ export interface Absence {
   hasLeft: boolean
   /** The protocol version that the voter had announced, if any. */
   version?: number | undefined
+  /** The zone that the voter had announced, if any. */
+  zone?: string | undefined
 }
 
 /** Whether a member has announced a release that cannot apply `level`. */

@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { hasRecentAbsence } from './membership/absence.ts'
+import { isNewlyMixed } from './membership/mixed-fleet.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
 import type { Peer } from './peer.ts'
 import { isVoterPeer, type State } from './state.ts'
@@ -28,7 +29,7 @@ export function isFullyReplicated(s: State): boolean {
     if (progress === undefined || isLeaving || progress.state !== 'replicate') return false
     if (progress.match !== commit || progress.commitSent !== commit || awaitsVote(s, peer)) return false
   }
-  return s.peers.size > 0
+  return s.peers.size > 0 && !isNewlyMixed(s, 0)
 }
 
 /** Whether a new peer still waits for `newcomerDelay`. The core's clock would run slow in a quiescent group. */

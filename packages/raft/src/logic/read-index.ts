@@ -87,8 +87,9 @@ function beginRound(s: State): void {
   }
   reads.waiting = []
   reads.waitingRemote = []
+  const asksLearners = s.options.quorum > majorityOf(s.log.configuration)
   for (const peer of s.peers.values()) {
-    if (peer.progress === undefined || !(isVoterPeer(s, peer) || (s.options.quorum > 1 && peer.mayVote))) continue
+    if (peer.progress === undefined || !(isVoterPeer(s, peer) || (asksLearners && peer.mayVote))) continue
     const commit = Math.min(s.commit, peer.progress.match)
     s.out.send(peer.id.peerId, {
       type: 'heartbeat',

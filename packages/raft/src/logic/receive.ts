@@ -19,6 +19,7 @@ import { becomeFollower, hasLiveLeader } from './role.ts'
 import { onSnapshotReport, reportSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
+import { pinLeadership } from './leader-placement.ts'
 import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
 import { onUpgradeRequest } from './upgrade.ts'
 
@@ -197,7 +198,9 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'forward-answer':
       return isFromLeader(s, peer) ? onForwardResponse(s, m) : undefined
     case 'transfer':
-      return s.leading === undefined ? undefined : transferLeadership(s, m.to)
+      if (s.leading === undefined) return
+      pinLeadership(s)
+      return transferLeadership(s, m.to)
     case 'timeout-now':
       return isFromLeader(s, peer) ? onTimeoutNow(s) : undefined
     case 'snapshot-report':

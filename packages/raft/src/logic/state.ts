@@ -5,7 +5,8 @@ import type { Role, Standing } from './effects.ts'
 import type { Lineage } from './lineage/lineage.ts'
 import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState } from './lineage/state.ts'
 import type { Log } from './log.ts'
-import type { VoteVerdict } from './messages.ts'
+import type { MemoryUse } from './membership/voter-selection.ts'
+import type { RoundTrip, VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
 import type { EffectCollector } from './effect-collector.ts'
 import type { Absence, Peer } from './peer.ts'
@@ -44,9 +45,11 @@ export interface Leadership {
   rooted?: Index
   /**
    * When this leader last started a leadership transfer on its own initiative. It does so if its store or its event
-   * loop stalls, or if other members are better suited to be voters.
+   * loop stalls, or if other members are better suited to vote or to lead.
    */
   offeredAt?: number
+  /** The voters that would commit much sooner than this leader, each with the ms for which that has held. */
+  nearerFor?: ReadonlyMap<PeerId, number> | undefined
   /** Index of the entry with which this leader has begun stamps. */
   stampsIndex?: Index
   /** Level of the last `upgrade` entry that this leader has appended. */
@@ -116,8 +119,13 @@ export interface State {
   /** Whether the list of absent voters has changed and must be sent to the peers. */
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined
+  memoryUse: MemoryUse
+  /** The round trips that this member has announced. */
+  roundTrips: readonly RoundTrip[]
+  /** Real time for which the leadership does not move to the middle of the voters, in ms. See `leader-placement.ts`. */
+  pinnedFor: number
   /** With `replicas`: the recent numbers of present members under a leader, each with its age in ms. */
-  readonly headcounts: Map<number, number>
+  headcounts: Map<number, number>
   /** Number of commands at which this member first went on without voters that may still run. */
   forkedAt?: number
   readonly reads: ReadState

@@ -2,6 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
 import { expireDivergenceCheck } from './divergence.ts'
 import { canCampaign, preCampaign } from './election.ts'
+import { tickPlacement } from './leader-placement.ts'
 import { tickBridgeTransfer, checkStoreStall } from './leader-transfer.ts'
 import { tickBootstrap } from './lineage/bootstrap.ts'
 import { tickHandoff } from './lineage/merge-handoff.ts'
@@ -45,6 +46,7 @@ export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, num
   retryReads(s)
   expireDivergenceCheck(s)
   checkStoreStall(s)
+  tickPlacement(s, elapsed)
   remindLeader(s)
 }
 

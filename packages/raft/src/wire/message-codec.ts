@@ -1,7 +1,7 @@
 import { canonical, type CanonicalValue, decodeCanonical, type SlabAllocator } from '@mosaik/core'
 import type { Entry } from '../logic/entry.ts'
 import type { LineageSummary, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
-import type { AbsenceReport, MessageBody, Envelope, Message } from '../logic/messages.ts'
+import type { AbsenceReport, MessageBody, Envelope, Message, RoundTrip } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot-meta.ts'
 import { FieldWriter } from './bytes.ts'
@@ -37,8 +37,8 @@ const MAX_LINEAGES = 64
  * position of its first entry.
  */
 const MAX_TERMS = 4_096
-/** Maximum number of voters in an `absences` message, the same as in a configuration. */
-const MAX_ABSENT = 255
+/** Maximum number of voters in a message, the same as in a configuration. */
+const MAX_VOTERS = 255
 const factsShape: Shape<LineageFacts> = struct<LineageFacts>({
   id: uniqueIdShape,
   parent: optional(uniqueIdShape),
@@ -109,6 +109,10 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     committed: cursorShape,
     led: flag,
     configuration: configurationShape,
+    zone: optional(text),
+    memoryLimit: optional(count),
+    roundTrips: optional(listOf(struct<RoundTrip>({ peerId: peerIdShape, ms: count }), MAX_VOTERS)),
+    pinnedFor: optional(count),
   }),
   vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
   'vote-answer': struct<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),
@@ -121,7 +125,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
   absences: struct<Of<'absences'>>({
     voters: listOf(
       struct<AbsenceReport>({ peerId: peerIdShape, incarnation: incarnationShape, silence: count, isForGood: flag }),
-      MAX_ABSENT,
+      MAX_VOTERS,
     ),
   }),
   founding: struct<Of<'founding'>>({ lineageToBe: uniqueIdShape, parent: maybe(uniqueIdShape), last: cursorShape, forced: optional(flag) }),

@@ -2,15 +2,18 @@ import type { PeerStatus } from '../logic/peer.ts'
 
 const HAS_STAMPS = 1
 const MAY_LACK_WRITES = 2
-const IS_FULL = 4
 const IS_CALM = 8
+/** The flag of each step of `MemoryUse`, highest first. */
+const MEMORY_FLAGS = [
+  [10, 4],
+  [8, 32],
+  [7, 16],
+] as const
 
 /** The status that a member announces in the heartbeats of its bonds. */
 export interface AnnouncedStatus extends PeerStatus {
   /** Whether the member's state has stamps. A leader of release 0.5 merges states only if all voters announce that. */
   readonly hasStamps: boolean
-  /** Whether the member's node has reached its memory limit. */
-  readonly isFull: boolean
   /** The member's `quorum` option, or 0 for an observer. */
   readonly quorum: number
   /** Id of the member's process, if its operating system provides one. */
@@ -28,7 +31,7 @@ export function encodeStatus({
   version,
   hasStamps,
   mayLackWrites,
-  isFull,
+  memoryUse,
   isCalm,
   quorum,
   process,
@@ -36,7 +39,10 @@ export function encodeStatus({
 }: AnnouncedStatus): Uint8Array {
   const id = process ?? []
   const flags =
-    (hasStamps ? HAS_STAMPS : 0) | (mayLackWrites ? MAY_LACK_WRITES : 0) | (isFull ? IS_FULL : 0) | (isCalm === true ? IS_CALM : 0)
+    (hasStamps ? HAS_STAMPS : 0) |
+    (mayLackWrites ? MAY_LACK_WRITES : 0) |
+    (MEMORY_FLAGS.find(([use]) => use === memoryUse)?.[1] ?? 0) |
+    (isCalm === true ? IS_CALM : 0)
   return Uint8Array.of(
     version,
     flags,
@@ -52,7 +58,7 @@ export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ..
     version,
     hasStamps: (flags & HAS_STAMPS) !== 0,
     mayLackWrites: (flags & MAY_LACK_WRITES) !== 0,
-    isFull: (flags & IS_FULL) !== 0,
+    memoryUse: MEMORY_FLAGS.find(([, flag]) => (flags & flag) !== 0)?.[0] ?? 0,
     isCalm: (flags & IS_CALM) !== 0,
     quorum,
     process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),

@@ -56,6 +56,7 @@ async function follower() {
     bonds,
     isBootstrapping: () => false,
     isIsolated: () => false,
+    memory: () => ({ use: 0 }),
     store,
   }
   const parts = {

@@ -21,6 +21,7 @@ const SKIPPED = new Set([
   'now',
   'ignored',
   'heard',
+  'pinnedFor',
   'lastWrite',
   'writes',
   'mustSendHello',

@@ -4,7 +4,7 @@ import type { Entry, EntryData } from '../../src/logic/entry.ts'
 import { hashAfter } from '../../src/logic/log-hash.ts'
 import { Log } from '../../src/logic/log.ts'
 import { outranks, prevails } from '../../src/logic/lineage/precedence.ts'
-import { voterTarget } from '../../src/logic/membership/voter-selection.ts'
+import { seatCount } from '../../src/logic/membership/voter-selection.ts'
 import { Progress } from '../../src/logic/progress.ts'
 import { majorityIndex, tallyVotes } from '../../src/logic/quorum.ts'
 import { MAX_OUTCOMES, MAX_SESSION_OUTCOMES, ClientSessions } from '../../src/logic/client-sessions.ts'
@@ -43,7 +43,7 @@ test('an election is won by a majority of all voters, lost when that is out of r
 test('voters are odd from three on, never more than maxVoters or than there are', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 9 }), (eligible, maxVoters) => {
-      const target = voterTarget(eligible, maxVoters)
+      const target = seatCount(eligible, { maxVoters })
       expect(target).toBeLessThanOrEqual(Math.min(eligible, maxVoters))
       expect(target).toBeGreaterThanOrEqual(Math.min(eligible, maxVoters) - 1)
       expect(target <= 2 || target % 2 === 1).toBe(true)

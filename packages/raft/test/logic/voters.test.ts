@@ -45,7 +45,8 @@ describe('in a group that exists, voters that should not vote are removed one at
     cluster.watch = ({ core: { state } }, { type }) => {
       if (type !== 'membership' || state.leading === undefined) return
       const { configuration, formerConfiguration, configurationIndex } = state.log
-      expect(formerConfiguration.voters.length - configuration.voters.length).toBe(1)
+      const removed = configuration.isMixed === formerConfiguration.isMixed ? 1 : 0
+      expect(formerConfiguration.voters.length - configuration.voters.length).toBe(removed)
       expect(state.log.describe(state.commit).configuration, `committed before ${configurationIndex}`).toBe(formerConfiguration)
     }
     cluster.tick(2_000)

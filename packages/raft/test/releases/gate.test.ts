@@ -126,7 +126,7 @@ describe('a fork with new writes on the side that ends', () => {
   it('keeps its state, also across a restart, until the other side has no older voter', () =>
     play('merge voter', 'disk', join, async (group) => {
       const { side, rest, heal } = await fork(group)
-      const old = rest[2] as Place<Lines>
+      const old = rest[0] as Place<Lines>
       await group.replace(old, levelOne, 'closed')
       await group.settled(rest)
       heal()

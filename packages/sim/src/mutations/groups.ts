@@ -200,7 +200,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'incarnation-outlives-disk',
     file: 'raft/src/driver/member.ts',
-    find: 'stored?.incarnation ?? this.newId()',
+    find: 'stored?.incarnation ?? this.newIncarnationId()',
     replacement: "stored?.incarnation ?? '0'.repeat(16)",
     invariant: 'leaders-have-it-all',
     seed: 65,

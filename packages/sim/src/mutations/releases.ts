@@ -20,9 +20,9 @@ export const RELEASES_FAULTS: readonly Fault[] = [
   },
   {
     name: 'absent-disk-loses-its-seat',
-    file: 'raft/src/logic/membership/seats.ts',
-    find: 'if (!voter.durable || disks <',
-    replacement: 'if (true || disks <',
+    file: 'raft/src/logic/membership/voter-selection.ts',
+    find: 'if (isScalingDown || ',
+    replacement: 'if (true || ',
     invariant: 'majority-writes',
     seed: 9,
   },
@@ -32,7 +32,11 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     find: 'const areReplicas = quorum > 1',
     replacement: 'const areReplicas = false',
     also: [
-      { file: 'raft/src/logic/membership/vacancy.ts', find: 'inMemory + onDisk >=', replacement: 'inMemory + Math.max(onDisk, disks) >=' },
+      {
+        file: 'raft/src/logic/membership/voter-selection.ts',
+        find: 'all.length < places',
+        replacement: 'all.length - countDisks(all) + Math.max(countDisks(all), disks) < places',
+      },
     ],
     invariant: 'majority-writes',
     seed: 35,
@@ -64,9 +68,9 @@ export const RELEASES_FAULTS: readonly Fault[] = [
   },
   {
     name: 'majority-may-recover',
-    file: 'raft/src/logic/membership/reachability.ts',
-    find: 'recovery.isForced ? options.quorum :',
-    replacement: 'true ? options.quorum :',
+    file: 'raft/src/logic/lineage/recovery-timing.ts',
+    find: 's.recovery.isForced ? quorum :',
+    replacement: 'true ? quorum :',
     invariant: 'one-lineage',
     seed: 77,
   },

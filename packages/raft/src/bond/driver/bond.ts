@@ -177,6 +177,10 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#checkTickets(channel)
   }
 
+  get roundTrip(): number | undefined {
+    return this.#heartbeat.roundTrip
+  }
+
   #onMessage(message: Uint8Array): void {
     this.#context.metrics.receivedBytes.add(message.length)
     if (this.#isOver) return

@@ -6,6 +6,8 @@ import { MAX_STATUSES } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
 import type { GroupChannel } from './group-channels.ts'
 
+const ROUND_TRIP_WINDOW_MS = 10_000
+
 /** The parts of a bond that `Heartbeat` uses. */
 export interface HeartbeatHost {
   /** True if this node sends heartbeats on a timer. Otherwise it responds to each heartbeat of the peer. */
@@ -34,6 +36,8 @@ export class Heartbeat {
   #isDue = false
   /** Whether a new channel waits for its first status. The peer holds the group's frames until that arrives. */
   #hasNewChannel = false
+  /** The shortest round trips of the current window and of the one before. */
+  #trips = { since: -Infinity, shortest: Infinity, before: Infinity }
 
   constructor(context: BondContext, host: HeartbeatHost) {
     this.#context = context
@@ -85,7 +89,20 @@ export class Heartbeat {
       this.#host.onStatus(channel, status)
     }
     if (!this.#host.isPacer) this.#due()
+    else if (sentAt !== undefined) this.#noteRoundTrip(sentAt)
     return sentAt
+  }
+
+  /** The shortest recent round trip, in ms. The shortest leaves out queues and stalls. Only the pacer gets prompt responses. */
+  get roundTrip(): number | undefined {
+    const ms = Math.min(this.#trips.shortest, this.#trips.before)
+    return ms === Infinity ? undefined : ms
+  }
+
+  #noteRoundTrip(sentAt: number): void {
+    const now = this.#context.clock.monotonic()
+    if (now - this.#trips.since >= ROUND_TRIP_WINDOW_MS) this.#trips = { since: now, shortest: Infinity, before: this.#trips.shortest }
+    this.#trips.shortest = Math.min(this.#trips.shortest, now - sentAt)
   }
 
   /** Counts a sent frame other than a heartbeat. */

@@ -306,7 +306,7 @@ export class LineageMigration {
     view.lineage = by.id
     view.committed.set(snapshot.index)
     view.position.set({ term: snapshot.term, index: snapshot.index })
-    const id = this.#context.newId()
+    const id = this.#context.newIncarnationId()
     const hardState = { lineage: by, term: snapshot.term, vote: undefined, commit: snapshot.index }
     const next = { hardState: encodeStoredState({ ...hardState, incarnation: id }), name: own.id }
     const directory = await snapshots.succeed(snapshot, views, { incarnation: id, ...next })

@@ -1,4 +1,4 @@
-import { canonical, MosaikError, type PeerId } from '@mosaik/core'
+import { MosaikError, type PeerId } from '@mosaik/core'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
@@ -13,14 +13,13 @@ import {
   levelListedIn,
 } from '../../wire/annex.ts'
 import { Chunker, sectionOf, Unchunker } from '../../wire/chunks.ts'
-import { toCanonical } from '../../wire/shape.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 import { AnnexFetcher, type AnnexRequest } from '../lineage/annex-fetcher.ts'
 import type { Contributor } from '../lineage/contributor.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
-import { type StoredChunks, unreadable } from '../store.ts'
+import { encodeStoredSnapshot, type StoredChunks, unreadable } from '../store.ts'
 import { type ChunkedState, chunkState } from './chunked-state.ts'
 import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
 import { SnapshotInstaller } from './installer.ts'
@@ -223,7 +222,7 @@ export class SnapshotManager {
     const held = { state, annex: this.#context.applier.annex() }
     this.#offer(meta, held)
     const at = { term: meta.term, index: meta.index }
-    const snapshot = { at, meta: canonical(toCanonical({ incarnation, snapshot: meta })), ...(await this.#chunksOf(held)) }
+    const snapshot = { at, meta: encodeStoredSnapshot(incarnation, meta), ...(await this.#chunksOf(held)) }
     if (store.succeed !== undefined) return (await store.succeed(snapshot, next)).directory
     await store.saveSnapshot(snapshot, { reset: at, hardState: next.hardState })
     return undefined
@@ -429,7 +428,7 @@ export class SnapshotManager {
     const { store } = this.#context.env
     const { signal } = this.#aborter
     const at = { term: meta.term, index: meta.index }
-    const stored = canonical(toCanonical({ incarnation: this.#context.incarnation?.id ?? NO_INCARNATION, snapshot: meta }))
+    const stored = encodeStoredSnapshot(this.#context.incarnation?.id ?? NO_INCARNATION, meta)
     const save = async (): Promise<void> => {
       if (signal.aborted) return
       try {

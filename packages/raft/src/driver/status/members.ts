@@ -1,6 +1,8 @@
 import type { PeerId } from '@mosaik/core'
-import { majorityOf } from '../../logic/configuration.ts'
+import { majorityOf, sameMember } from '../../logic/configuration.ts'
+import { wantedVoters } from '../../logic/membership/candidates.ts'
 import { isOfOtherLineage, missingVoters } from '../../logic/membership/reachability.ts'
+import type { Exclusion, VoterChoice } from '../../logic/membership/voter-selection.ts'
 import type { Peer } from '../../logic/peer.ts'
 import { standingOf, type State } from '../../logic/state.ts'
 import type { GroupDescription, Member, MemberStatus } from '../../types.ts'
@@ -38,7 +40,42 @@ export function votersOf(state: Readonly<State>): GroupDescription['voters'] {
 
 /** Returns the members with their reachability and, on the leader, their lag and the time since their last contact. */
 export function statusOf(state: Readonly<State>): MemberStatus[] {
-  return membersOf(state).map((member) => ({ ...member, ...contactWith(state, member) }))
+  const choice = state.leading === undefined ? undefined : wantedVoters(state as State)
+  return membersOf(state).map((member) => {
+    const zone = zoneOf(state, member)
+    const reason = choice && explainChoice(choice, member)
+    return { ...member, ...contactWith(state, member), ...(zone !== undefined && { zone }), ...(reason !== undefined && { reason }) }
+  })
+}
+
+function zoneOf({ options, peers, absences }: Readonly<State>, { peerId }: Member): string | undefined {
+  if (peerId === options.me.peerId) return options.zone
+  return peers.has(peerId) ? peers.get(peerId)?.introduction?.zone : absences.get(peerId)?.zone
+}
+
+const EXCLUSIONS: Readonly<Record<Exclusion, string>> = {
+  observer: 'is an observer',
+  new: 'has only just joined',
+  behind: 'has not caught up',
+  silent: 'does not respond',
+  leaving: 'is leaving',
+  absent: 'is absent',
+  gone: 'cannot return',
+  memory: 'has no disk, and only members on disk vote',
+  full: 'has reached its memory limit',
+  room: 'has less room in memory than the voters',
+  zone: 'would give its zone a majority',
+  rank: 'ranks below the voters by disk, room, zone and age',
+}
+
+/** Says why a member should vote or not. Its standing follows within moments. */
+function explainChoice({ voters, excluded }: VoterChoice, member: Member): string | undefined {
+  for (const [candidate, why] of excluded) if (sameMember(candidate, member)) return EXCLUSIONS[why]
+  const place = voters.findIndex((voter) => sameMember(voter, member))
+  const presence = voters[place]?.presence
+  if (presence === undefined) return undefined
+  if (presence !== 'ready' && presence !== 'new') return 'keeps its seat, since no member can replace it'
+  return `ranks number ${place + 1} by disk, room, zone and age`
 }
 
 function contactWith(s: Readonly<State>, { peerId, incarnation }: Member): Omit<MemberStatus, keyof Member> {

@@ -2,19 +2,14 @@ import { shortId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../../logic/configuration.ts'
 import { explainRefusal } from '../../logic/level.ts'
 import { canBootstrap } from '../../logic/lineage/bootstrap.ts'
-import { voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
-import {
-  isGoneForGood,
-  mayGatherQuorum,
-  missingVoters,
-  presentMembers,
-  reachesQuorum,
-  recoveryQuorum,
-} from '../../logic/membership/reachability.ts'
+import { formerMajority, MINORITY_WAIT_MS, recoveryQuorum, voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
+import { isGoneForGood, mayGatherQuorum, missingVoters, presentMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
 import { countMembers, standingOf, type State } from '../../logic/state.ts'
 
 const NAMED = 4
 const TAIL = 6
+const AWAITS_DISKS =
+  'the group waits for its voters on disk, since members in memory do not replace them; start them again, or call recover() if they are gone for good'
 
 /**
  * Describes, for error messages, why this node cannot complete calls. `leaderless` is the time without a known leader,
@@ -93,8 +88,9 @@ function prospects(s: State): string {
   }
   if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; the voters are electing a leader'
   if (s.options.preference === 'observer') return '; this observer waits for other members to recover the group'
+  if (s.log.configuration.isMixed === true && voterWaitDeadline(s) === Number.POSITIVE_INFINITY) return `; ${AWAITS_DISKS}`
   if (presentMembers(s) < recoveryQuorum(s))
-    return `; ${presentMembers(s)} of the ${recoveryQuorum(s)} members that a recovery needs are present (replicas), so start the others or call recover()`
+    return `; ${presentMembers(s)} of the ${recoveryQuorum(s)} members that a recovery needs are present (${whyNeeded(s)}), so start the others or call recover()`
   const lost = missingVoters(s).filter((voter) => !isGoneForGood(s, voter))
   const { recoveryTimeout } = s.options.timing
   if (lost.length === 0) return '; the missing voters are gone for good, so recovery is under way'
@@ -104,6 +100,11 @@ function prospects(s: State): string {
   if (left === Number.POSITIVE_INFINITY)
     return '; no recovery, since a missing voter has its log on disk and may return; call recover() if it is gone for good'
   return left > 0 ? `; recovery in ${seconds(left)}` : '; recovery is under way'
+}
+
+function whyNeeded(s: State): string {
+  if (formerMajority(s) <= (s.options.replicas ?? 1)) return 'replicas'
+  return `more than half of the former members, for another ${seconds((s.recovery.since ?? s.now) + MINORITY_WAIT_MS - s.now)}`
 }
 
 function seconds(ms: number): string {

@@ -1,9 +1,10 @@
 import { deriveId, type PeerId } from '@mosaik/core'
 import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
-import type { Configuration, Voter } from '../configuration.ts'
+import { type Configuration, withVoter } from '../configuration.ts'
 import { sendHello } from '../hello.ts'
-import { selectVoters } from '../membership/voter-selection.ts'
+import { candidateOf, ownCandidate } from '../membership/candidates.ts'
+import { type Candidate, chooseVoters } from '../membership/voter-selection.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -232,34 +233,22 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 }
 
 /**
- * Returns the initial voters of a new lineage: the member that creates it, plus voters chosen from the peers that
- * consented to its creation (`granters`).
- *
- * As an exception, the creator becomes the only voter if all of these hold:
- * - Only one peer would become a voter besides the creator.
- * - That peer and the creator both keep their logs in memory.
- * - That peer has only recently joined.
- *
- * Such a peer may be a short-lived program. If it were one of two voters and then exited, the creator alone would not
- * be a majority.
+ * Returns the initial voters of a new lineage: the member that creates it, and the best of the peers that consented to
+ * its creation (`granters`). A child of a mixed group is mixed too, unless an operator has given up the disks.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
-  const { me, durable, maxVoters } = s.options
-  const founder = { ...ownRank(s), ...me, durable, isLeader: true, isVoter: true }
-  const others = granters
-    .filter((peer) => !peer.isLeaving)
-    .map((peer) => ({ ...rankOf(peer), ...peer.id, isLeader: false, isVoter: false }))
-  const chosen = selectVoters([founder, ...others], maxVoters).filter((member) => member !== founder)
-  const [second] = chosen
-  if (chosen.length === 1 && second !== undefined && !durable && !second.durable && isNew(s, second.peerId)) chosen.pop()
-  const voters: Voter[] = [founder, ...chosen].map((each) => ({
-    peerId: each.peerId,
-    incarnation: each.incarnation,
-    durable: each.durable,
-  }))
-  return { voters: voters.sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) }
-}
-
-function isNew(s: State, peerId: PeerId): boolean {
-  return s.peers.get(peerId)?.isNewcomer(s.now, s.options.timing.newcomerDelay) === true
+  const { replicas, quorum, maxVoters, durable, timing } = s.options
+  const founder: Candidate = { ...ownCandidate(s), isVoter: true, joinedAt: -Infinity }
+  // Between two members in memory, the one that has just joined may be a short-lived program.
+  const isNew = (peer: Peer): boolean => !durable && !rankOf(peer).durable && peer.isNewcomer(s.now, timing.newcomerDelay)
+  const members = [
+    founder,
+    ...granters.filter((peer) => !peer.isLeaving).map((peer) => candidateOf(peer, isNew(peer) ? 'new' : 'ready', false)),
+  ]
+  const isMixed = s.log.configuration.isMixed === true && !s.recovery.isForced && members.some((member) => member.durable)
+  const { voters } = chooseVoters(members, { replicas, quorum, maxVoters, isMixed, vacancy: { places: Infinity, disks: 0 } })
+  return [...new Set([founder, ...voters])].reduce<Configuration>(
+    (before, each) => withVoter(before, { peerId: each.peerId, incarnation: each.incarnation, durable: each.durable }),
+    { voters: [], ...(isMixed && { isMixed }) },
+  )
 }

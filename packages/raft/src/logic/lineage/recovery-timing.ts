@@ -13,6 +13,8 @@ const ISOLATION_TIMEOUT = 3
 /** With `replicas`, the wait for voters in memory once as many members are present as within `HEADCOUNT_MS` of the loss. */
 const REPLACED_MS = 5_000
 const HEADCOUNT_MS = 60_000
+/** With `replicas`, how long a recovery waits for more than half of the members that the group had. */
+export const MINORITY_WAIT_MS = 300_000
 
 /**
  * Whether this member's lineage cannot make progress. There are two cases:
@@ -85,6 +87,26 @@ export function noteHeadcount(s: State, elapsed: number): void {
   const sinceArrival = s.now - Math.max(...s.peers.values().map(({ since }) => since))
   const count = countMembers(s, ({ id }) => (s.heard?.get(id.peerId) ?? 0) <= sinceArrival - s.options.timing.heartbeatInterval)
   s.headcounts.set(count, 0)
+}
+
+/** Forgets a member that has said goodbye. It cannot be on the other side of a partition. */
+export function discountMember(s: State): void {
+  if (s.leader !== undefined) s.headcounts = new Map(s.headcounts.entries().map(([count, age]) => [count - 1, age]))
+}
+
+/** Number of members that a recovery needs. An operator's override needs no more than a commit. */
+export function recoveryQuorum(s: State): number {
+  const { quorum, replicas = 1 } = s.options
+  return s.recovery.isForced ? quorum : Math.max(quorum, replicas, formerMajority(s))
+}
+
+/**
+ * Returns more than half of the members that could vote in this member's last minute with a leader, so that the minority
+ * of a partition does not recover. After `MINORITY_WAIT_MS` it returns 1, because the others may have been killed.
+ */
+export function formerMajority({ headcounts, recovery, now }: State): number {
+  if (recovery.isForced || now - (recovery.since ?? now) >= MINORITY_WAIT_MS) return 1
+  return Math.floor(Math.max(0, ...headcounts.keys()) / 2) + 1
 }
 
 /** Called before this member enters a child lineage. */

@@ -1,6 +1,6 @@
 import { commitTo } from '../commit.ts'
 import { isUpToDate } from '../election.ts'
-import { isOfOtherLineage, mayGatherQuorum, presentMembers, recoveryQuorum } from '../membership/reachability.ts'
+import { isOfOtherLineage, mayGatherQuorum, presentMembers } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -10,7 +10,7 @@ import type { Cursor } from '../types.ts'
 import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
 import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
-import { isLeaderless, isRecoveryDue, needsRecovery, knowsVoters, noteFork } from './recovery-timing.ts'
+import { formerMajority, isLeaderless, isRecoveryDue, needsRecovery, knowsVoters, noteFork, recoveryQuorum } from './recovery-timing.ts'
 import { tickRejoin } from './rejoin.ts'
 
 const GRANT_TIMEOUT = 2
@@ -195,7 +195,10 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   // An unforced attempt may never reach `replicas`. Granting it would keep this member from passing the override on.
   const lacksOverride = recovery.isForced && m.forced !== true
-  const granted = isLost && isFree && !lacksOverride && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
+  // The peer may be new, and then does not know how many members the group had.
+  const isMinority = m.forced !== true && presentMembers(s) < formerMajority(s)
+  const isDue = !isMinority && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
+  const granted = isLost && isFree && !lacksOverride && !isMine && isDue
   if (granted) {
     recovery.granted = { peerId, at: s.now }
     recovery.ask = undefined

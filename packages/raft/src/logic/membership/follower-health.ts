@@ -1,7 +1,7 @@
 import { majorityOf, sameMember, type Voter, withoutVoter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication.ts'
-import { isVoterPeer, type State } from '../state.ts'
+import type { State } from '../state.ts'
 
 // This file holds the leader's checks of whether a follower is responsive and up to date.
 
@@ -37,10 +37,6 @@ export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
   if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
   return progress.match >= s.commit || s.now - progress.currentAt < s.options.timing.electionTimeout / 2
-}
-
-export function isPromotable(s: State, peer: Peer): boolean {
-  return peer.mayVote && !peer.isLeaving && !isVoterPeer(s, peer) && isCaughtUp(s, peer)
 }
 
 /**

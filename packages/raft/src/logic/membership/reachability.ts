@@ -78,11 +78,6 @@ export function presentMembers(s: State): number {
   return countMembers(s, (peer) => !isOfOtherLineage(s, peer))
 }
 
-/** Number of members that a recovery needs. An operator's override needs no more than a commit. */
-export function recoveryQuorum({ options, recovery }: State): number {
-  return recovery.isForced ? options.quorum : Math.max(options.quorum, options.replicas ?? 1)
-}
-
 /** Whether a voter can never vote again: its incarnation has ended, observes, or has joined another lineage. */
 export function isGoneForGood(s: State, voter: Voter): boolean {
   if (observes(s, voter)) return true

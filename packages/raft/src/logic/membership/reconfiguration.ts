@@ -1,17 +1,16 @@
 import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
-import { type Configuration, countDurable, isVoter, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
-import { byReadiness, transferLeadership } from '../leader-transfer.ts'
-import { electionDelayFactor } from '../options.ts'
+import { type Configuration, isVoter, sameMember, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
+import { byReadiness, offerLeadership, transferLeadership } from '../leader-transfer.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { hasRecentAbsence } from './absence.ts'
-import { canCommitWithout, isCaughtUp, isPromotable, isSilent, peerOfVoter } from './follower-health.ts'
+import { candidateOf, isOverdue, wantedVoters } from './candidates.ts'
+import { canCommitWithout, isCaughtUp, isSilent, peerOfVoter } from './follower-health.ts'
+import { isNewlyMixed } from './mixed-fleet.ts'
 import { isGoneForGood } from './reachability.ts'
-import { keepsSeat } from './seats.ts'
 import { isShuttingDown, leaderSuccessors, stayingPeers } from './successors.ts'
-import { fillVacancy } from './vacancy.ts'
-import { byVotingPriority, ENOUGH_DISKS, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
+import { byRank, type Candidate, seatCount, type VoterChoice } from './voter-selection.ts'
 
 /** Maximum number of voters that a configuration entry can list. */
 const MAX_NAMED = 255
@@ -44,22 +43,20 @@ export function isInTransition(s: State): boolean {
  * `responder` is the peer whose heartbeat response triggered this call, if any.
  */
 export function reviewMembership(s: State, responder?: Peer): void {
-  if (!mayReconfigure(s) || isSettled(s) || handOverToSuccessor(s)) return
-  const next = nextConfiguration(s)
-  if (next === undefined) return handOverToSelectedVoter(s)
+  // Room and zones take no seat from three voters.
+  if (!mayReconfigure(s) || (s.peers.size < 3 && isSettled(s)) || handOverToSuccessor(s)) return
+  const choice = wantedVoters(s)
+  const next = nextConfiguration(s, choice)
+  if (next === undefined) return handOverToWantedVoter(s, choice.voters)
   if (awaitsResponse(s, next, responder)) return
   appendOwn(s, { kind: 'configuration', configuration: next })
   advanceCommit(s)
 }
 
-/**
- * Whether every current member is a voter and should remain one, so that no change is due. This is the usual case, and
- * much cheaper to check than running `nextConfiguration`.
- */
+/** Whether all members vote, are present and have the same kind of store, and the group has seats for them all. */
 export function isSettled(s: State): boolean {
   const { voters } = s.log.configuration
-  if (isInTransition(s) || s.peers.size + 1 !== voters.length || voterTarget(voters.length, s.options.maxVoters) !== voters.length)
-    return false
+  if (isInTransition(s) || s.peers.size + 1 !== voters.length || seatCount(voters.length, s.options) !== voters.length) return false
   return voters.every((voter) => voter.durable === voters[0]?.durable && !isGone(s, voter)) && areAllVoters(s)
 }
 
@@ -74,82 +71,57 @@ export function areAllVoters(s: State): boolean {
  * promoting a dead learner would stop the group.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
-  if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
+  if (s.log.configuration.voters.length > 1 || next.voters.length === 1 || s.isQuiescent || isInTransition(s)) return false
   return responder === undefined || !isVoter(next, responder.id)
 }
 
 /**
- * Returns the next configuration, or undefined if no change is due. It differs from the current one by one voter, so
- * replacing a voter takes two changes. Their order depends on the old voter:
- * - If it is healthy and no longer selected, or leaves three voters on disk, the new voter is added first. Four voters
- *   survive a fault, and two do not. The group may then briefly exceed `maxVoters`.
- * - Any other voter that is leaving or unresponsive is removed first.
+ * Returns the next step towards the wanted voters, or undefined if none is due. The leader adds a voter before it
+ * removes one, because four voters survive a fault and two do not. It removes first in two cases:
+ * - The voter does not respond. It would raise the majority without ever being part of it.
+ * - The group has 2 × `replicas` − 1 voters, at least five. With one more, its `replicas` best would be no majority.
  */
-export function nextConfiguration(s: State): Configuration | undefined {
+function nextConfiguration(s: State, { voters: wanted, excluded }: VoterChoice): Configuration | undefined {
   const { configuration } = s.log
-  const { voters } = configuration
-  const removable = voters.filter((voter) => !keepsSeat(s, voter))
-  const gone = removable.find((voter) => isGone(s, voter))
+  const { length } = configuration.voters
+  const unwanted = [...excluded.keys()].filter((member) => member.isVoter).sort((a, b) => byRank(b, a))
+  const gone = unwanted.find((voter) => isGone(s, voter))
   if (gone !== undefined) return withoutVoter(configuration, gone.peerId)
-  const leavers = removable.filter((voter) => leavingSince(s, voter) !== undefined)
-  if (leavers.some((voter) => mayBeShuttingDown(s, voter)) || isShuttingDown(s)) return undefined
-  const learners = [...s.peers.values()].filter((peer) => isPromotable(s, peer)).sort((a, b) => a.since - b.since)
-  const isReplaceable = (voter: Voter): boolean => leavers.length > 0 || learners.some((peer) => isDurable(peer) || !voter.durable)
-  const suspect = removable.find((voter) => isSuspect(s, voter) && isReplaceable(voter) && canCommitWithout(s, voter))
-  if (suspect !== undefined) return withoutVoter(configuration, suspect.peerId)
-  const heir = learners.find(isDurable)
-  const isSeatPassed = countDurable(configuration) === ENOUGH_DISKS && leavers.some(({ durable }) => durable)
-  if (heir !== undefined && isSeatPassed && !voters.some((voter) => isSuspect(s, voter)))
-    return withVoter(configuration, { ...heir.id, durable: true })
-  const eligible = eligibleMembers(s, learners)
-  const electorate = selectVoters(eligible, s.options.maxVoters)
-  const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // If voters are leaving, remove one of them before adding a voter. That gets the replacement in sooner: a removal
-  // leaves a free seat (`s.vacancy`), which even a member that has just joined may take at once. Without a free seat,
-  // such a member must wait for `newcomerDelay` before it becomes a voter.
-  //
-  // This order is not enforced while this leader is itself leaving (`s.closing`).
-  const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
-  if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
+  if (unwanted.some((voter) => mayBeShuttingDown(s, voter)) || isShuttingDown(s)) return undefined
+  if (isNewlyMixed(s, s.options.timing.newcomerDelay)) return { ...configuration, isMixed: true }
+  const suspects = unwanted.filter(({ presence }) => presence === 'silent' || presence === 'absent')
+  const missing = s.closing === undefined ? wanted.find((member) => !member.isVoter) : missingSuccessor(s)
+  const isAtLimit = length >= MAX_NAMED || (length >= 5 && length >= 2 * (s.options.replicas ?? Infinity) - 1 && s.closing === undefined)
+  if (missing !== undefined && suspects.length === 0 && !isAtLimit) {
     const { peerId, incarnation, durable } = missing
     return withVoter(configuration, { peerId, incarnation, durable })
   }
-  const surplus = eligible.filter((member) => member.isVoter && !member.isLeader && !electorate.includes(member))
-  const removed = leavers.length === 0 ? surplus.toSorted(byVotingPriority).at(-1) : nextLeaver(s, leavers)
+  const removable = suspects.length > 0 ? suspects : inOrderOfRemoval(s, unwanted)
+  const removed = removable.find((voter) => canCommitWithout(s, voter))
   return removed === undefined ? undefined : withoutVoter(configuration, removed.peerId)
 }
 
-/** Returns the leaver to remove. On disk that is the earliest, which may already have been released with its seat. */
-function nextLeaver(s: State, leavers: readonly Voter[]): Voter | undefined {
-  const others = leavers.filter(({ peerId }) => peerId !== s.options.me.peerId)
-  const [earliest] = others.filter(({ durable }) => durable).sort((a, b) => (leavingSince(s, a) ?? 0) - (leavingSince(s, b) ?? 0))
-  return others.find((voter) => (!voter.durable || voter === earliest) && canCommitWithout(s, voter))
+/** Leaving voters go before the others. On disk that is the earliest, which may already have been released with its seat. */
+function inOrderOfRemoval(s: State, unwanted: readonly Candidate[]): Candidate[] {
+  const others = unwanted.filter(({ isLeader }) => !isLeader)
+  if (!unwanted.some(({ presence }) => presence === 'leaving')) return others
+  const leavers = others.filter(({ presence }) => presence === 'leaving')
+  const [earliest] = leavers.filter(({ durable }) => durable).sort((a, b) => (leavingSince(s, a) ?? 0) - (leavingSince(s, b) ?? 0))
+  return leavers.filter((voter) => !voter.durable || voter === earliest)
 }
 
 /** Whether a closing voter may leave with its seat. The leader first learns whether others leave or have failed too. */
 export function mayLeaveSeated(s: State, peer: Peer): boolean {
   const voter = voterOf(s.log.configuration, peer.id.peerId)
-  if (voter === undefined || s.closing !== undefined || !mayReconfigure(s) || !keepsSeat(s, voter) || mayBeShuttingDown(s, voter))
-    return false
+  if (voter?.durable !== true || s.closing !== undefined || !mayReconfigure(s) || mayBeShuttingDown(s, voter)) return false
+  if (!wantedVoters(s).voters.some((member) => sameMember(member, voter))) return false
   // A learner that is still catching up may be this voter's replacement.
   if (stayingPeers(s).some((other) => other.mayVote && !isVoterPeer(s, other) && !isCaughtUp(s, other))) return false
   return !s.peers.values().some((other) => isVoterPeer(s, other) && other.isProbed && !isSilent(s, other))
 }
 
-/**
- * Whether a voter counts as gone: either it is known that it will not return, or it has been disconnected for at least
- * `memberGrace`.
- */
 function isGone(s: State, voter: Voter): boolean {
-  if (isGoneForGood(s, voter)) return true
-  const absence = s.absences.get(voter.peerId)
-  return absence !== undefined && s.now - absence.since >= s.options.timing.memberGrace
-}
-
-function isSuspect(s: State, voter: Voter): boolean {
-  if (voter.peerId === s.options.me.peerId) return false
-  const peer = peerOfVoter(s, voter)
-  return peer === undefined || isSilent(s, peer)
+  return isGoneForGood(s, voter) || isOverdue(s, voter)
 }
 
 /**
@@ -171,68 +143,18 @@ function leavingSince(s: State, voter: Voter): number | undefined {
  * on disk.
  */
 function mayBeShuttingDown(s: State, voter: Voter): boolean {
-  return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
-}
-
-function isDurable(peer: Peer): boolean {
-  return peer.introduction?.durable === true
-}
-
-type Candidate = VoterCandidate & Voter
-
-/**
- * Returns the members that are candidates for the set of voters: the current voters that are not leaving, and those
- * `learners` that may be promoted now. `learners` must be sorted by the time at which they joined.
- */
-function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
-  const { me, preference, timing } = s.options
-  const staying = s.log.configuration.voters.filter((voter) => leavingSince(s, voter) === undefined || keepsSeat(s, voter))
-  const voters = staying.map((voter): Candidate => {
-    const isLeader = voter.peerId === me.peerId
-    return {
-      ...voter,
-      isLeader,
-      isVoter: true,
-      delayFactor: isLeader ? electionDelayFactor(preference) : delayFactorOf(s.peers.get(voter.peerId)),
-    }
-  })
-  // A newly joined member waits for `newcomerDelay` before it may vote. Otherwise a short-lived program could become a
-  // voter, exit, and leave the group without a majority. The wait is skipped if the member can replace a recently
-  // removed voter, or brings a disk that a group with a quorum still lacks.
-  const lacksDisk = s.options.quorum > 1 && voters.filter(({ durable }) => durable).length < 2 * s.options.quorum - 1
-  const isNew = (peer: Peer): boolean => !(lacksDisk && isDurable(peer)) && peer.isNewcomer(s.now, timing.newcomerDelay)
-  const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
-  const newcomers = learners.filter(isNew).map(candidateOf)
-  const early = fillVacancy(s, stayed, newcomers)
-  // Promote the newcomers in `early` without their usual wait, but only if the group can then reach three voters. Two
-  // voters are fragile, because losing either one stops the group. For example, a sole voter promotes no newcomer early
-  // until two newcomers are available.
-  //
-  // To judge that, count the newcomers that can become voters soon (`coming`). They are those in `early`, plus one more
-  // newcomer for each voter that is leaving and will need a replacement.
-  const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
-  return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
-}
-
-function candidateOf(peer: Peer): Candidate {
-  return { ...peer.id, durable: isDurable(peer), isLeader: false, isVoter: false, delayFactor: delayFactorOf(peer) }
-}
-
-function delayFactorOf(peer: Peer | undefined): number {
-  return peer?.introduction === undefined ? Infinity : electionDelayFactor(peer.introduction.preference)
+  return voter.durable && s.now - (leavingSince(s, voter) ?? -Infinity) < s.options.timing.heartbeatInterval / 2
 }
 
 /**
  * Returns the learner that a leaving leader should promote to voter, so that it can hand over leadership. Returns
- * undefined if a voter that stays can take over. The learner is promoted without the usual wait for new members,
- * `newcomerDelay`.
+ * undefined if a voter that stays can take over. The learner is promoted however new or full it is.
  */
-function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
+function missingSuccessor(s: State): Candidate | undefined {
   const successors = leaderSuccessors(s)
   if (successors.some((peer) => isVoterPeer(s, peer))) return undefined
-  const ready = learners.filter((peer) => successors.includes(peer))
-  const best = ready.find(isDurable) ?? ready[0]
-  return best && candidateOf(best)
+  const ready = successors.filter((peer) => isCaughtUp(s, peer)).map((peer) => candidateOf(peer, 'ready', false))
+  return ready.sort((a, b) => Number(b.durable) - Number(a.durable) || a.memoryUse - b.memoryUse || byRank(a, b))[0]
 }
 
 /**
@@ -247,28 +169,19 @@ function handOverToSuccessor(s: State): boolean {
 }
 
 /**
- * Transfers leadership to a caught-up voter if the rules for choosing voters would no longer choose this leader. For
- * example, this leader may keep its log only in memory, while other members keep theirs on disk.
+ * Transfers leadership to a caught-up voter if this leader is not among the `wanted` voters. For example, it may keep
+ * its log only in memory, while other members keep theirs on disk.
  */
-function handOverToSelectedVoter(s: State): void {
+function handOverToWantedVoter(s: State, wanted: readonly Candidate[]): void {
   const { leading, options } = s
-  if (leading === undefined || leading.transfer !== undefined || s.closing !== undefined) return
+  if (leading === undefined || s.closing !== undefined || wanted.some(({ isLeader }) => isLeader)) return
   // After a failed leadership transfer, wait for `memberGrace` before trying again. The leader accepts no proposals
   // during a transfer, so constant retries would stall the group.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
-  const electorate = selectVoters(
-    eligibleMembers(
-      s,
-      [...s.peers.values()].filter((peer) => isPromotable(s, peer)),
-    ),
-    options.maxVoters,
-  )
-  if (electorate.length === 0 || electorate.some((member) => member.isLeader)) return
-  const successor = electorate.find((member) => {
+  const ready = wanted.filter((member) => {
     const peer = peerOfVoter(s, member)
-    return member.isVoter && peer !== undefined && isCaughtUp(s, peer)
+    return member.isVoter && peer !== undefined && !peer.isLeaving && isCaughtUp(s, peer)
   })
-  if (successor === undefined) return
-  leading.offeredAt = s.now
-  transferLeadership(s, successor.peerId)
+  const [successor] = ready.sort((a, b) => Number(b.durable) - Number(a.durable) || a.delayFactor - b.delayFactor)
+  if (successor !== undefined) offerLeadership(s, leading, successor.peerId)
 }

@@ -1,4 +1,4 @@
-import { countDurable, majorityOf } from '../configuration.ts'
+import { hasDurableMajority } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { isSilent } from './follower-health.ts'
@@ -38,15 +38,11 @@ export function leaderSuccessors(s: State): Peer[] {
   const { durable, quorum } = s.options
   const staying = stayingPeers(s).filter((peer) => peer.mayVote)
   const disks = staying.filter((peer) => peer.introduction?.durable === true)
+  if (s.log.configuration.isMixed === true) return disks
   const inMemory = staying.length - disks.length + (durable || s.closing !== undefined ? 0 : 1)
   // So many members in memory are no clients, but the replicas of a release without disks.
   const areReplicas = quorum > 1 && disks.length === 0 && inMemory >= quorum
-  return hasDurableMajority(s) && !areReplicas ? disks : staying
-}
-
-/** Whether most voters are on disk. Such a group waits for them instead of being led by a client in memory. */
-export function hasDurableMajority({ log }: State): boolean {
-  return countDurable(log.configuration) >= majorityOf(log.configuration)
+  return hasDurableMajority(s.log.configuration) && !areReplicas ? disks : staying
 }
 
 /**
@@ -59,6 +55,6 @@ export function hasDurableMajority({ log }: State): boolean {
  * restart later and resume the group.
  */
 export function isShuttingDown(s: State): boolean {
-  if (s.closing === undefined && (s.options.durable || !hasDurableMajority(s))) return false
+  if (s.closing === undefined && (s.options.durable || !hasDurableMajority(s.log.configuration))) return false
   return leaderSuccessors(s).length === 0
 }

@@ -30,21 +30,3 @@ export function ageVacancy(s: State, elapsed: number): void {
   s.vacancy.left -= elapsed
   if (s.vacancy.left <= 0) s.vacancy = undefined
 }
-
-/**
- * Returns the `newcomers` that may take the seat of a recently removed voter without their usual wait. Learners that
- * have `stayed` for longer go first. A newcomer on disk also takes back a disk's seat from a member in memory.
- */
-export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
-  if (s.vacancy === undefined) return []
-  const { places, disks } = s.vacancy
-  const taken = [...s.log.configuration.voters, ...stayed]
-  let onDisk = taken.filter(({ durable }) => durable).length
-  let inMemory = taken.length - onDisk
-  return newcomers.filter(({ durable }) => {
-    if (inMemory + onDisk >= places && !(durable && onDisk < disks)) return false
-    if (durable) onDisk++
-    else inMemory++
-    return true
-  })
-}

@@ -1,10 +1,8 @@
 import type { ConsensusOptions } from '../../group-id.ts'
-import { selectVoters, type VoterCandidate } from '../../logic/membership/voter-selection.ts'
-import { electionDelayFactor } from '../../logic/options.ts'
+import { type Candidate, chooseVoters, type VoterPolicy } from '../../logic/membership/voter-selection.ts'
+import { maxVotersOf, sizingOf } from '../../options.ts'
 import type { ClusterMember } from './member.ts'
 import type { SimMachine } from './types.ts'
-
-const DEFAULT_MAX_VOTERS = 5
 
 /**
  * Returns the leader that all `members` agree on. Returns undefined if they disagree, or if their leader is not one of
@@ -27,7 +25,7 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
   const standings = new Map(group.members.value.map(({ peerId, standing }) => [peerId, standing]))
   const lacks: string[] = []
   const votes = [...standings.values()].filter((standing) => standing === 'voter').length
-  const electorate = selectVoters(members.flatMap(claimOf), maxVotersOf(members))
+  const electorate = chooseVoters(members.flatMap(claimOf), policyOf(members)).voters
   // An absent voter on disk keeps its seat.
   const disks = members.filter(({ id, isDurable }) => isDurable && standings.get(id) === 'voter').length
   const isSeatKept = votes === 3 && disks === 2 && (voters ?? electorate.length) === 2
@@ -69,17 +67,19 @@ function consensusOf<M extends SimMachine>(member: ClusterMember<M> | undefined)
   return typeof consensus === 'object' ? consensus : {}
 }
 
-function maxVotersOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]): number {
-  return consensusOf(member).maxVoters ?? DEFAULT_MAX_VOTERS
+function policyOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]): VoterPolicy {
+  const { replicas, quorum } = sizingOf(member?.options ?? {})
+  return { replicas, quorum, maxVoters: maxVotersOf(consensusOf(member), replicas), isMixed: false, vacancy: undefined }
 }
 
 /**
  * Describes a member as a candidate for voter, in a list of one element. Returns an empty list if the member can never
  * be a voter.
  */
-function claimOf<M extends SimMachine>(member: ClusterMember<M>): VoterCandidate[] {
+function claimOf<M extends SimMachine>(member: ClusterMember<M>): Candidate[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options
   if (preference === 'observer' || (consensusOf(member).voters === 'durable' && !isDurable)) return []
-  return [{ peerId: id, durable: isDurable, isLeader: false, isVoter: false, delayFactor: electionDelayFactor(preference) }]
+  const alike = { zone: undefined, memoryLimit: undefined, memoryUse: 0, joinedAt: 0, delayFactor: 1, absence: 0 } as const
+  return [{ peerId: id, incarnation: '', durable: isDurable, presence: 'ready', isLeader: false, isVoter: false, ...alike }]
 }

@@ -14,7 +14,9 @@ export const configurations: MemberInvariant = {
       const known = before === undefined ? undefined : configurationOf(before)
       if (before === undefined || known === undefined) return
       const changes = difference(known, entry.data.configuration) + difference(entry.data.configuration, known)
-      if (changes !== 1) fail(`the configuration at index ${entry.index} on ${run.name} changes ${changes} voters instead of exactly one`)
+      const marksMixed = changes === 0 && entry.data.configuration.isMixed === true && known.isMixed !== true
+      if (changes !== 1 && !marksMixed)
+        fail(`the configuration at index ${entry.index} on ${run.name} changes ${changes} voters instead of exactly one`)
       // Run the remaining checks only for the leader, which is the first member to append the entry. `askedOf` holds
       // the members that were asked to append it, so a size above 1 means that this member is a follower.
       if (entry.askedOf.size > 1) return

@@ -1,0 +1,17 @@
+import { hasDurableMajority } from '../configuration.ts'
+import type { Peer } from '../peer.ts'
+import type { State } from '../state.ts'
+import { coreSize } from './voter-selection.ts'
+
+/**
+ * Whether this leader has yet to record that the group is mixed: two members in memory have run for `ms` beside all its
+ * replicas on disk. The members of a release from disks to memory overlap only briefly.
+ */
+export function isNewlyMixed({ options, peers, log: { configuration }, closing, now }: State, ms: number): boolean {
+  const size = coreSize(options)
+  if (peers.size <= size || configuration.isMixed === true || closing !== undefined || !hasDurableMajority(configuration)) return false
+  const responds = (peer: Peer): boolean => peer.progress !== undefined && now - peer.lastContactAt < options.timing.electionTimeout
+  const running = [...peers.values()].filter((peer) => peer.mayVote && !peer.isLeaving && responds(peer) && now - peer.since >= ms)
+  const disks = running.filter(({ introduction }) => introduction?.durable === true).length + Number(options.durable)
+  return disks >= size && running.length + 1 - disks >= 2
+}
