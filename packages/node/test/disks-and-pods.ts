@@ -21,12 +21,16 @@ export class DisksAndPods<Handles> implements AsyncDisposable {
     return this.#running.get(name)!.node
   }
 
+  get running(): string[] {
+    return [...this.#running.keys()]
+  }
+
   at(name: string): Handles {
     return this.#running.get(name)!.handles
   }
 
   /** Starts processes, which know the addresses of all others. Does not wait until they are ready. */
-  async launch(names: readonly string[], options: Pick<NetworkOptions, 'existing' | 'replicas'> = { replicas: 3 }): Promise<void> {
+  async launch(names: readonly string[], options: Pick<NetworkOptions, 'existing' | 'replicas' | 'zone' | 'memoryLimit'> = { replicas: 3 }): Promise<void> {
     const { world } = this
     for (const name of names) {
       const warn = (...parts: unknown[]): void => void this.warnings.push(`${name}: ${format(...parts)}`)

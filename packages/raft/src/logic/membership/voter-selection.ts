@@ -91,8 +91,9 @@ export function chooseVoters(members: readonly Candidate[], policy: VoterPolicy)
   const staying = pool.filter((member) => member.isVoter && responds(member))
   if (staying.length > 0 && !staying.some(isFull)) exclude((member) => !member.isVoter && isFull(member), 'full')
 
-  const seated = withKeptSeats(withNewcomers(established(pool), pool, members, policy), pool, members, policy)
-  exclude((member) => !seated.includes(member))
+  const voting = members.filter(({ isVoter }) => isVoter)
+  const seated = new Set(withKeptSeats(withNewcomers(established(pool), pool, voting, policy), pool, voting, policy))
+  exclude((member) => !seated.has(member))
   // Beside one disk, a second voter in memory would only be a second member that must not fail.
   const disks = countDisks(pool)
   if (disks >= ENOUGH_DISKS || (disks === 1 && pool.length === 2)) exclude(({ durable }) => !durable, 'memory')
@@ -139,9 +140,8 @@ function established(pool: readonly Candidate[]): Candidate[] {
  * Adds the new members that the group needs now: to replace voters, or to reach `replicas`. The others wait, because a
  * short-lived program could become a voter, exit, and leave the group without a majority.
  */
-function withNewcomers(seated: Candidate[], pool: readonly Candidate[], members: readonly Candidate[], policy: VoterPolicy): Candidate[] {
+function withNewcomers(seated: Candidate[], pool: readonly Candidate[], voters: readonly Candidate[], policy: VoterPolicy): Candidate[] {
   const { replicas = 0, quorum, vacancy } = policy
-  const voters = members.filter(({ isVoter }) => isVoter)
   const places = Math.max(voters.length, vacancy?.places ?? 0, replicas)
   const disks = Math.max(countDisks(voters), vacancy?.disks ?? 0, quorum > 1 ? Math.max(replicas, 2 * quorum - 1) : 0)
   const newcomers = pool.filter(({ presence }) => presence === 'new')
@@ -159,8 +159,7 @@ function withNewcomers(seated: Candidate[], pool: readonly Candidate[], members:
  * Adds the voters on disk that keep their seats while they are away. Any two of three voters on disk can write, whereas
  * two voters need both. So such a seat goes only to a replacement on disk, or in a scale-down.
  */
-function withKeptSeats(seated: Candidate[], pool: readonly Candidate[], members: readonly Candidate[], policy: VoterPolicy): Candidate[] {
-  const voters = members.filter(({ isVoter }) => isVoter)
+function withKeptSeats(seated: Candidate[], pool: readonly Candidate[], voters: readonly Candidate[], policy: VoterPolicy): Candidate[] {
   const hasEnoughDisks = countDisks(voters) >= ENOUGH_DISKS
   // A leaving voter would take the majority with it, although enough members stay to continue.
   const isScalingDown =
