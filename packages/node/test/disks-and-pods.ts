@@ -30,7 +30,10 @@ export class DisksAndPods<Handles> implements AsyncDisposable {
   }
 
   /** Starts processes, which know the addresses of all others. Does not wait until they are ready. */
-  async launch(names: readonly string[], options: Pick<NetworkOptions, 'existing' | 'replicas' | 'zone' | 'memoryLimit'> = { replicas: 3 }): Promise<void> {
+  async launch(
+    names: readonly string[],
+    options: Pick<NetworkOptions, 'existing' | 'replicas' | 'zone' | 'memoryLimit'> = { replicas: 3 },
+  ): Promise<void> {
     const { world } = this
     for (const name of names) {
       const warn = (...parts: unknown[]): void => void this.warnings.push(`${name}: ${format(...parts)}`)

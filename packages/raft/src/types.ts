@@ -480,7 +480,8 @@ export interface UnreadyGroup {
 export interface ReplicaOptions {
   /**
    * Number of members that normally run, without observers, 1 to 255. Commits and strong reads need more than half of
-   * them. Starting the group, and recovering it automatically from a lost majority, needs all of them.
+   * them. Starting the group, and recovering it automatically from a lost majority, needs all of them. At most
+   * 2 × `replicas` − 1 members vote.
    */
   replicas?: number
   /**
