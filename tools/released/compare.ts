@@ -10,9 +10,9 @@ import type { Checker, Signature, Symbol as Name, Type, TypeReference } from 'ty
 /** Types that programs pass to the library, but that only the library creates. They may gain required members. */
 const HANDLES: ReadonlySet<string> = new Set([
   'CallError', 'CallSite', 'CallTrace', 'CallTraffic', 'CallerBase', 'Change', 'Collection', 'CollectionDefinition',
-  'CollectionDescription', 'Collections', 'Committed', 'Coverage', 'Definition', 'Discovery', 'FunctionBase', 'FunctionDef',
-  'FunctionDescription', 'FunctionReport', 'Functions', 'Group', 'GroupDescription', 'GroupKey', 'GroupTransition', 'Groups', 'History',
-  'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk', 'SimMember', 'StreamDef', 'StreamDescription',
+  'CollectionDescription', 'CollectionGroup', 'Collections', 'Committed', 'Coverage', 'Definition', 'Discovery', 'FunctionBase',
+  'FunctionDef', 'FunctionDescription', 'FunctionReport', 'Functions', 'Group', 'GroupDescription', 'GroupKey', 'GroupTransition', 'Groups',
+  'History', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk', 'SimMember', 'StreamDef', 'StreamDescription',
   'StreamingFunctionDef', 'Streams', 'TicketCache',
 ]) // prettier-ignore
 

@@ -1,6 +1,6 @@
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { build } from 'rolldown'
+import { build, type Plugin } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import type { Manifest } from '../test/workspace.ts'
 
@@ -27,6 +27,18 @@ export function publicModule(root: string): string {
     .join('')
 }
 
+/** Only members can be left out as internal. A function that an entry point exports is recorded despite that tag. */
+const keepExports: Plugin = {
+  name: 'keep exports',
+  transform: { order: 'pre', handler: (code) => code.replaceAll(/^\/\*\* @internal .*\*\/\n(?=export )/gm, '') },
+}
+
+/** Removes from each `Pick` the members that are no longer declared, because they are internal. */
+function withoutInternalPicks(code: string): string {
+  const isDeclared = (quoted: string): boolean => new RegExp(`\\b${quoted.slice(1, -1)}[?(:<]`).test(code)
+  return code.replaceAll(/(?<=\bPick<\w+, )"\w+"(?: \| "\w+")+/g, (keys) => keys.split(' | ').filter(isDeclared).join(' | '))
+}
+
 /** Bundles the declarations of {@link publicModule}, one on each line, without comments and members tagged as internal. */
 export async function declarationsOf(root: string): Promise<string> {
   const input = join(root, 'public.ts')
@@ -38,12 +50,12 @@ export async function declarationsOf(root: string): Promise<string> {
       write: false,
       resolve: { conditionNames: ['@mosaik/source'] },
       external: /^(?!@mosaik\/)[@a-z]/,
-      plugins: [dts({ cwd: root, generator: 'oxc', dtsOnly: true, compilerOptions: { stripInternal: true } })],
+      plugins: [keepExports, dts({ cwd: root, generator: 'oxc', dtsOnly: true, compilerOptions: { stripInternal: true } })],
     })
     const bare = output[0].code.replaceAll(/\/\*\*[^]*?\*\/|^\/\/.*/gm, '')
     return (
       HEAD +
-      bare
+      withoutInternalPicks(bare)
         .replaceAll(/\s*\n/g, '\n')
         .replaceAll(/\n(?: +|(?=[}\]]))/g, ' ')
         .trimStart()
