@@ -1,6 +1,6 @@
 /**
- * A replica of a service, on the release that its argument names. It uses a stream, a function and four collections
- * until SIGTERM, and reports to its parent. Any failed call ends it with an error.
+ * A replica of a service, on the release that its argument names. It uses a stream, a function, a database and
+ * standalone Locks until SIGTERM, and reports to its parent. Any failed call ends it with an error.
  */
 import { equal } from 'node:assert/strict'
 import { subscribe } from 'node:diagnostics_channel'
@@ -13,7 +13,13 @@ export interface MemberArguments {
   readonly library: string
   /** Name of this process, unique in the test. */
   readonly name: string
-  readonly options: { readonly listen: string[]; readonly bootstrap: string[]; readonly dataDir: string; readonly replicas?: number }
+  readonly options: {
+    readonly listen: string[]
+    readonly bootstrap: string[]
+    readonly dataDir: string
+    readonly replicas?: number
+    readonly zone?: string
+  }
   /** The file that exists while a process holds the lock. */
   readonly lockFile: string
   /** Whether the process only reports the stored data. */
@@ -61,13 +67,14 @@ async function drain(): Promise<void> {
 const network = await mosaik.createNetwork('upgrade', { ...options, closeOnSignal: { drain, timeout: '1m' } })
 report({ type: 'listening', addresses: network.local.addresses })
 const { collections, functions, streams } = network
-// These options prevent forks on the previous release as `quorum` does, but without its wait of 20 s for the first lock.
-const unforked = { consensus: { minMembers: 3, recoveryTimeout: 'never' } } as const
-const map = collections.writer(mosaik.defineMap<string, number>('map', undefined, unforked))
+const database = network.database('service', { replicas: 3 })
+const map = database.writer(mosaik.defineMap<string, number>('map'))
 // A member of the previous release must cope with jobs that were given trace context.
 subscribe('mosaik.jobs.add', (job) => Object.assign((job as { metadata: object }).metadata, { traceparent: 'any' }))
-const queue = collections.writer(mosaik.defineWorkQueue<string>('queue', undefined, unforked))
-const topic = collections.writer(mosaik.defineTopic<string>('topic', undefined, unforked))
+const queue = database.writer(mosaik.defineWorkQueue<string>('queue'))
+const topic = database.writer(mosaik.defineTopic<string>('topic'))
+// These options prevent forks on the previous release as `quorum` does, but without its wait of 20 s for the first lock.
+const unforked = { consensus: { minMembers: 3, recoveryTimeout: 'never' } } as const
 const locks = collections.writer(mosaik.defineLocks('locks', unforked))
 queue.work(({ data }) => received('queue', data))
 topic.consume('cursor', ({ value }) => received('topic', value))

@@ -47,7 +47,7 @@ class Service implements AsyncDisposable {
         listen: [place === 1 ? LOOPBACK.quic : LOOPBACK.tls],
         bootstrap,
         dataDir: join(this.#directory, String(place)),
-        ...(release === 'current' && { replicas: PLACES.length }),
+        ...(release === 'current' && { replicas: PLACES.length, zone: `zone ${place}` }),
       },
       lockFile: join(this.#directory, 'lock'),
       onlyReads,
@@ -120,7 +120,7 @@ function lost({ all }: Service, feature: Feature, found = ids(all, 'received', f
   return [...new Set(ids(all, 'acknowledged', feature)).difference(new Set(found))].map((id) => `${feature} ${id}`)
 }
 
-it('a service is upgraded from the previous release, gains `replicas` and is rolled back under load, over TLS and QUIC', async () => {
+it('a service with a database is upgraded from the previous release, gains zones and is rolled back under load, over TLS and QUIC', async () => {
   await using service = new Service()
   const { all, running } = service
   for (const place of PLACES) await service.start(place, 'previous')

@@ -11,6 +11,7 @@ import { brotliCompressSync, constants } from 'node:zlib'
 import { rolldown } from 'rolldown'
 
 const ENTRY = `
+export { createWatch } from '@mosaik/core'
 export { createDiscovery } from '@mosaik/discovery'
 export { createGroups, fileLog, groupKey, memoryLog } from '@mosaik/raft'
 export * from '@mosaik/collections'

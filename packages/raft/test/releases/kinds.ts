@@ -1,4 +1,4 @@
-import type { Collections, OpenOptions } from '@mosaik/collections'
+import type { Collections, Database, OpenOptions } from '@mosaik/collections'
 import type { Groups, JoinOptions } from '../../src/index.ts'
 import { released, RETAINED, unstamped } from './mixed.ts'
 import type { Join, Part } from './mixed.ts'
@@ -9,6 +9,10 @@ export interface Lines extends Part {
   remove(line: string): Promise<unknown>
   /** Removes and returns the first line: a Vec and a PriorityQueue by position, the others by name. */
   pop(): Promise<string | undefined>
+}
+
+export interface DatabasePart extends Part {
+  readonly db: Database
 }
 
 export type Kind = 'Cell' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Vec'
@@ -39,6 +43,19 @@ function kind(
       return first
     }
     return { pop, ...part }
+  }
+}
+
+/** A Map in a database with `replicas: 3`. */
+export const database: Join<DatabasePart> = (program, groups, storage, reads) => {
+  const options = { storage, preference: reads ? 'observer' : 'normal', retention: { ...retention, resubmitBytes: 0 } } as const
+  const db = program.openDatabase(program.createCollections(groups), 'shop', { ...FAST, ...options, replicas: 3 })
+  const map = db.writer(program.defineMap<string, string>('lines'))
+  return {
+    db,
+    group: db.group,
+    write: async (line) => (await map.insert(line, line, CALL)).result === undefined,
+    lines: () => [...map.values()],
   }
 }
 

@@ -25,6 +25,8 @@ export const ungathered: Release = release('0.4.0')
 export const upgrading: Release = release('0.5.0')
 /** The last release of level 1. */
 export const levelOne: Release = release('0.5.1')
+/** The previous release, and the first with databases and stores of format 5. */
+export const previous: Release = release('0.6.0')
 export const current: Release = {
   ...collections,
   createDiscovery,
@@ -89,6 +91,10 @@ export interface Place<P extends Part = Part> {
   readonly reads: boolean
   /** Warnings and errors of all its programs. */
   readonly warnings: string[]
+  /** Default: that of the group. */
+  storage?: Storage
+  /** Only the current version is told its zone. */
+  zone?: string
   endpoint: Endpoint
   run: Run<P> | undefined
 }
@@ -140,9 +146,9 @@ export class MixedGroup<P extends Part = Part> implements AsyncDisposable {
     const { endpoint, disk, reads } = place
     const bootstrap = this.runs.map((run) => run.endpoint.addresses[0] as string)
     const discovery = await program.createDiscovery(endpoint, { bootstrap, announceInterval: '2s' })
-    const groups = program.createGroups(discovery)
+    const groups = program.createGroups(discovery, program === current && place.zone !== undefined ? { zone: place.zone } : undefined)
     const options = { disk: disk.mount({ clock: endpoint.clock }), segmentBytes: 16_384 }
-    const store = this.#storage === 'memory' ? program.memoryLog() : program.fileLog('/log', options)
+    const store = (place.storage ?? this.#storage) === 'memory' ? program.memoryLog() : program.fileLog('/log', options)
     const part = this.#join(program, groups, store, reads)
     const events: GroupEvent[] = []
     void collect(part.group.events(), events)
@@ -213,7 +219,8 @@ export class MixedGroup<P extends Part = Part> implements AsyncDisposable {
 
 function isSettled(places: readonly Place[], leader: Run): boolean {
   const { committed, lineage } = leader.group
-  const writers = places.filter(({ run, reads }) => run !== undefined && !reads).length
+  const all = places.filter(({ run, reads }) => run !== undefined && !reads)
+  const writers = all.filter(({ storage }) => storage === 'disk').length || all.length
   let voters = 0
   const follow = places.every(({ run, reads }) => {
     if (run === undefined) return true

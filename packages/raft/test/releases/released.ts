@@ -5,18 +5,22 @@ import { brotliDecompressSync } from 'node:zlib'
 import type * as collections from '@mosaik/collections'
 import type { Collections } from '@mosaik/collections'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
-import type { Endpoint } from '@mosaik/core'
-import type { fileLog, groupKey, Groups, memoryLog } from '../../src/index.ts'
+import { type createWatch, type Endpoint, mapWatch } from '@mosaik/core'
+import type { fileLog, groupKey, Groups, GroupsOptions, memoryLog } from '../../src/index.ts'
 import type * as entries from '../../src/wire/entry-codec.ts'
 import type * as messages from '../../src/wire/message-codec.ts'
 
-type Definers = Pick<typeof collections, `define${'Cell' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Topic' | 'Vec' | 'WorkQueue'}`>
+type Definers = Pick<
+  typeof collections,
+  `define${'Cell' | 'Locks' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Topic' | 'Vec' | 'WorkQueue'}`
+>
 
-/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of 0.1.0 defines only Maps, and those before 0.5.1 no queues or topics. */
+/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of 0.1.0 defines only Maps, and those before 0.5.1 no queues or topics. Databases exist from 0.6.0 on. */
 export interface Release extends Definers {
   createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery>
-  createGroups(discovery: Discovery): Groups
+  createGroups(discovery: Discovery, options?: GroupsOptions): Groups
   createCollections(groups: Groups): Collections
+  readonly openDatabase: typeof collections.openDatabase
   readonly groupKey: typeof groupKey
   readonly memoryLog: typeof memoryLog
   readonly fileLog: typeof fileLog
@@ -49,6 +53,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   '0.4.0': 'dcdaa29',
   '0.5.0': '44aca2d',
   '0.5.1': 'ab42982',
+  '0.6.0': '1ff8d8da',
 }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */
@@ -61,5 +66,20 @@ export function release(version: string): Release {
   compileFunction(code, ['require', 'exports', 'module'], { filename: `${commit}.cjs`, importModuleDynamically })(require, exports, {
     exports,
   })
-  return exports as Release
+  const bundle = exports as Release & { createWatch?: typeof createWatch }
+  const own = bundle.createWatch
+  if (own === undefined) return bundle
+  return { ...bundle, createDiscovery: (endpoint, options) => bundle.createDiscovery(withWatchOf(own, endpoint), options) }
+}
+
+/** From 0.6.0 on, a release maps only its own watches, so it gets a copy of the endpoint's `connections`. */
+function withWatchOf(create: typeof createWatch, endpoint: Endpoint): Endpoint {
+  const connections = create(endpoint.connections.value)
+  mapWatch(endpoint.connections, (peers) => connections.set(peers))
+  return new Proxy(endpoint, {
+    get(target, name) {
+      const value: unknown = name === 'connections' ? connections : Reflect.get(target, name)
+      return typeof value === 'function' ? value.bind(target) : value
+    },
+  })
 }
