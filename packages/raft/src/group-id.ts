@@ -36,7 +36,7 @@ export interface ConsensusOptions {
   forwardTimeout?: Duration
   /** Timeout of each attempt to confirm a strong query with the leader. Default 2 s. */
   queryTimeout?: Duration
-  /** Maximum number of voters. Further members replicate as learners. Default 5. */
+  /** Maximum number of voters. Further members replicate as learners. Default 5, or `replicas` if that is more. */
   maxVoters?: number
   /**
    * Which members may vote. Default `any`.
