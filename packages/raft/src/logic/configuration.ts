@@ -42,8 +42,8 @@ export function countDurable(configuration: Configuration): number {
   return configuration.voters.filter(({ durable }) => durable).length
 }
 
-/** Whether most voters are on disk. Such a group waits for them instead of being led by a client in memory. */
-export function hasDurableMajority(configuration: Configuration): boolean {
+/** Whether a lineage is on disks: a majority of its voters keeps its log there. */
+export function isOnDisks(configuration: Configuration): boolean {
   return countDurable(configuration) >= majorityOf(configuration)
 }
 

@@ -4,7 +4,7 @@ import { advanceCommit } from '../commit.ts'
 import { type Configuration, withVoter } from '../configuration.ts'
 import { sendHello } from '../hello.ts'
 import { candidateOf, ownCandidate } from '../membership/candidates.ts'
-import { type Candidate, chooseVoters } from '../membership/voter-selection.ts'
+import { type VoterCandidate, chooseVoters } from '../membership/voter-selection.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -238,7 +238,7 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { replicas, quorum, maxVoters, durable, timing } = s.options
-  const founder: Candidate = { ...ownCandidate(s), isVoter: true, joinedAt: -Infinity }
+  const founder: VoterCandidate = { ...ownCandidate(s), isVoter: true, joinedAt: -Infinity }
   // Between two members in memory, the one that has just joined may be a short-lived program.
   const isNew = (peer: Peer): boolean => !durable && !rankOf(peer).durable && peer.isNewcomer(s.now, timing.newcomerDelay)
   const members = [

@@ -1,4 +1,4 @@
-import { type Configuration, countDurable, majorityOf, withoutVoter } from '../configuration.ts'
+import { isOnDisks, withoutVoter } from '../configuration.ts'
 import { isOfOtherLineage } from '../membership/reachability.ts'
 import type { State } from '../state.ts'
 
@@ -11,11 +11,6 @@ export interface FormerFacts {
 
 /** The side whose value stays where two merging states have both written a key. */
 export type MergeWinner = 'continuing' | 'incoming'
-
-/** Whether a lineage is on disks: a majority of its voters keeps its log there. */
-export function isOnDisks(configuration: Configuration): boolean {
-  return countDurable(configuration) >= majorityOf(configuration)
-}
 
 /** Whether this member is connected to a member of another lineage, or has recently heard of one. */
 export function seesOtherLineage(s: State): boolean {

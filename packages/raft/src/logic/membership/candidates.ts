@@ -5,7 +5,7 @@ import { isVoterPeer, type State } from '../state.ts'
 import { joinTimeOf } from './age.ts'
 import { isCaughtUp, isSilent, peerOfVoter } from './follower-health.ts'
 import { isGoneForGood } from './reachability.ts'
-import { type Candidate, chooseVoters, type Presence, type VoterChoice } from './voter-selection.ts'
+import { type VoterCandidate, chooseVoters, type VoterPresence, type VoterChoice } from './voter-selection.ts'
 
 // This file describes the members to `chooseVoters`, as the leader sees them.
 
@@ -21,7 +21,7 @@ export function wantedVoters(s: State): VoterChoice {
   return chooseVoters(members, { replicas, quorum, maxVoters, isMixed: configuration.isMixed === true, vacancy: s.vacancy })
 }
 
-export function ownCandidate(s: State): Candidate {
+export function ownCandidate(s: State): VoterCandidate {
   const { me, durable, zone, memoryLimit, preference } = s.options
   return {
     peerId: me.peerId,
@@ -39,7 +39,7 @@ export function ownCandidate(s: State): Candidate {
   }
 }
 
-export function candidateOf({ id, introduction, memoryUse }: Peer, presence: Presence, votes: boolean): Candidate {
+export function candidateOf({ id, introduction, memoryUse }: Peer, presence: VoterPresence, votes: boolean): VoterCandidate {
   return {
     peerId: id.peerId,
     incarnation: id.incarnation,
@@ -56,7 +56,7 @@ export function candidateOf({ id, introduction, memoryUse }: Peer, presence: Pre
   }
 }
 
-function candidateOfVoter(s: State, voter: Voter): Candidate {
+function candidateOfVoter(s: State, voter: Voter): VoterCandidate {
   if (sameMember(voter, s.options.me)) return ownCandidate(s)
   const peer = peerOfVoter(s, voter)
   const presence = presenceOfVoter(s, voter, peer)
@@ -68,7 +68,7 @@ function candidateOfVoter(s: State, voter: Voter): Candidate {
   return { peerId, incarnation, durable, presence, isVoter: true, isLeader: false, zone, joinedAt, absence: s.now - since, ...unknown }
 }
 
-function presenceOfVoter(s: State, voter: Voter, peer: Peer | undefined): Presence {
+function presenceOfVoter(s: State, voter: Voter, peer: Peer | undefined): VoterPresence {
   if (isGoneForGood(s, voter)) return 'gone'
   if (peer === undefined) return s.absences.get(voter.peerId)?.hasLeft === true || isOverdue(s, voter) ? 'absent' : 'silent'
   if (isSilent(s, peer)) return peer.isLeaving ? 'absent' : 'silent'
@@ -82,7 +82,7 @@ export function isOverdue(s: State, { peerId }: Voter): boolean {
 }
 
 /** `youngest` is the latest time at which a voter has joined. A member on disk that is older is back from a restart. */
-function presenceOfLearner(s: State, peer: Peer, youngest: number): Presence {
+function presenceOfLearner(s: State, peer: Peer, youngest: number): VoterPresence {
   if (!peer.mayVote) return 'observer'
   if (peer.isLeaving) return 'leaving'
   if (!isCaughtUp(s, peer)) return 'behind'

@@ -10,7 +10,7 @@ import { canCommitWithout, isCaughtUp, isSilent, peerOfVoter } from './follower-
 import { isNewlyMixed } from './mixed-fleet.ts'
 import { isGoneForGood } from './reachability.ts'
 import { isShuttingDown, leaderSuccessors, stayingPeers } from './successors.ts'
-import { byRank, type Candidate, seatCount, type VoterChoice } from './voter-selection.ts'
+import { byRank, type VoterCandidate, seatCount, type VoterChoice } from './voter-selection.ts'
 
 /** Maximum number of voters that a configuration entry can list. */
 const MAX_NAMED = 255
@@ -102,7 +102,7 @@ function nextConfiguration(s: State, { voters: wanted, excluded }: VoterChoice):
 }
 
 /** Leaving voters go before the others. On disk that is the earliest, which may already have been released with its seat. */
-function inOrderOfRemoval(s: State, unwanted: readonly Candidate[]): Candidate[] {
+function inOrderOfRemoval(s: State, unwanted: readonly VoterCandidate[]): VoterCandidate[] {
   const others = unwanted.filter(({ isLeader }) => !isLeader)
   if (!unwanted.some(({ presence }) => presence === 'leaving')) return others
   const leavers = others.filter(({ presence }) => presence === 'leaving')
@@ -150,7 +150,7 @@ function mayBeShuttingDown(s: State, voter: Voter): boolean {
  * Returns the learner that a leaving leader should promote to voter, so that it can hand over leadership. Returns
  * undefined if a voter that stays can take over. The learner is promoted however new or full it is.
  */
-function missingSuccessor(s: State): Candidate | undefined {
+function missingSuccessor(s: State): VoterCandidate | undefined {
   const successors = leaderSuccessors(s)
   if (successors.some((peer) => isVoterPeer(s, peer))) return undefined
   const ready = successors.filter((peer) => isCaughtUp(s, peer)).map((peer) => candidateOf(peer, 'ready', false))
@@ -172,7 +172,7 @@ function handOverToSuccessor(s: State): boolean {
  * Transfers leadership to a caught-up voter if this leader is not among the `wanted` voters. For example, it may keep
  * its log only in memory, while other members keep theirs on disk.
  */
-function handOverToWantedVoter(s: State, wanted: readonly Candidate[]): void {
+function handOverToWantedVoter(s: State, wanted: readonly VoterCandidate[]): void {
   const { leading, options } = s
   if (leading === undefined || s.closing !== undefined || wanted.some(({ isLeader }) => isLeader)) return
   // After a failed leadership transfer, wait for `memberGrace` before trying again. The leader accepts no proposals

@@ -17,7 +17,7 @@ const ENOUGH_DISKS = 3
  * - `gone`: a voter that cannot return.
  * - `observer`: a member that never votes.
  */
-export type Presence = 'ready' | 'new' | 'behind' | 'silent' | 'leaving' | 'absent' | 'gone' | 'observer'
+export type VoterPresence = 'ready' | 'new' | 'behind' | 'silent' | 'leaving' | 'absent' | 'gone' | 'observer'
 
 /** The share of its memory limit that a node uses, in tenths. Only the steps that affect the voters are announced. */
 export type MemoryUse = 0 | 7 | 8 | 10
@@ -29,8 +29,8 @@ export function memoryUseOf(share: number, before: MemoryUse): MemoryUse {
 }
 
 /** The facts that decide whether a member votes. */
-export interface Candidate extends Voter {
-  readonly presence: Presence
+export interface VoterCandidate extends Voter {
+  readonly presence: VoterPresence
   readonly isVoter: boolean
   readonly isLeader: boolean
   /** Undefined for a member that is its own zone. */
@@ -56,13 +56,13 @@ export interface VoterPolicy {
   readonly vacancy: { readonly places: number; readonly disks: number } | undefined
 }
 
-/** Why a member gets no vote. Besides a {@link Presence}, that is the first step of `chooseVoters` that it fails. */
-export type Exclusion = Exclude<Presence, 'ready'> | 'memory' | 'full' | 'room' | 'zone' | 'rank'
+/** Why a member gets no vote. Besides a {@link VoterPresence}, that is the first step of `chooseVoters` that it fails. */
+export type Exclusion = Exclude<VoterPresence, 'ready'> | 'memory' | 'full' | 'room' | 'zone' | 'rank'
 
 export interface VoterChoice {
   /** The members that should vote, best first. */
-  readonly voters: readonly Candidate[]
-  readonly excluded: ReadonlyMap<Candidate, Exclusion>
+  readonly voters: readonly VoterCandidate[]
+  readonly excluded: ReadonlyMap<VoterCandidate, Exclusion>
 }
 
 /** Returns the number of members that the group normally has, and that should be a majority by themselves. */
@@ -77,10 +77,10 @@ export function seatCount(eligible: number, { replicas, maxVoters }: Pick<VoterP
 }
 
 /** Returns the members that should vote. The result does not depend on the order of `members`. */
-export function chooseVoters(members: readonly Candidate[], policy: VoterPolicy): VoterChoice {
-  const excluded = new Map<Candidate, Exclusion>()
+export function chooseVoters(members: readonly VoterCandidate[], policy: VoterPolicy): VoterChoice {
+  const excluded = new Map<VoterCandidate, Exclusion>()
   let pool = members.toSorted(byRank)
-  const exclude = (isOut: (member: Candidate) => boolean, why?: Exclusion): void => {
+  const exclude = (isOut: (member: VoterCandidate) => boolean, why?: Exclusion): void => {
     for (const member of pool) if (isOut(member)) excluded.set(member, why ?? (member.presence as Exclusion))
     pool = pool.filter((member) => !excluded.has(member))
   }
@@ -102,7 +102,7 @@ export function chooseVoters(members: readonly Candidate[], policy: VoterPolicy)
   const core = pick(pool, coreSize(policy), shortage)
   const limit = Math.min(...core.flatMap(({ memoryLimit }) => memoryLimit ?? []))
   const worst = Math.max(...core.map(shortage))
-  const lacksRoom = (member: Candidate): boolean =>
+  const lacksRoom = (member: VoterCandidate): boolean =>
     (limit < Infinity && (member.memoryLimit ?? limit) < limit) || shortage(member) > worst || (isFull(member) && !member.isVoter)
   exclude((member) => !core.includes(member) && lacksRoom(member), 'room')
 
@@ -113,15 +113,15 @@ export function chooseVoters(members: readonly Candidate[], policy: VoterPolicy)
   return { voters, excluded }
 }
 
-function responds({ presence }: Candidate): boolean {
+function responds({ presence }: VoterCandidate): boolean {
   return presence === 'ready' || presence === 'new'
 }
 
-function isFull({ memoryUse }: Candidate): boolean {
+function isFull({ memoryUse }: VoterCandidate): boolean {
   return memoryUse === 10
 }
 
-function countDisks(members: readonly Candidate[]): number {
+function countDisks(members: readonly VoterCandidate[]): number {
   return members.filter(({ durable }) => durable).length
 }
 
@@ -129,9 +129,9 @@ function countDisks(members: readonly Candidate[]): number {
  * Returns the members that are ready, and the silent voters that the group still waits for. It does not wait for one
  * that has a replacement, or while a voter is leaving, because the remaining voters might then lack a majority.
  */
-function established(pool: readonly Candidate[]): Candidate[] {
+function established(pool: readonly VoterCandidate[]): VoterCandidate[] {
   const learners = pool.filter(({ isVoter }) => !isVoter)
-  const isAwaited = (voter: Candidate): boolean =>
+  const isAwaited = (voter: VoterCandidate): boolean =>
     !pool.some(({ presence }) => presence === 'leaving') && !learners.some(({ durable }) => durable || !voter.durable)
   return pool.filter((member) => member.presence === 'ready' || (member.presence === 'silent' && isAwaited(member)))
 }
@@ -140,7 +140,12 @@ function established(pool: readonly Candidate[]): Candidate[] {
  * Adds the new members that the group needs now: to replace voters, or to reach `replicas`. The others wait, because a
  * short-lived program could become a voter, exit, and leave the group without a majority.
  */
-function withNewcomers(seated: Candidate[], pool: readonly Candidate[], voters: readonly Candidate[], policy: VoterPolicy): Candidate[] {
+function withNewcomers(
+  seated: VoterCandidate[],
+  pool: readonly VoterCandidate[],
+  voters: readonly VoterCandidate[],
+  policy: VoterPolicy,
+): VoterCandidate[] {
   const { replicas = 0, quorum, vacancy } = policy
   const places = Math.max(voters.length, vacancy?.places ?? 0, replicas)
   const disks = Math.max(countDisks(voters), vacancy?.disks ?? 0, quorum > 1 ? Math.max(replicas, 2 * quorum - 1) : 0)
@@ -159,7 +164,12 @@ function withNewcomers(seated: Candidate[], pool: readonly Candidate[], voters: 
  * Adds the voters on disk that keep their seats while they are away. Any two of three voters on disk can write, whereas
  * two voters need both. So such a seat goes only to a replacement on disk, or in a scale-down.
  */
-function withKeptSeats(seated: Candidate[], pool: readonly Candidate[], voters: readonly Candidate[], policy: VoterPolicy): Candidate[] {
+function withKeptSeats(
+  seated: VoterCandidate[],
+  pool: readonly VoterCandidate[],
+  voters: readonly VoterCandidate[],
+  policy: VoterPolicy,
+): VoterCandidate[] {
   const hasEnoughDisks = countDisks(voters) >= ENOUGH_DISKS
   // A leaving voter would take the majority with it, although enough members stay to continue.
   const isScalingDown =
@@ -176,11 +186,11 @@ function withKeptSeats(seated: Candidate[], pool: readonly Candidate[], voters: 
  * Returns, for each member, how many members of its kind of store have clearly more room. That is 0 up to 80 % of a
  * voter's limit and 70 % of a learner's, so that a seat does not move back and forth.
  */
-function shortagesOf(pool: readonly Candidate[]): (member: Candidate) => number {
-  const shortages = new Map<Candidate, number>()
+function shortagesOf(pool: readonly VoterCandidate[]): (member: VoterCandidate) => number {
+  const shortages = new Map<VoterCandidate, number>()
   for (const member of pool) {
     const use = member.memoryUse + (member.isVoter ? 0 : 1)
-    const hasMoreRoom = (other: Candidate): boolean =>
+    const hasMoreRoom = (other: VoterCandidate): boolean =>
       other.memoryUse <= use - 2 || (other.memoryUse <= member.memoryUse && (other.memoryLimit ?? 0) > (member.memoryLimit ?? Infinity))
     if (use >= 8)
       shortages.set(member, pool.filter((other) => other.durable === member.durable && responds(other) && hasMoreRoom(other)).length)
@@ -192,11 +202,12 @@ function shortagesOf(pool: readonly Candidate[]): (member: Candidate) => number 
  * Picks the `count` best members of a pool that is sorted `byRank`. The ranking is: a disk; availability; room in
  * memory; the zone with the fewest members picked so far; age.
  */
-function pick(pool: readonly Candidate[], count: number, shortage: (member: Candidate) => number): Candidate[] {
+function pick(pool: readonly VoterCandidate[], count: number, shortage: (member: VoterCandidate) => number): VoterCandidate[] {
   const rest = [...pool]
-  const picked: Candidate[] = []
-  const crowd = ({ zone }: Candidate): number => (zone === undefined ? 0 : picked.filter((member) => member.zone === zone).length)
-  const isBetter = (a: Candidate, b: Candidate): boolean => (byFitness(a, b) || shortage(a) - shortage(b) || crowd(a) - crowd(b)) < 0
+  const picked: VoterCandidate[] = []
+  const crowd = ({ zone }: VoterCandidate): number => (zone === undefined ? 0 : picked.filter((member) => member.zone === zone).length)
+  const isBetter = (a: VoterCandidate, b: VoterCandidate): boolean =>
+    (byFitness(a, b) || shortage(a) - shortage(b) || crowd(a) - crowd(b)) < 0
   while (picked.length < count && rest.length > 0) {
     const best = rest.reduce((a, b) => (isBetter(b, a) ? b : a))
     picked.push(best)
@@ -206,7 +217,7 @@ function pick(pool: readonly Candidate[], count: number, shortage: (member: Cand
 }
 
 /** Drops the last voters, down to three, if then no zone holds a majority. With fewer than three zones, one always does. */
-function withoutZoneMajority(voters: readonly Candidate[]): readonly Candidate[] {
+function withoutZoneMajority(voters: readonly VoterCandidate[]): readonly VoterCandidate[] {
   for (let count = voters.length; count >= 3; count -= 1 + (count % 2)) {
     const some = voters.slice(0, count)
     if (!some.some(({ zone }) => zone !== undefined && some.filter((other) => other.zone === zone).length > count / 2)) return some
@@ -214,12 +225,12 @@ function withoutZoneMajority(voters: readonly Candidate[]): readonly Candidate[]
   return voters
 }
 
-function byFitness(a: Candidate, b: Candidate): number {
+function byFitness(a: VoterCandidate, b: VoterCandidate): number {
   return Number(b.durable) - Number(a.durable) || Number(responds(b)) - Number(responds(a)) || a.absence - b.absence
 }
 
 /** The ranking without room and zones. Among members of one age, it avoids needless changes. */
-export function byRank(a: Candidate, b: Candidate): number {
+export function byRank(a: VoterCandidate, b: VoterCandidate): number {
   return (
     byFitness(a, b) ||
     a.joinedAt - b.joinedAt ||

@@ -1,5 +1,5 @@
 import type { ConsensusOptions } from '../../group-id.ts'
-import { type Candidate, chooseVoters, type VoterPolicy } from '../../logic/membership/voter-selection.ts'
+import { type VoterCandidate, chooseVoters, type VoterPolicy } from '../../logic/membership/voter-selection.ts'
 import { maxVotersOf, sizingOf } from '../../options.ts'
 import type { ClusterMember } from './member.ts'
 import type { SimMachine } from './types.ts'
@@ -76,7 +76,7 @@ function policyOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]): 
  * Describes a member as a candidate for voter, in a list of one element. Returns an empty list if the member can never
  * be a voter.
  */
-function claimOf<M extends SimMachine>(member: ClusterMember<M>): Candidate[] {
+function claimOf<M extends SimMachine>(member: ClusterMember<M>): VoterCandidate[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options
   if (preference === 'observer' || (consensusOf(member).voters === 'durable' && !isDurable)) return []
