@@ -1,8 +1,8 @@
+import { isOnDisks } from '../configuration.ts'
 import { LEVELS, MAX_LEVEL } from '../level.ts'
 import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { isOnDisks } from './disks.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
 /**
