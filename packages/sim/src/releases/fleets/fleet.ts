@@ -3,27 +3,27 @@ import { fileLog, networkOn, secretKey } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { printingLogger } from '../../operations/cluster.ts'
 import { MIB } from './plan.ts'
-import type { Slot } from './plan.ts'
+import type { FleetSlot } from './plan.ts'
 import type { FleetRun } from './run.ts'
 import { openStore } from './store.ts'
-import type { Store } from './store.ts'
+import type { FleetStore } from './store.ts'
 
 export interface FleetProcess {
   readonly endpoint: Endpoint
   readonly network: Network
-  readonly store: Store
+  readonly store: FleetStore
   isClosing: boolean
 }
 
 /** A volume with the processes that use it one after another, or a single process in memory. */
 export interface Replica {
   readonly name: string
-  readonly slot: Slot
+  readonly slot: FleetSlot
   readonly createdAt: number
   process: FleetProcess | undefined
 }
 
-export const namesOf = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
+export const replicaNames = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
 
 /** Starts and ends the processes of a fleet. */
 export class Fleet {
@@ -52,7 +52,7 @@ export class Fleet {
     return this.replicas.filter(({ slot }) => !slot.hasDisk)
   }
 
-  async add(slot: Slot): Promise<Replica> {
+  async add(slot: FleetSlot): Promise<Replica> {
     const name = `${slot.hasDisk ? 'disk' : 'pod'}${++this.#created}${slot.zone ?? ''}`
     const replica: Replica = { name, slot, createdAt: this.#run.now, process: undefined }
     this.replicas = [...this.replicas, replica]

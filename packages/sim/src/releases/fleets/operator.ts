@@ -1,8 +1,8 @@
 import { describePlan } from '../../operations/plan.ts'
-import { namesOf } from './fleet.ts'
+import { replicaNames } from './fleet.ts'
 import type { Fleet, Replica } from './fleet.ts'
 import { FleetOracle } from './oracle.ts'
-import type { FleetEpisode, Slot } from './plan.ts'
+import type { FleetEpisode, FleetSlot } from './plan.ts'
 import type { FleetRun } from './run.ts'
 
 /** The time in which the votes reach the best members, from the moment when all are ready. A learner must stay for 10 s. */
@@ -74,7 +74,7 @@ export class FleetOperator {
     return this.#fleet.replicas.filter((replica) => !replicas.includes(replica))
   }
 
-  async #add(slots: readonly Slot[]): Promise<void> {
+  async #add(slots: readonly FleetSlot[]): Promise<void> {
     for (const slot of slots) {
       await this.#fleet.add(slot)
       await this.#run.pass(this.#run.plan.service.startGapMs)
@@ -207,7 +207,7 @@ export class FleetOperator {
 
   async #partition(victims: readonly Replica[], awayMs: number): Promise<void> {
     const others = this.#allBut(victims)
-    this.#run.log(`${namesOf(victims)} are cut off`)
+    this.#run.log(`${replicaNames(victims)} are cut off`)
     const checks = [this.#expectWrites(this.#oracle.ruleWithout(victims), others)]
     if (this.#oracle.ruleWithout(others) === 'best-write') checks.push(this.#expectWrites('best-write', victims))
     this.#oracle.watchSides([victims, others])

@@ -1,5 +1,5 @@
 import { MosaikError } from '@mosaik/node'
-import { namesOf } from './fleet.ts'
+import { replicaNames } from './fleet.ts'
 import type { Fleet, FleetProcess, Replica } from './fleet.ts'
 import { SMALL_LIMIT } from './plan.ts'
 import { possibleBest } from './ranking.ts'
@@ -153,7 +153,7 @@ export class FleetOracle {
     const [first] = idle()
     if (first === undefined) return
     const cause = first.process?.store.group.status().missing ?? `the voters are ${this.#voters}`
-    run.violate(rule, `${namesOf(idle())} have not written for ${withinMs} ms: ${cause}`)
+    run.violate(rule, `${replicaNames(idle())} have not written for ${withinMs} ms: ${cause}`)
   }
 
   /** Waits until every replica has every value that must stay. */

@@ -7,7 +7,7 @@ export const SMALL_LIMIT: number = MIB
 const MAX_PODS = 12
 
 /** The settings of one replica, which its replacements inherit. */
-export interface Slot {
+export interface FleetSlot {
   readonly hasDisk: boolean
   readonly zone: string | undefined
   readonly memoryLimit: number
@@ -17,7 +17,7 @@ export type FleetEpisode =
   /** Restarts the processes on disks in place, the newest first. Then replaces the pods, the oldest first. */
   | { readonly type: 'release' }
   /** Adds replicas, and removes the newest again. */
-  | { readonly type: 'autoscale'; readonly added: readonly Slot[]; readonly hasRelease: boolean }
+  | { readonly type: 'autoscale'; readonly added: readonly FleetSlot[]; readonly hasRelease: boolean }
   | { readonly type: 'drain of all disks'; readonly gapMs: number; readonly awayMs: number; readonly cutsPower: boolean }
   /** The pods are back `awayMs` before the first disk. */
   | { readonly type: 'power cut'; readonly gapMs: number; readonly awayMs: number }
@@ -43,7 +43,7 @@ export interface FleetPlan {
     readonly maxLatencyMs: number
   }
   /** The permanent replicas, in the order of their first starts. */
-  readonly slots: readonly Slot[]
+  readonly slots: readonly FleetSlot[]
   readonly episodes: readonly FleetEpisode[]
 }
 
@@ -104,7 +104,7 @@ function drawShape(draw: Draw, given: number | undefined): Shape {
   }
 }
 
-function drawSlots(draw: Draw, { zones, isSpread }: Shape, hasDisk: boolean, from: number, count: number): Slot[] {
+function drawSlots(draw: Draw, { zones, isSpread }: Shape, hasDisk: boolean, from: number, count: number): FleetSlot[] {
   return Array.from({ length: count }, (_, i) => ({
     hasDisk,
     zone: zones === 0 ? undefined : 'abc'[isSpread ? (from + i) % zones : draw.int(0, zones - 1)],
@@ -113,7 +113,7 @@ function drawSlots(draw: Draw, { zones, isSpread }: Shape, hasDisk: boolean, fro
 }
 
 /** Gives room to `replicas` slots, disks first, so that the N best members always have it. */
-function withRoom(slots: readonly Slot[], { replicas }: Shape, draw: Draw): Slot[] {
+function withRoom(slots: readonly FleetSlot[], { replicas }: Shape, draw: Draw): FleetSlot[] {
   const large = draw
     .some(slots, slots.length)
     .toSorted((a, b) => Number(b.hasDisk) - Number(a.hasDisk))

@@ -1,5 +1,5 @@
 /** What an onlooker knows about a member. */
-export interface Candidate {
+export interface RankedMember {
   readonly hasDisk: boolean
   readonly hasRoom: boolean
   /** A member without a zone has one of its own here. */
@@ -12,7 +12,7 @@ export interface Candidate {
  * Returns each set of members that can be the `count` best: by disk, room, the zone with the fewest voters, and age.
  * There are several if members have joined at about the same time.
  */
-export function possibleBest<T extends Candidate>(members: readonly T[], count: number): T[][] {
+export function possibleBest<T extends RankedMember>(members: readonly T[], count: number): T[][] {
   let sets: T[][] = [[]]
   for (let size = 0; size < Math.min(count, members.length); size++) {
     const larger = sets.flatMap((set) =>
@@ -23,7 +23,7 @@ export function possibleBest<T extends Candidate>(members: readonly T[], count: 
   return sets
 }
 
-function nextBest<T extends Candidate>(members: readonly T[], chosen: readonly T[]): T[] {
+function nextBest<T extends RankedMember>(members: readonly T[], chosen: readonly T[]): T[] {
   const criteria: readonly ((member: T) => number)[] = [
     ({ hasDisk }) => Number(!hasDisk),
     ({ hasRoom }) => Number(!hasRoom),

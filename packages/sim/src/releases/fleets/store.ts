@@ -6,14 +6,14 @@ import type { FleetPlan } from './plan.ts'
 const Orders = defineMap<string, string>('orders')
 
 /** One process's copy of the service's keys and values. */
-export interface Store {
+export interface FleetStore {
   readonly group: Pick<MapWriter<string, string>['group'], 'lineage' | 'isLeader' | 'leader' | 'members' | 'status' | 'recover'>
   get(key: string): string | undefined
   set(key: string, value: string): Promise<unknown>
 }
 
 /** Opens the store as a Map in a database, as a standalone Map, or as a group with its own state machine. */
-export function openStore(network: Network, form: FleetPlan['service']['form'], resubmit: boolean): Store {
+export function openStore(network: Network, form: FleetPlan['service']['form'], resubmit: boolean): FleetStore {
   if (form !== 'group') {
     const orders = openerOf(network, form === 'database' && 'shop', {})(Orders)
     return { group: orders.group, get: (key) => orders.get(key), set: (key, value) => orders.insert(key, value) }
