@@ -351,3 +351,12 @@ it('MOSAIK_ZONE gives the zone, unless it is blank or the code names one', () =>
   expect(withEnvironment({ zone: 'rack 7' }, { MOSAIK_ZONE: 'eu-1a' }).zone).toBe('rack 7')
   expect(withEnvironment({}, { MOSAIK_ZONE: ' ' })).not.toHaveProperty('zone')
 })
+
+it('a node passes its zone to its groups, and refuses one that is not text', () =>
+  play({}, async ({ world }) => {
+    const node = await world.node('shop', { zone: 'eu-1a' })
+    const orders = node.collections.writer(Orders)
+    await orders.insert('first', 1)
+    expect(orders.group.status().members).toMatchObject([{ zone: 'eu-1a' }])
+    await expect(world.node('shop', { zone: 7 })).rejects.toThrow(/zone is 7/)
+  }))

@@ -30,7 +30,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
 
   const start = async (label: string, tags: readonly string[] = []): Promise<Network> => {
     const discovery = { about: { label }, tags, bootstrap: nodes.flatMap(({ local }) => local.addresses) }
-    nodes.push(await createNetwork(name, { listen: [LISTEN], discovery, logger: false }))
+    nodes.push(await createNetwork(name, { listen: [LISTEN], discovery, zone: label, logger: false }))
     return nodes.at(-1) as Network
   }
 
@@ -79,6 +79,16 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     const events = await page.locator('#timeline li span').allTextContents()
     expect(events.filter((text) => text.endsWith('joined')).toSorted()).toEqual([`${MARKUP} joined`, 'ann joined', 'bob joined'])
     expect(events).toContainEqual(expect.stringContaining('became leader of prices'))
+  })
+
+  it('shows the zone of each member as text, and why it votes', async () => {
+    await open('group', 'prices')
+    await page
+      .locator('.sheet tr', { hasText: `zone ${MARKUP}` })
+      .getByText('ranks number')
+      .waitFor()
+    expect(await page.locator('img').count()).toBe(0)
+    await page.keyboard.press('Escape')
   })
 
   it('is used by keyboard', async () => {
