@@ -7,7 +7,7 @@ import type { TestSpecification } from 'vitest/node'
  */
 const SLOW = [
   /\/(?:group\/contribution|storage\/(?:crash|suite))\.test\.ts$/,
-  /(?:\.long|\.nat|\/(?:faults|commands|install|programs|restarts|kills|upgrade)\.process)\.test\.ts$/,
+  /(?:\.long|\.nat|\/(?:faults|fleet|commands|install|programs|restarts|kills|upgrade)\.process)\.test\.ts$/,
 ]
 
 /** Starts the slowest files first, so that no core waits for one of them at the end of the run. */
