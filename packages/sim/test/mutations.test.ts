@@ -35,6 +35,10 @@ describe('the verdict', () => {
     expect(await checkMutation({ seed: 9 }, 5, failing([6]), failing([]))).toEqual({ type: 'survived' })
   })
 
+  it('begins the search at `from`', async () => {
+    expect(await checkMutation({ seed: 9, from: 301 }, 5, failing([2, 305]), failing([]))).toMatchObject({ type: 'caught', seed: 305 })
+  })
+
   it('does not count a seed that also fails without the mutation', async () => {
     expect(await checkMutation({ seed: 2 }, 5, failing([2]), failing([2]))).toEqual({ type: 'survived' })
   })

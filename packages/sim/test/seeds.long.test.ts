@@ -3,6 +3,8 @@ import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
 import { MUTATIONS } from '../src/mutations/list.ts'
 import type { WorldName } from '../src/outcome.ts'
+import { FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
+import { FLEET_COUNTS } from '../src/releases/fleets/run.ts'
 import { failureReport } from '../src/report.ts'
 import { WORLDS } from '../src/worlds.ts'
 
@@ -41,6 +43,7 @@ const KEPT = {
   releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
+const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter((seed) => isFleet(String(seed)))
 
 const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
 const OPERATIONS = [
@@ -67,6 +70,7 @@ const RELEASES = [
   'failed syncs',
   'busy files',
   'restarts by the liveness probe',
+  ...FLEET_COUNTS.filter((name) => name !== 'writes that no survivor had' && name !== 'recoveries by hand'),
 ]
 
 /** Checks the seeds of some worlds, and returns how often they have reached each situation. */
@@ -74,7 +78,7 @@ async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
   const totals = new Map<string, number>()
   for (const world of worlds) {
     const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
-    for (const seed of new Set([...FIRST, ...recorded, ...(KEPT[world] ?? [])])) {
+    for (const seed of new Set([...FIRST, ...(world === 'releases' ? FIRST_FLEETS : []), ...recorded, ...(KEPT[world] ?? [])])) {
       const outcome = await WORLDS[world](String(seed))
       expect(outcome.violation, failureReport(outcome)).toBeUndefined()
       for (const [name, count] of Object.entries(outcome.counts)) totals.set(name, (totals.get(name) ?? 0) + count)

@@ -1,3 +1,4 @@
+import { FIRST_FLEET_SEED } from '../releases/fleets/plan.ts'
 import { COLLECTIONS_FAULTS } from './collections.ts'
 import { JOBS_FAULTS, LOCKS_FAULTS, MAP_FAULTS, TOPIC_FAULTS } from './coordination.ts'
 import { DATABASE_FAULTS } from './database.ts'
@@ -6,7 +7,7 @@ import { GROUPS_FAULTS } from './groups.ts'
 import type { Mutation } from './mutation.ts'
 import { NETWORK_FAULTS } from './network.ts'
 import { OPERATIONS_FAULTS } from './operations.ts'
-import { RELEASES_FAULTS } from './releases.ts'
+import { FLEET_FAULTS, RELEASES_FAULTS } from './releases.ts'
 
 export const MUTATIONS: readonly Mutation[] = [
   ...GROUPS_FAULTS.map((fault) => ({ ...fault, world: 'groups' as const })),
@@ -14,6 +15,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...NETWORK_FAULTS.map((fault) => ({ ...fault, world: 'network' as const })),
   ...OPERATIONS_FAULTS.map((fault) => ({ ...fault, world: 'operations' as const })),
   ...RELEASES_FAULTS.map((fault) => ({ ...fault, world: 'releases' as const })),
+  ...FLEET_FAULTS.map((fault) => ({ ...fault, world: 'releases' as const, from: FIRST_FLEET_SEED })),
   ...FUNCTIONS_FAULTS.map((fault) => ({ ...fault, world: 'functions' as const })),
   ...DATABASE_FAULTS.map((fault) => ({ ...fault, world: 'database' as const })),
   ...MAP_FAULTS.map((fault) => ({ ...fault, world: 'map' as const })),

@@ -80,9 +80,10 @@ class Player {
   }
 }
 
-function lineOf({ world, name, seed, invariant }: Mutation, verdict: Verdict, search: number): string {
+function lineOf({ world, name, seed, from = 1, invariant }: Mutation, verdict: Verdict, search: number): string {
   if (verdict.type === 'invalid') return `INVALID  ${world} ${name}: ${verdict.reason}`
-  if (verdict.type === 'survived') return `SURVIVED ${world} ${name}: seed ${seed}${search > 0 ? ` and seeds 1 to ${search}` : ''}`
+  if (verdict.type === 'survived')
+    return `SURVIVED ${world} ${name}: seed ${seed}${search > 0 ? ` and seeds ${from} to ${from + search - 1}` : ''}`
   const isRecorded = verdict.seed === seed && verdict.violation.invariant === invariant
   const hint = isRecorded ? '' : ` (recorded: ${invariant}, seed ${seed})`
   return `caught   ${world} ${name}: ${verdict.violation.invariant}, seed ${verdict.seed}${hint}`

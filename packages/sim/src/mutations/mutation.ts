@@ -20,6 +20,8 @@ export interface Fault extends SourceEdit {
   /** The first invariant or liveness goal that fails when `seed` is simulated with this bug. */
   readonly invariant: string
   readonly seed: number
+  /** The seed at which a search begins, if lower ones cannot catch the bug. Default 1. */
+  readonly from?: number
 }
 
 export interface Mutation extends Fault {

@@ -83,3 +83,71 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     seed: 296,
   },
 ]
+
+/** Deliberate bugs in the choice of voters, which only the fleets of that simulation can catch. */
+export const FLEET_FAULTS: readonly Fault[] = [
+  {
+    name: 'drained-disks-hand-votes-to-pods',
+    file: 'raft/src/logic/membership/reconfiguration.ts',
+    find: 'if (isNewlyMixed(',
+    replacement: 'if (false && isNewlyMixed(',
+    invariant: 'disks-acknowledge',
+    seed: 368,
+  },
+  {
+    name: 'strangers-overwrite-the-disks',
+    file: 'raft/src/logic/lineage/disks.ts',
+    find: 'if (options.replicas === undefined || former',
+    replacement: 'if (true || former',
+    invariant: 'writes-stay',
+    seed: 312,
+  },
+  {
+    name: 'seats-never-return',
+    file: 'raft/src/logic/membership/voter-selection.ts',
+    find: 'a.joinedAt - b.joinedAt ||',
+    replacement: '',
+    invariant: 'best-write',
+    seed: 1641,
+  },
+  {
+    name: 'more-than-2n-1-vote',
+    file: 'raft/src/logic/membership/voter-selection.ts',
+    find: '2 * (replicas ?? Infinity) - 1',
+    replacement: 'Infinity',
+    invariant: 'best-write',
+    seed: 457,
+  },
+  {
+    name: 'zones-are-ignored',
+    file: 'raft/src/logic/membership/voter-selection.ts',
+    find: 'let pool = members.toSorted(byRank)',
+    replacement: 'let pool = members.map((member) => ({ ...member, zone: undefined })).toSorted(byRank)',
+    invariant: 'zones-fail-alone',
+    seed: 600,
+  },
+  {
+    name: 'minority-of-pods-recovers',
+    file: 'raft/src/logic/lineage/recovery-timing.ts',
+    find: 'if (recovery.isForced || now - (recovery.since',
+    replacement: 'if (true || now - (recovery.since',
+    invariant: 'minority-waits',
+    seed: 432,
+  },
+  {
+    name: 'minority-waits-for-ever',
+    file: 'raft/src/logic/lineage/recovery-timing.ts',
+    find: 'now - (recovery.since ?? now) >= MINORITY_WAIT_MS',
+    replacement: 'false',
+    invariant: 'fleets-heal',
+    seed: 665,
+  },
+  {
+    name: 'room-is-ignored',
+    file: 'raft/src/logic/membership/voter-selection.ts',
+    find: 'let pool = members.toSorted(byRank)',
+    replacement: 'let pool = members.map((member) => ({ ...member, memoryLimit: undefined, memoryUse: 0 })).toSorted(byRank)',
+    invariant: 'full-members-yield',
+    seed: 721,
+  },
+]

@@ -20,10 +20,15 @@ const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is 
 
 /**
  * Checks that the simulator catches a mutation, by finding a seed that fails with it and passes without it. Tries the
- * mutation's recorded seed first, then seeds 1 to `search`.
+ * mutation's recorded seed first, then `search` seeds in a row.
  */
-export async function checkMutation(mutation: Pick<Mutation, 'seed'>, search: number, mutated: Play, original: Play): Promise<Verdict> {
-  const seeds = new Set([mutation.seed, ...Array.from({ length: search }, (_, i) => i + 1)])
+export async function checkMutation(
+  mutation: Pick<Mutation, 'seed' | 'from'>,
+  search: number,
+  mutated: Play,
+  original: Play,
+): Promise<Verdict> {
+  const seeds = new Set([mutation.seed, ...Array.from({ length: search }, (_, i) => i + (mutation.from ?? 1))])
   try {
     for (const seed of seeds) {
       const violation = await mutated(seed)

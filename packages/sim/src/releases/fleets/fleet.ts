@@ -108,7 +108,7 @@ export class Fleet {
       ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk }) } }),
     })
     // A group in memory may fork, and then keeps its writes only by `resubmit`. On disks, that would replay a stranger's.
-    replica.process = { endpoint, network, store: openStore(network, run.plan.service.form, !run.isOnDisks), isClosing: false }
+    replica.process = { endpoint, network, store: openStore(network, run.plan.service, !run.isOnDisks), isClosing: false }
     this.networks.push(network)
     this.names.set(network.local.id, name)
     run.log(`start ${name} (${network.local.id.slice(-6)}) with ${memoryLimit / MIB} MiB`)

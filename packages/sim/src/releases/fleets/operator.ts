@@ -165,7 +165,8 @@ export class FleetOperator {
     const { pods, replicas } = this.#fleet
     const { draw } = this.#run
     const half = replicas.length >> 1
-    return this.#partition(draw.some(pods, draw.pick([half, draw.int(1, half)])), awayMs)
+    const count = draw.pick([half, half, draw.int(1, half)])
+    return this.#partition(draw.chance(0.5) ? pods.slice(-count) : draw.some(pods, count), awayMs)
   }
 
   /** Leaves `replicas` pods with room, and starts no new ones until those write. */

@@ -83,6 +83,8 @@ export class FleetOracle {
         await run.pass(1_000)
       }
     }
+    await run.pass(1_000) // until a full voter has announced it
+    await this.expectWrites('full-members-yield', this.#fleet.running, RESUME_MS)
   }
 
   hasRoom({ slot }: Replica): boolean {

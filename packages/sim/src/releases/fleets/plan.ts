@@ -5,6 +5,8 @@ export const MIB: number = 2 ** 20
 /** The `memoryLimit` that the data can outgrow. All other limits have room. */
 export const SMALL_LIMIT: number = MIB
 const MAX_PODS = 12
+/** Lower seeds play no fleet, since tests and mutations have recorded them. */
+export const FIRST_FLEET_SEED = 301
 
 /** The settings of one replica, which its replacements inherit. */
 export interface FleetSlot {
@@ -41,15 +43,17 @@ export interface FleetPlan {
     /** The time between the first starts of two replicas. */
     readonly startGapMs: number
     readonly maxLatencyMs: number
+    /** Whether logs keep only a few entries, so that members catch up by snapshots. */
+    readonly hasShortLogs: boolean
   }
   /** The permanent replicas, in the order of their first starts. */
   readonly slots: readonly FleetSlot[]
   readonly episodes: readonly FleetEpisode[]
 }
 
-/** Whether a seed of the world `releases` plays a fleet. The lowest seeds never do, since tests and mutations have recorded them. */
+/** Whether a seed of the world `releases` plays a fleet. */
 export function isFleet(seed: string): boolean {
-  return Number(seed) > 300 && Number(seed) % 4 < 2
+  return Number(seed) >= FIRST_FLEET_SEED && Number(seed) % 4 < 2
 }
 
 /** What the episodes depend on. */
@@ -83,6 +87,8 @@ export function drawFleetPlan(seed: string, replicas?: number): FleetPlan {
       surges: slots.length === 1 || draw.chance(0.5),
       startGapMs: draw.pick([0, 3_000, 3_000]),
       maxLatencyMs: draw.pick([2, 5]),
+      // A group in memory needs its log to resubmit the commands of a fork.
+      hasShortLogs: (form !== 'group' || shape.disks >= shape.replicas) && draw.chance(0.25),
     },
     slots,
     episodes: [...growth, ...episodes],
@@ -94,7 +100,9 @@ function drawShape(draw: Draw, given: number | undefined): Shape {
   const enough = draw.int(replicas, Math.max(replicas, draw.pick([3, 5])))
   const disks = draw.pick([0, 0, draw.int(0, replicas - 1), enough, enough, enough, enough, enough])
   // The cost of a seed grows with the square of its members, so large fleets are rare.
-  const pods = Math.max(replicas - disks, draw.int(0, draw.pick([2, 4, 4, 6, MAX_PODS])) + (disks === 0 ? 2 : 0))
+  const more = draw.int(0, draw.pick([2, 4, 4, 6, MAX_PODS]))
+  // Half of a fleet in memory can recover by itself only from twice `replicas` on.
+  const pods = disks === 0 ? draw.pick([replicas, 2 * replicas]) + (more >> 1) : Math.max(replicas - disks, more)
   return {
     replicas,
     disks,
@@ -130,6 +138,7 @@ function drawEpisode(draw: Draw, shape: Shape): FleetEpisode {
     ...drawSlots(draw, shape, false, pods, Math.min(MAX_PODS - pods, draw.int(0, 3))),
   ]
   const autoscale: FleetEpisode = { type: 'autoscale', added, hasRelease: draw.chance(0.6) }
+  const cutOff: FleetEpisode = { type: 'cut-off pods', awayMs: draw.chance(0.1) ? 285_000 : 45_000 }
   const choices: readonly (FleetEpisode | false)[] = [
     { type: 'release' },
     added.length > 0 && autoscale,
@@ -138,7 +147,8 @@ function drawEpisode(draw: Draw, shape: Shape): FleetEpisode {
     isOnDisks && { type: 'drain of all disks', gapMs, awayMs, cutsPower: (replicas > 1 || pods !== 1) && draw.chance(0.5) },
     isOnDisks && { type: 'power cut', gapMs, awayMs },
     zones > 1 && { type: 'loss of a zone', isPartition: draw.chance(0.4), awayMs },
-    pods > 0 && disks + pods > 1 && { type: 'cut-off pods', awayMs: draw.chance(0.1) ? 285_000 : 45_000 },
+    pods > 0 && disks + pods > 1 && cutOff,
+    !isOnDisks && pods >= 2 * replicas && cutOff,
     disks + pods > replicas && { type: 'loss of all but the best' },
     disks === 0 && pods > replicas && { type: 'loss of most pods' },
     isOnDisks && disks > 1 && draw.chance(0.5) && { type: 'lost volumes' },

@@ -13,9 +13,10 @@ export interface FleetStore {
 }
 
 /** Opens the store as a Map in a database, as a standalone Map, or as a group with its own state machine. */
-export function openStore(network: Network, form: FleetPlan['service']['form'], resubmit: boolean): FleetStore {
+export function openStore(network: Network, { form, hasShortLogs }: FleetPlan['service'], resubmit: boolean): FleetStore {
+  const options = hasShortLogs ? { retention: { entries: 8, resubmitBytes: 0 } } : {}
   if (form !== 'group') {
-    const orders = openerOf(network, form === 'database' && 'shop', {})(Orders)
+    const orders = openerOf(network, form === 'database' && 'shop', options)(Orders)
     return { group: orders.group, get: (key) => orders.get(key), set: (key, value) => orders.insert(key, value) }
   }
   let values = new Map<string, string>()
@@ -26,6 +27,6 @@ export function openStore(network: Network, form: FleetPlan['service']['form'], 
     snapshot: () => [...values],
     install: (entries: [string, string][]) => void (values = new Map(entries)),
   }
-  const group = network.groups.join({ key: groupKey('the secret of the fleet'), machine, resubmit })
+  const group = network.groups.join({ key: groupKey('the secret of the fleet'), machine, resubmit, ...options })
   return { group, get: (key) => values.get(key), set: (key, value) => group.execute([key, value]) }
 }
