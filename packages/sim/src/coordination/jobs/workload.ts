@@ -24,7 +24,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   readonly #waits = new Set<{ readonly member: JobsMember; readonly id: string }>()
   /** The closing workers whose handlers outlast a lease, so that a job which they keep becomes overdue. */
   readonly #lingering = new Set<WorkerRecord>()
-  #harm: ((member: JobsMember) => void) | undefined
+  #harm: ((member: JobsMember, attempt: number) => void) | undefined
 
   constructor(run: JobsRun) {
     this.#run = run
@@ -60,7 +60,12 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   async sabotage(member: JobsMember, harm: (victim: JobsMember) => void): Promise<void> {
     const run = this.#run
     const job = createJobRecord('harmful', { attempts: 3, priority: 2, delay: 0 }, run.now)
-    this.#harm = harm
+    let last = 0
+    // A client may retry the job once it has failed for good. It then counts as a new job, whose attempts start again.
+    this.#harm = (victim, attempt) => {
+      if (attempt > last) harm(victim)
+      last = attempt > last ? attempt : Infinity
+    }
     this.#jobs.set(job.id, job)
     job.adds++
     const script = { ms: 50, failures: 0, isFatal: false, isScheduled: false, isHarmful: true }
@@ -112,7 +117,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     const { ms, failures, isFatal } = job.data
     const run = this.#runs.started(worker, job)
     if (ms > 1_000) job.progress(job.attempt)
-    if (job.data.isHarmful === true) worker.member.endpoint.clock.after(0, () => this.#harm?.(worker.member))
+    if (job.data.isHarmful === true) worker.member.endpoint.clock.after(0, () => this.#harm?.(worker.member, job.attempt))
     await worker.member.sleep(ms, job.signal)
     if (this.#lingering.has(worker) && !job.signal.aborted) await worker.member.sleep(this.#run.plan.leaseMs + 3_000, job.signal)
     const isPostponed = job.attempt === 1 && worker.member.draw.chance(0.05)
