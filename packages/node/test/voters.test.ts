@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { defineMap, groupKey } from '../src/index.ts'
 import { DISKS, DisksAndPods, PODS } from './disks-and-pods.ts'
 
@@ -28,6 +28,7 @@ const named = (prefix, from, count) => Array.from({ length: count }, (_, i) => `
 class Fleet extends DisksAndPods {
   constructor(seed, open = FORMS['a database']) {
     super(seed, open)
+    onTestFinished(() => this.world.close())
   }
 
   get leader() {
@@ -59,7 +60,7 @@ class Fleet extends DisksAndPods {
 
 describe.each(Object.entries(FORMS))('%s', (form, open) => {
   it('gives a seat back to a restarted replica, so that scaling in needs no close()', async () => {
-    await using fleet = new Fleet(`seats ${form}`, open)
+    const fleet = new Fleet(`seats ${form}`, open)
     const all = named('disk', 0, 6)
     await fleet.grow(all)
     await fleet.world.run('15s')
@@ -78,7 +79,7 @@ describe.each(Object.entries(FORMS))('%s', (form, open) => {
   })
 
   it('with replicas: 1, gives no vote to a second process', async () => {
-    await using fleet = new Fleet(`one ${form}`, open)
+    const fleet = new Fleet(`one ${form}`, open)
     await fleet.grow(['disk-web', 'disk-worker'], { replicas: 1 })
     await fleet.world.run('15s')
     expect(fleet.voters).toEqual(['disk-web'])
@@ -90,7 +91,7 @@ describe.each(Object.entries(FORMS))('%s', (form, open) => {
   })
 
   it('remembers in its snapshots that pods are no replacements, and waits for its disks or for recover()', async () => {
-    await using fleet = new Fleet(`mixed ${form}`, open)
+    const fleet = new Fleet(`mixed ${form}`, open)
     await fleet.start(DISKS)
     await fleet.start(PODS)
     await fleet.world.run('11s')
@@ -109,7 +110,7 @@ describe.each(Object.entries(FORMS))('%s', (form, open) => {
   })
 
   it('gives no further seat to a pod with less memory', async () => {
-    await using fleet = new Fleet(`limits ${form}`, open)
+    const fleet = new Fleet(`limits ${form}`, open)
     await fleet.grow(named('large', 0, 3), { replicas: 3, memoryLimit: 2 ** 30 })
     await fleet.grow(named('small', 0, 2), { replicas: 3, memoryLimit: 2 ** 20 })
     await fleet.world.run('15s')
@@ -117,7 +118,7 @@ describe.each(Object.entries(FORMS))('%s', (form, open) => {
   })
 
   it('outlives the zone that came up first', async () => {
-    await using fleet = new Fleet(`zones ${form}`, open)
+    const fleet = new Fleet(`zones ${form}`, open)
     for (const zone of 'abc') await fleet.grow(named(`disk-${zone}`, 0, 3), { replicas: 3, zone })
     await fleet.world.run('15s')
     expect(fleet.voters.map((name) => fleet.statusOf(name).zone).join('')).toBe('aabbc')
@@ -127,7 +128,7 @@ describe.each(Object.entries(FORMS))('%s', (form, open) => {
 })
 
 it('a voter above 80 % of its memory gives way before it is full', async () => {
-  await using fleet = new Fleet('gives way')
+  const fleet = new Fleet('gives way')
   await fleet.grow(named('small', 0, 3), { replicas: 3, memoryLimit: 2 ** 20 })
   await fleet.grow(named('large', 0, 3), { replicas: 3, memoryLimit: 2 ** 30 })
   await fleet.world.run('15s')
@@ -147,20 +148,23 @@ describe('an automatic recovery of eight pods', () => {
   }
 
   it('is not made by three that are cut off, even if a new pod that knows no better goes first', async () => {
-    await using fleet = await eight('cut off 2')
+    const fleet = await eight('cut off 2')
     const { lineage } = fleet.at('pod-0').group
     fleet.world.partition(named('pod', 0, 5).map((name) => fleet.node(name)))
     await fleet.launch(['new-0'])
     const minority = ['new-0', ...named('pod', 5, 3)]
     const ids = minority.map((name) => fleet.node(name).local.id)
-    expect(ids.toSorted()[0], 'the lowest id has the first turn').toBe(ids[0])
+    expect(
+      ids.every((id) => id >= ids[0]),
+      'the lowest id has the first turn',
+    ).toBe(true)
     expect(await fleet.write('pod-5', '4m')).not.toBe('ok')
     expect(fleet.at('pod-5').group.status().missing).toMatch(/4 of the 5 members .*more than half of the former members/)
     expect(minority.map((name) => fleet.at(name).group.lineage)).toEqual(Array(4).fill(lineage))
   })
 
   it('waits for new pods if most were killed', async () => {
-    await using fleet = await eight('new pods')
+    const fleet = await eight('new pods')
     await fleet.stop(named('pod', 0, 5), 'kill')
     expect(await fleet.write('pod-5', '1m')).not.toBe('ok')
     await fleet.launch(named('new', 0, 2))
@@ -168,14 +172,14 @@ describe('an automatic recovery of eight pods', () => {
   })
 
   it('needs only `replicas` pods after five minutes', async () => {
-    await using fleet = await eight('five minutes')
+    const fleet = await eight('five minutes')
     await fleet.stop(named('pod', 0, 5), 'kill')
     expect(await fleet.write('pod-5', '295s')).not.toBe('ok')
     expect(await fleet.write('pod-5', '20s')).toBe('ok')
   })
 
   it('does not wait for pods that have closed', async () => {
-    await using fleet = await eight('closed')
+    const fleet = await eight('closed')
     await fleet.stop(named('pod', 3, 5), 'close')
     await fleet.stop(['pod-0', 'pod-1'], 'kill')
     await fleet.launch(named('new', 0, 2))
@@ -185,7 +189,7 @@ describe('an automatic recovery of eight pods', () => {
 
 it('a strong read costs the same beside many pods', async () => {
   async function eventsOfReads(pods) {
-    await using fleet = new Fleet('reads')
+    const fleet = new Fleet('reads')
     await fleet.start(DISKS)
     await fleet.start(named('pod', 0, pods))
     await fleet.world.run('12s')
@@ -197,7 +201,7 @@ it('a strong read costs the same beside many pods', async () => {
 })
 
 it.each(['disk-0', 'pod-0'])('the only replica, %s, is ready at once at each start', async (name) => {
-  await using fleet = new Fleet('only')
+  const fleet = new Fleet('only')
   for (const how of ['close', 'kill', 'power cut']) {
     const began = fleet.world.now
     await fleet.start([name], { replicas: 1 })
@@ -220,7 +224,7 @@ describe('a leader that is 80 ms from two voters beside each other', () => {
   }
 
   it.each([1, 2, 3])('hands over after a minute, and at most once in ten minutes: seed %i', async (seed) => {
-    await using fleet = await started(`far ${seed}`)
+    const fleet = await started(`far ${seed}`)
     for (const [stays, moves] of [
       ['60s', '45s'],
       ['550s', '60s'],
@@ -235,7 +239,7 @@ describe('a leader that is 80 ms from two voters beside each other', () => {
   })
 
   it.each(['another voter', 'itself'])('stays for ten minutes after a transfer from %s', async (from) => {
-    await using fleet = await started(`pinned ${from}`)
+    const fleet = await started(`pinned ${from}`)
     const far = DISKS.find((name) => (name === fleet.leader) === (from === 'itself'))
     place(fleet, far)
     await fleet.world.run(fleet.at(far).group.transferLeadership(fleet.node(far).local.id))

@@ -44,6 +44,7 @@ const STATELESS: ReadonlySet<Effect['type']> = new Set([
 const STEP_ENTRIES = 1_024
 const STALLED =
   'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
+const MOVED = 'this node transfers leadership to %s, which is nearer to the other voters'
 const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
 
@@ -108,9 +109,7 @@ export class EffectExecutor {
       case 'store-stalled':
         return env.logger.warn(STALLED, Math.round(effect.ms))
       case 'relieved':
-        return env.logger.warn(RELIEVED, effect.by)
-      case 'centred':
-        return env.logger.info('this node transfers leadership to %s, which is nearer to the other voters', effect.by)
+        return effect.cause === 'stalls' ? env.logger.warn(RELIEVED, effect.by) : env.logger.info(MOVED, effect.by)
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':

@@ -4,8 +4,8 @@ import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
 import { onSnapshotInstalled } from './follower.ts'
 import { sendHellos } from './hello.ts'
-import { pinLeadership } from './leader-placement.ts'
-import { advanceTransfer, onLoopStalling, transferLeadership } from './leader-transfer.ts'
+import { announceRoundTrips, onTransferRequest } from './leader-placement.ts'
+import { advanceTransfer, onLoopStalling } from './leader-transfer.ts'
 import { onAllMet } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
 import { recoverNow } from './lineage/recovery.ts'
@@ -85,8 +85,7 @@ function dispatch(s: State, event: Event): void {
     case 'message':
       return receive(s, event.from, event.message)
     case 'unknown-message':
-      s.ignored++
-      return
+      return void s.ignored++
     case 'propose':
       return propose(s, event.proposals)
     case 'stored':
@@ -113,13 +112,11 @@ function dispatch(s: State, event: Event): void {
     case 'snapshot-installed':
       return onSnapshotInstalled(s, event.snapshot)
     case 'snapshot-failed':
-      s.installing = undefined
-      return
+      return void (s.installing = undefined)
     case 'successor-failed':
       return onSuccessorFailed(s)
     case 'holdings':
-      s.holdings = event.holdings
-      return
+      return void (s.holdings = event.holdings)
     case 'upgrade':
       return requestUpgrade(s, event)
     case 'office':
@@ -131,15 +128,11 @@ function dispatch(s: State, event: Event): void {
     case 'cancel-read':
       return cancelRead(s, event.id)
     case 'transfer':
-      pinLeadership(s)
-      return transferLeadership(s, event.to)
+      return onTransferRequest(s, event.to)
     case 'round-trips':
-      s.roundTrips = event.trips
-      s.mustSendHello = true
-      return
+      return announceRoundTrips(s, event.trips)
     case 'memory-use':
-      s.memoryUse = event.use
-      return
+      return void (s.memoryUse = event.use)
     case 'loop-stalling':
       return onLoopStalling(s)
     case 'election-timeout':

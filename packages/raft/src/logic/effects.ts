@@ -90,10 +90,8 @@ export type Effect =
   | { readonly type: 'tick-in'; readonly ms: number }
   /** A write to the store has been pending for `ms` milliseconds. */
   | { readonly type: 'store-stalled'; readonly ms: number }
-  /** This leader hands over to a voter, because its own event loop keeps stalling. */
-  | { readonly type: 'relieved'; readonly by: PeerId }
-  /** This leader hands over to a voter that is much nearer to a majority. */
-  | { readonly type: 'centred'; readonly by: PeerId }
+  /** This leader hands over to a voter, because its own event loop keeps stalling or that voter is nearer to a majority. */
+  | { readonly type: 'relieved'; readonly by: PeerId; readonly cause: 'stalls' | 'distance' }
   /** An unrecoverable error has occurred: stop the group on this node. */
   | { readonly type: 'fatal'; readonly reason: string }
   /** The member has finished leaving the group, and the driver can shut down. */

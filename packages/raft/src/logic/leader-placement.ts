@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { majorityOf } from './configuration.ts'
-import { fitSuccessors, offerLeadership } from './leader-transfer.ts'
+import { fitSuccessors, offerLeadership, transferLeadership } from './leader-transfer.ts'
 import { missingVoters } from './membership/reachability.ts'
 import type { RoundTrip } from './messages.ts'
 import { type Leadership, standingOf, type State } from './state.ts'
@@ -34,8 +34,19 @@ export function changedRoundTrips(s: Readonly<State>, measured: (peerId: PeerId)
   return trips.some(hasChanged) ? trips.filter(({ ms }) => ms > 0) : undefined
 }
 
+export function announceRoundTrips(s: State, trips: readonly RoundTrip[]): void {
+  s.roundTrips = trips
+  s.mustSendHello = true
+}
+
+/** Starts a transfer that a program or a follower has requested. The leader does not undo it by a move to the middle. */
+export function onTransferRequest(s: State, to: PeerId | undefined): void {
+  pinLeadership(s)
+  transferLeadership(s, to)
+}
+
 /** Keeps the leadership from moving to the middle. All members learn of that, since any of them may lead next. */
-export function pinLeadership(s: State): void {
+function pinLeadership(s: State): void {
   s.pinnedFor = PINNED_MS
   s.mustSendHello = true
 }
@@ -57,7 +68,7 @@ function moveToMiddle(s: State, leading: Leadership): void {
   for (const [peerId, ms] of leading.nearerFor ?? []) {
     if (ms < STEADY_MS || !fit.includes(peerId)) continue
     pinLeadership(s)
-    s.out.emit({ type: 'centred', by: peerId })
+    s.out.emit({ type: 'relieved', by: peerId, cause: 'distance' })
     return offerLeadership(s, leading, peerId)
   }
 }

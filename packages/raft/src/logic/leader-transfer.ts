@@ -96,7 +96,7 @@ export function tickBridgeTransfer(s: State): void {
 export function onLoopStalling(s: State): void {
   const [by] = fitSuccessors(s)
   if (s.leading === undefined || by === undefined) return
-  s.out.emit({ type: 'relieved', by })
+  s.out.emit({ type: 'relieved', by, cause: 'stalls' })
   offerLeadership(s, s.leading, by)
 }
 

@@ -19,8 +19,8 @@ import { becomeFollower, hasLiveLeader } from './role.ts'
 import { onSnapshotReport, reportSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
-import { pinLeadership } from './leader-placement.ts'
-import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
+import { onTransferRequest } from './leader-placement.ts'
+import { onTimeoutNow } from './leader-transfer.ts'
 import { onUpgradeRequest } from './upgrade.ts'
 
 /**
@@ -198,9 +198,7 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'forward-answer':
       return isFromLeader(s, peer) ? onForwardResponse(s, m) : undefined
     case 'transfer':
-      if (s.leading === undefined) return
-      pinLeadership(s)
-      return transferLeadership(s, m.to)
+      return s.leading === undefined ? undefined : onTransferRequest(s, m.to)
     case 'timeout-now':
       return isFromLeader(s, peer) ? onTimeoutNow(s) : undefined
     case 'snapshot-report':
