@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { applyPositionOf } from '../apply-position.ts'
-import { countDurable } from '../configuration.ts'
+import { countDurable, isOnDisks } from '../configuration.ts'
 import { explainRefusal } from '../level.ts'
 import { isOfLiveLineage, isOfOtherLineage, missingVoters, presentMembers, reachesQuorum } from '../membership/reachability.ts'
 import type { Peer } from '../peer.ts'
@@ -91,7 +91,7 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
 export function whyNotReady({ phase, awaited, unmet }: Readiness, s: State): string | undefined {
   if (phase === 'ready') return undefined
   if (phase === 'merging' && unmet.length + awaited.size === 0 && awaitsSeat(s))
-    return 'waiting until the seat of a missing voter has passed to another member on disk'
+    return 'waiting until the seat of a missing voter has passed to another member'
   if (phase === 'behind' || (unmet.length === 0 && awaited.size === 0))
     return `this member has applied ${s.applied} of ${applyPositionOf(s).reached} log entries`
   if (unmet.length > 0) return explainRefusal(s.refused) ?? `this member is waiting to connect or merge with ${unmet.join(', ')}`
@@ -110,13 +110,17 @@ export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
   return s.peers.values().some((peer) => mayJoin(s, peer)) || awaited.values().some(({ reason }) => reason === 'joining')
 }
 
-/** Whether a new learner finds no voter on disk to spare. A rollout that killed one now would stop the group. */
+/**
+ * Whether a new learner finds no voter of its kind to spare. A rollout that killed one now would stop the group. The
+ * learner cannot bond with a dead voter, so it misses that voter before the leader does.
+ */
 function awaitsSeat(s: State): boolean {
   const { durable, quorum } = s.options
-  if (!durable || quorum === 1 || standingOf(s) !== 'learner') return false
-  const disks = countDurable(s.log.configuration)
-  const present = disks - missingVoters(s).filter((voter) => voter.durable).length
-  return disks >= 2 && (disks === 2 || present < disks) && present <= Math.max(quorum, Math.floor(disks / 2) + 1)
+  const { configuration } = s.log
+  if (quorum === 1 || standingOf(s) !== 'learner' || (!durable && isOnDisks(configuration))) return false
+  const seats = durable ? countDurable(configuration) : configuration.voters.length
+  const present = seats - missingVoters(s).filter((voter) => voter.durable || !durable).length
+  return seats >= 2 && ((durable && seats === 2) || present < seats) && present <= Math.max(quorum, Math.floor(seats / 2) + 1)
 }
 
 function lacksOutsiders(s: State, around: Surroundings): boolean {

@@ -64,17 +64,9 @@ export class FleetOperator {
     return this.#run.now - since
   }
 
-  /**
-   * Waits until the votes can have reached the best members. A release in memory can kill a majority of the voters before
-   * the first is missed. The fleet then still reports ready, and settles only after its recovery.
-   */
   async #settle(): Promise<void> {
-    const { replicas } = this.#fleet
-    await this.#oracle.expectReady(replicas)
-    const isUnready = (): boolean => replicas.some(({ process }) => process?.network.isReady !== true)
-    const hasStalled = !this.#run.isOnDisks && (await this.#run.until(isUnready, SETTLE_MS, 1_000))
-    if (hasStalled) await this.#oracle.expectReady(replicas)
-    if (hasStalled || this.#run.isOnDisks) await this.#run.pass(SETTLE_MS)
+    await this.#oracle.expectReady(this.#fleet.replicas)
+    await this.#run.pass(SETTLE_MS)
     this.#oracle.isMixed ||= this.#run.isOnDisks && this.#fleet.pods.length >= 2
   }
 
