@@ -139,6 +139,17 @@ it('a voter above 80 % of its memory gives way before it is full', async () => {
   expect(fleet.voters).toEqual(named('large', 0, 3))
 })
 
+it('with replicas: 2, the third voter gives up its seat when it runs short of memory', async () => {
+  const fleet = new Fleet('third seat')
+  await fleet.grow(named('pod', 0, 3), { replicas: 2, memoryLimit: 2 ** 20 })
+  await fleet.world.run('15s')
+  expect(fleet.voters).toHaveLength(3)
+  const own = fleet.node('pod-2').collections.writer(defineMap('own'), { replicas: 1 })
+  await fleet.world.run(own.insert('ballast', 'x'.repeat(900_000)))
+  await fleet.world.run('1s')
+  expect(fleet.voters).toEqual(['pod-0', 'pod-1'])
+})
+
 describe('an automatic recovery of eight pods', () => {
   async function eight(seed) {
     const fleet = new Fleet(seed)

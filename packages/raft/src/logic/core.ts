@@ -17,7 +17,7 @@ import { beginClosing, advanceDeparture, releaseLeavers } from './membership/dep
 import { isInTransition, reviewMembership } from './membership/reconfiguration.ts'
 import type { CoreOptions } from './options.ts'
 import { EffectCollector } from './effect-collector.ts'
-import { onBondDown, onBondUp, onPeerGone, onPeerStatus, prefer } from './peer-events.ts'
+import { onBondDown, onBondUp, onPeerGone, onPeerStatus, prefer, setMemoryUse } from './peer-events.ts'
 import { onOffice, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
@@ -132,7 +132,7 @@ function dispatch(s: State, event: Event): void {
     case 'round-trips':
       return announceRoundTrips(s, event.trips)
     case 'memory-use':
-      return void (s.memoryUse = event.use)
+      return setMemoryUse(s, s, event.use)
     case 'loop-stalling':
       return onLoopStalling(s)
     case 'election-timeout':

@@ -8,6 +8,7 @@ import { abandonFetch } from './lineage/recovery-fetch.ts'
 import { discountMember } from './lineage/recovery-timing.ts'
 import { forgetAbsence, noteAbsences, sendAbsences, witnessAbsence } from './membership/absence.ts'
 import { probeFollowers } from './membership/follower-health.ts'
+import type { MemoryUse } from './membership/voter-selection.ts'
 import type { Envelope, HelloMessage } from './messages.ts'
 import { electionDelayFactor, type Preference } from './options.ts'
 import { Peer, type PeerStatus } from './peer.ts'
@@ -41,7 +42,13 @@ export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites,
   if (isFirst) sendHello(s, peerId)
   peer.mayLackWrites = mayLackWrites
   peer.isCalm = isCalm
-  peer.memoryUse = memoryUse
+  setMemoryUse(s, peer, memoryUse)
+}
+
+/** Records how much memory this member or a peer uses. A quiescent leader wakes, since the voters may have to change. */
+export function setMemoryUse(s: State, member: { memoryUse: MemoryUse }, use: MemoryUse): void {
+  if (use !== member.memoryUse && s.leading !== undefined) unquiesce(s)
+  member.memoryUse = use
 }
 
 export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {

@@ -10,7 +10,7 @@ import { canCommitWithout, isCaughtUp, isSilent, peerOfVoter } from './follower-
 import { isNewlyMixed } from './mixed-fleet.ts'
 import { isGoneForGood } from './reachability.ts'
 import { isShuttingDown, leaderSuccessors, stayingPeers } from './successors.ts'
-import { byRank, type VoterCandidate, seatCount, type VoterChoice } from './voter-selection.ts'
+import { byRank, coreSize, type VoterCandidate, seatCount, type VoterChoice } from './voter-selection.ts'
 
 /** Maximum number of voters that a configuration entry can list. */
 const MAX_NAMED = 255
@@ -43,8 +43,9 @@ export function isInTransition(s: State): boolean {
  * `responder` is the peer whose heartbeat response triggered this call, if any.
  */
 export function reviewMembership(s: State, responder?: Peer): void {
-  // Room and zones take no seat from three voters.
-  if (!mayReconfigure(s) || (s.peers.size < 3 && isSettled(s)) || handOverToSuccessor(s)) return
+  // Zones take no seat from three voters, and room takes none from the `coreSize` best.
+  const isSmall = s.peers.size < Math.min(3, coreSize(s.options))
+  if (!mayReconfigure(s) || (isSmall && isSettled(s)) || handOverToSuccessor(s)) return
   const choice = wantedVoters(s)
   const next = nextConfiguration(s, choice)
   if (next === undefined) return handOverToWantedVoter(s, choice.voters)
