@@ -40,7 +40,7 @@ const KEPT = {
     5582, // the uncommitted entries of a member that moves to another lineage hold a merge
     6506, // a member closes with unmerged state in a lineage that has ended for a third one, whose only member is dead
   ],
-  releases: [108, 115, 120, 182, 316], // in 108, a long disk failure makes the liveness probe restart a pod
+  releases: [108, 115, 120, 182, 316, 825], // in 108, a long disk failure makes the liveness probe restart a pod
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
 const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter((seed) => isFleet(String(seed)))

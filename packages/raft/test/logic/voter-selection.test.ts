@@ -106,6 +106,8 @@ const TABLE = {
     ['A*:@1 B*:@1 C*:@1 D:@2 E:@3', THREE, 'ADE', { B: 'zone', C: 'zone' }],
     ['A*:@1 B*:@1 C*:@1 D E', THREE, 'ADE'],
     ['A*:@1 B*:@1 C*:@1 D:@2 E:@2', THREE, 'ADBEC'],
+    ['a*:@1 b*:@2 c*:@3 d*:@3 e*:@2:silent', THREE, 'abc', { d: 'zone' }],
+    ['A*:@1 B*:@2 C*:@3 D*:@3 E*:@2:silent', FIVE, 'ABCDE'],
     ['A*:@1 B*:@1 C*:@1 d:@2 e:@3', THREE, 'ABC'],
     ['a*:@1:4G b*:@1:4G c*:@2:4G d:@3:1G:80%', THREE, 'acb'],
   ],

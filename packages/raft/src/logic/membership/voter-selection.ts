@@ -108,7 +108,7 @@ export function chooseVoters(members: readonly VoterCandidate[], policy: VoterPo
 
   const best = pick(pool, seatCount(pool.length, policy), shortage)
   exclude((member) => !best.includes(member), 'rank')
-  const voters = withoutZoneMajority(best)
+  const voters = withoutZoneMajority(best, coreSize(policy))
   exclude((member) => !voters.includes(member), 'zone')
   return { voters, excluded }
 }
@@ -216,11 +216,15 @@ function pick(pool: readonly VoterCandidate[], count: number, shortage: (member:
   return picked
 }
 
-/** Drops the last voters, down to three, if then no zone holds a majority. With fewer than three zones, one always does. */
-function withoutZoneMajority(voters: readonly VoterCandidate[]): readonly VoterCandidate[] {
+/**
+ * Drops the last voters, down to three, if then no zone holds a majority. With fewer than three zones, one always does.
+ * While there are more than `core` voters, those that do not respond count as lost with every zone.
+ */
+function withoutZoneMajority(voters: readonly VoterCandidate[], core: number): readonly VoterCandidate[] {
   for (let count = voters.length; count >= 3; count -= 1 + (count % 2)) {
     const some = voters.slice(0, count)
-    if (!some.some(({ zone }) => zone !== undefined && some.filter((other) => other.zone === zone).length > count / 2)) return some
+    const lostWith = (zone: string): number => some.filter((other) => other.zone === zone || (count > core && !responds(other))).length
+    if (!some.some(({ zone }) => zone !== undefined && lostWith(zone) > count / 2)) return some
   }
   return voters
 }
