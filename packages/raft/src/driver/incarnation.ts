@@ -150,6 +150,7 @@ class RunningIncarnation implements Incarnation {
     this.#tickedAt = clock.monotonic()
     this.#gatherUntil = this.#tickedAt + GATHER_MS
     this.#cancelGather = clock.after(this.#waitsForNobody() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
+    // The only voter has no election timeout, and must not wait for the first regular tick either.
     if (this.core.state.randomizedElectionTimeout === 0) this.tickIn(0)
     if (context.env.memory().use > 0) this.reportMemory()
   }
