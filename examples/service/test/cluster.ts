@@ -48,7 +48,8 @@ export class Cluster {
     const configuration = join(directory, 'resolv.conf')
     writeFileSync(configuration, `nameserver ${GATEWAY}\nsearch default.svc.cluster.local\noptions ndots:5\n`)
     run(`mount --bind ${configuration} /etc/resolv.conf; mount -t tmpfs tmpfs /run; ip link set lo up`)
-    run(`ip link add pods type bridge; ip address add ${GATEWAY}/24 dev pods; ip link set pods up`)
+    // A bridge without a MAC address of its own borrows a port's. Deleting that pod would cut the others off from the gateway.
+    run(`ip link add pods address 02:00:00:00:00:01 type bridge; ip address add ${GATEWAY}/24 dev pods; ip link set pods up`)
     this.#resolver.on('message', (bytes, { address, port }) => this.#resolver.send(this.#answer(bytes), port, address)).bind(53, GATEWAY)
   }
 

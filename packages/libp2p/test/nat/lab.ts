@@ -115,7 +115,7 @@ function site(name: string, kind: Site, number: number): string {
   if (kind === 'public') return wan
   return `${wan}
     ip netns exec ${outer} sysctl -qw net.ipv4.ip_forward=1
-    ip -n ${outer} link add lan type bridge
+    ip -n ${outer} link add lan address 02:00:00:00:00:01 type bridge
     ip -n ${outer} addr add 10.0.0.1/24 dev lan
     ip -n ${outer} link set lan up
     ${host(name)}${join(name, outer, 2)}
