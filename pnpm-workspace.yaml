@@ -77,6 +77,7 @@ catalog:
   express-session: 1.19.0
   fast-check: 4.10.2
   fastify: 5.12.10
+  graphql-redis-subscriptions: 2.7.0
   graphql-subscriptions: 3.1.0
   hono: 5.0.5
   immutable: 5.2.1
@@ -90,6 +91,7 @@ catalog:
   oxfmt: 0.78.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
+  pino: 10.4.0
   piscina: 5.4.0
   playwright-core: 1.66.1
   pm2: 7.0.4
@@ -105,6 +107,7 @@ catalog:
   socket.io: 4.8.4
   socket.io-adapter: 2.5.9
   socket.io-client: 4.8.4
+  socket.io-msgpack-parser: 3.0.2
   sorted-btree: 2.1.0
   string-width: 9.0.0
   turbo: 2.11.11
@@ -117,5 +120,6 @@ catalog:
   vitepress: 1.6.4
   vitest: 5.1.1
   weald: 1.1.3
+  winston: 3.19.0
   xz-decompress: 0.2.3
   zod: 4.6.7

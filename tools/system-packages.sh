@@ -1,5 +1,5 @@
 #!/bin/sh
-# Provides what `pnpm test:system` needs on Debian: Bun, Deno, bundlers and promtool, and as root the tools for NATs and a browser.
+# Provides what `pnpm test:system` needs on Debian: Bun, Deno, bundlers, promtool and Redis, and as root the tools for NATs and a browser.
 # `--campaign` adds more runtimes and platforms, and the emulator, TPM, shell, kernel and firmware of the boot test.
 set -eu
 case "$*" in
@@ -31,4 +31,12 @@ rm -f ./*.deb
 # Debian 12 ships it in the package of the server, and later releases in a package of its own.
 apt-get download -qq promtool 2>/dev/null || apt-get download -qq prometheus
 dpkg-deb --fsys-tarfile ./*.deb | tar -x --strip-components=3 ./usr/bin/promtool
+rm ./*.deb
+
+# The adapters are compared with Redis. It is unpacked too, with the libraries that a base system lacks.
+mkdir -p ../redis
+cd ../redis
+rm -f ./*.deb
+apt-get download -qq redis-server redis-tools libatomic1 libjemalloc2 liblzf1
+for package in ./*.deb; do dpkg-deb --extract "$package" .; done
 rm ./*.deb
