@@ -16,6 +16,8 @@ export interface ProducerSettings {
   readonly pubSub?: PubSubHooks | undefined
   readonly rules: PeerRequirements
   readonly onlineWhen: Condition
+  /** Whether the program has set `onlineWhen`, and so decides itself for which consumers the first sends wait. */
+  readonly hasOnlineWhen: boolean
   readonly bufferSize: number
   readonly maxConsumers: number
   readonly lagging: Lagging
@@ -67,6 +69,7 @@ export function producerSettings(defaults: StreamDefaults<unknown>, options: Pro
   return {
     rules: resolveRules(defaults, section, call),
     onlineWhen: resolveCondition('onlineWhen', chosen.onlineWhen, 1),
+    hasOnlineWhen: chosen.onlineWhen !== undefined,
     bufferSize: bufferSize(chosen.bufferSize),
     maxConsumers: check.integer('maxConsumers', chosen.maxConsumers, { min: 1, default: Number.MAX_SAFE_INTEGER }),
     lagging: check.oneOf('lagging', chosen.lagging, ['disconnect', 'drop', 'wait'] as const, { default: 'disconnect' }),

@@ -138,7 +138,7 @@ class NodeStreams implements Streams, PeerFollower {
         context: this.#context,
         name,
         codec,
-        produce: (options, hooks) => this.produce(envelopes, options, hooks),
+        produce: (options, hooks) => this.produce(envelopes, options, hooks) as StreamProducer,
         consume: (options, hooks) => this.consume(envelopes, options, hooks),
         onClose: () => this.#pubSubs.delete(id),
       })

@@ -49,7 +49,8 @@ export type Lagging = 'disconnect' | 'drop' | 'wait'
 export interface ProducerOptions<T> {
   /**
    * The condition under which the producer is online. The producer accepts data only while it is online. Default: one
-   * connected consumer.
+   * connected consumer; in the producer's first second, `send` then also waits for the other consumers that this node
+   * knows.
    */
   onlineWhen?: PeerCondition
   /**
@@ -355,6 +356,8 @@ export interface PubSub<T, Input = never> extends AsyncDisposable {
    * for it. Throws `ERR_INVALID_OPTION`, `ERR_INVALID_DATUM`, `ERR_TOO_LARGE` from about 16 MiB, or `ERR_CLOSED`.
    */
   publish(subject: string, value: T | Input): void
+  /** @internal A loop that awaits this after each `publish` loses no message at a node that keeps reading. Never rejects. */
+  backpressure?(): Promise<void> | undefined
   /**
    * Calls `listener` for each message that matches, until the result is disposed of. In a pattern, `*` matches one part,
    * and a final `>` one or more. A node's listeners share the value. They are not awaited, and their errors are logged.

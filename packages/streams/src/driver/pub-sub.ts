@@ -2,9 +2,10 @@ import { cbor, check, closedError, type Codec, createWatch, MosaikError, type Pe
 import { bindContext, renderError, timeSlice } from '@mosaik/core/internal'
 import type { PubSubHooks } from '../config.ts'
 import { subjectTokens, SubjectTree } from '../logic/subjects.ts'
-import type { ChannelInfo, Consumer, ConsumerOptions, Producer, ProducerOptions, PubSub } from '../types.ts'
+import type { ChannelInfo, Consumer, ConsumerOptions, ProducerOptions, PubSub } from '../types.ts'
 import { MAX_DATUM_BYTES } from '../wire/protocol.ts'
 import type { StreamsContext } from './context.ts'
+import type { StreamProducer } from './producer/producer.ts'
 
 /** Number of messages that wait for one node, on each side of the connection. */
 const BUFFER_SIZE = 262_144
@@ -12,6 +13,8 @@ const BUFFER_SIZE = 262_144
 const MAX_VALUE_BYTES = MAX_DATUM_BYTES - 16 * 1024
 /** Number of publishers whose last message is remembered. Beyond it, a loss from the least recent one is not counted. */
 const MAX_PUBLISHERS = 4_096
+/** Amount that may be published before `backpressure` looks at the queues again. */
+const BURST = { messages: 4_096, bytes: 1024 * 1024 }
 
 /** An item of the stream. `publisher` is random, and `number` counts its messages. */
 type Envelope = readonly [subject: string, value: Uint8Array, publisher: number, number: number]
@@ -35,7 +38,7 @@ export interface PubSubParts {
   readonly context: StreamsContext
   readonly name: string
   readonly codec: Codec<unknown>
-  produce(options: ProducerOptions<unknown>, hooks: PubSubHooks): Producer<unknown>
+  produce(options: ProducerOptions<unknown>, hooks: PubSubHooks): StreamProducer
   consume(options: ConsumerOptions<unknown>, hooks: PubSubHooks): Consumer<unknown>
   onClose(): void
 }
@@ -44,12 +47,15 @@ export interface PubSubParts {
 export class StreamPubSub implements PubSub<unknown> {
   readonly peers: WatchSource<ReadonlySet<PeerId>> = createWatch<ReadonlySet<PeerId>>(new Set())
   readonly #parts: PubSubParts
-  readonly #producer: Producer<unknown>
+  readonly #producer: StreamProducer
   readonly #consumer: Consumer<unknown>
   readonly #listeners = new SubjectTree<SubjectListener>()
   readonly #publisher: number
   readonly #lastNumbers = new Map<number, number>()
   readonly #counts = { published: 0, received: 0, dropped: 0, missed: 0, invalid: 0 }
+  #burst = { messages: 0, bytes: 0 }
+  #lastSend: Promise<void> | undefined
+  #pause: Promise<void> | undefined
   #isClosed = false
 
   constructor(parts: PubSubParts) {
@@ -84,9 +90,17 @@ export class StreamPubSub implements PubSub<unknown> {
       throw new MosaikError('ERR_TOO_LARGE', `the value has ${bytes.length} bytes; at most ${MAX_VALUE_BYTES} can be published`, {
         datum: value,
       })
-    this.#producer
+    this.#burst.messages += 1
+    this.#burst.bytes += bytes.length
+    this.#lastSend = this.#producer
       .send([subject, bytes, this.#publisher, this.#counts.published++])
       .catch((error: unknown) => this.#count('dropped', 1, () => `messages were not sent. Cause: ${renderError(error).message}`))
+  }
+
+  backpressure(): Promise<void> | undefined {
+    if (this.#burst.messages >= BURST.messages || this.#burst.bytes >= BURST.bytes)
+      this.#pause ??= this.#catchUp().then(() => (this.#pause = undefined))
+    return this.#pause
   }
 
   subscribe(pattern: string, call: (value: unknown, subject: string) => unknown): Disposable {
@@ -112,6 +126,14 @@ export class StreamPubSub implements PubSub<unknown> {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  async #catchUp(): Promise<void> {
+    this.#burst = { messages: 0, bytes: 0 }
+    await this.#lastSend
+    const slice = timeSlice(this.#parts.context.clock)
+    if (slice.isOver) await slice.next()
+    await this.#producer.caughtUp()
   }
 
   async #dispatch(): Promise<void> {

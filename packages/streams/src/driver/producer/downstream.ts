@@ -39,6 +39,8 @@ export interface DownstreamHost {
  * once the queue holds this many items, or `WINDOW_BYTES` bytes.
  */
 const SUSPENDED_ITEMS = 65_536
+/** Maximum time in ms that `caughtUp` waits for a queue to become empty. */
+const CATCH_UP_MS = 2_000
 
 export interface DownstreamOptions {
   readonly context: StreamsContext
@@ -100,6 +102,8 @@ export class Downstream implements Countable {
   #expected = 0
   #linkReady = true
   #over = false
+  /** Whether `caughtUp` has waited in vain, and the queue has not been empty since. */
+  #isSlow = false
   readonly #drainWaits: (() => void)[] = []
 
   constructor(options: DownstreamOptions) {
@@ -225,6 +229,20 @@ export class Downstream implements Countable {
   }
 
   /**
+   * Waits for an empty queue if a quarter of it is in use. A consumer that needs more than `CATCH_UP_MS` is not awaited
+   * again until it has caught up, so that it does not set the pace for the others.
+   */
+  async caughtUp(): Promise<void> {
+    const { waiting, bytes } = this.#backlog
+    if (this.#isSlow || (waiting < this.#bufferSize / 4 && bytes < this.#bufferBytes / 4)) return
+    const timeout = Promise.withResolvers<void>()
+    const cancel = this.#context.clock.after(CATCH_UP_MS, timeout.resolve)
+    await Promise.race([this.drained(), timeout.promise])
+    cancel()
+    this.#isSlow = this.#backlog.waiting > 0
+  }
+
+  /**
    * Ends the subscription, after the items already written to the link. Resolves when the consumer node has closed its
    * side.
    */
@@ -346,6 +364,7 @@ export class Downstream implements Countable {
       this.#write(this.#backlog.shift(), number)
     }
     if (this.#backlog.waiting === 0) {
+      this.#isSlow = false
       if (this.#expected !== this.#next) this.#reportDrops(this.#next)
       for (const resolve of this.#drainWaits.splice(0)) resolve()
     }

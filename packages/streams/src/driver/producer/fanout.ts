@@ -57,6 +57,7 @@ export class Fanout {
   readonly #slabs = createSlabAllocator()
   #waitingBytes = 0
   #cancelStall: (() => void) | undefined
+  #isHeld = false
   #settling = false
   #closed = false
 
@@ -94,7 +95,9 @@ export class Fanout {
       // aborted the signal.
       if (this.#closed) throw this.#refusal(datum)
       signal?.throwIfAborted()
-      if (this.#waiting.size === 0 && this.#options.isOnline() && this.#take(datum, bytes, true)) return TAKEN
+      // A hold must not collect more than the queues can take at its end.
+      if (this.#isHeld && (this.#waiting.size >= MAX_WAITING || this.#waitingBytes >= MAX_DATUM_BYTES)) this.hold(false)
+      if (this.#waiting.size === 0 && !this.#isHeld && this.#options.isOnline() && this.#take(datum, bytes, true)) return TAKEN
       return this.#wait(datum, bytes, signal)
     } catch (error) {
       return Promise.reject(error)
@@ -109,12 +112,18 @@ export class Fanout {
     return this.#waiting.size === 0 && this.#take(datum, bytes, false) ? OK : { ok: false, reason: 'full', datum }
   }
 
+  /** Makes `send` wait even while the producer is online, until this is called with false. `trySend` is not held. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld
+    this.settle()
+  }
+
   /**
    * Completes as many waiting `send` calls as possible. Called when the set of consumers has changed, or the free space
    * in their queues.
    */
   settle(): void {
-    if (this.#settling || this.#closed) return
+    if (this.#settling || this.#closed || this.#isHeld) return
     this.#settling = true
     for (const waiting of this.#waiting) {
       if (!this.#options.isOnline() || !this.#take(waiting.datum, waiting.bytes, true)) break
@@ -133,6 +142,7 @@ export class Fanout {
   /** Returns the reason why sends are waiting, as text for errors and warnings. */
   describeBlocker(): string {
     const { what, isOnline } = this.#options
+    if (this.#isHeld && isOnline()) return `the ${what} is new, and its consumers are still subscribing`
     return `the ${what} ${isOnline() ? 'has consumers whose queues are full' : 'has too few consumers'}`
   }
 

@@ -17,6 +17,8 @@ import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, WINDOW_BYTES } from '..
 export const DRAIN_MS = 2_000
 /** Maximum time in ms that `close` waits for each consumer to close its side, after the queued items were sent. */
 const HANG_UP_MS = 1_500
+/** Maximum time in ms that a new producer holds its sends for known consumers. They may have died, or may refuse it. */
+const HOLD_MS = 1_000
 
 export interface ProducerParts {
   readonly context: StreamsContext
@@ -60,6 +62,8 @@ export class StreamProducer implements Producer<unknown> {
    * The field stays set after the timer has fired. That prevents a second warning about the same wait.
    */
   #cancelLateWarning: (() => void) | undefined
+  /** The function that cancels the timer of `HOLD_MS`. Undefined unless sends are held. */
+  #cancelHold: (() => void) | undefined
   /** Whether the warning about a consumer with a different stream definition has already been logged. */
   #hasWarnedOfTypes = false
   #errorWritable: (() => void) | undefined
@@ -93,6 +97,11 @@ export class StreamProducer implements Producer<unknown> {
     // Throws if this node's catalog entry has no room for another stream.
     this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name })
     context.metrics.producers.add(1)
+    // Otherwise the first items would reach only the consumer that subscribes first, which is often on this node.
+    if ((settings.pubSub !== undefined || !settings.hasOnlineWhen) && this.missingPeers().length > 0) {
+      this.#fanout.hold(true)
+      this.#cancelHold = clock.after(HOLD_MS, () => this.#endHold())
+    }
   }
 
   get isOnline(): boolean {
@@ -159,6 +168,11 @@ export class StreamProducer implements Producer<unknown> {
 
   trySend(datum: unknown): Sent<unknown> {
     return this.#fanout.trySend(datum)
+  }
+
+  /** Resolves when every consumer has caught up or counts as slow. */
+  async caughtUp(): Promise<void> {
+    await Promise.all(this.#fanout.downstreams.map((downstream) => downstream.caughtUp()))
   }
 
   close(): Promise<void> {
@@ -331,7 +345,15 @@ export class StreamProducer implements Producer<unknown> {
     this.#connectedPeers.update()
     this.settings.pubSub?.onPeers()
     if (this.isOnline) this.#stopLateWarning()
+    if (this.#cancelHold !== undefined && this.missingPeers().length === 0) this.#endHold()
     this.#fanout.settle()
+  }
+
+  #endHold(): void {
+    if (this.#cancelHold === undefined) return
+    this.#cancelHold()
+    this.#cancelHold = undefined
+    this.#fanout.hold(false)
   }
 
   /** Returns the warning for a send that has waited too long, or undefined if no send is waiting. */
@@ -356,6 +378,7 @@ export class StreamProducer implements Producer<unknown> {
   async #close(): Promise<void> {
     this.#withdraw()
     this.#stopLateWarning()
+    this.#endHold()
     this.#fanout.close()
     this.#connectedPeers.leave()
     this.#errorWritable?.()
