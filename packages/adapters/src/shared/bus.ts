@@ -1,4 +1,4 @@
-import { check, type Endpoint, MosaikError, optionNames, uniqueId, warnUnknownOptions } from '@mosaik/core'
+import { check, type Endpoint, MosaikError, type OptionNames, uniqueId, warnUnknownOptions } from '@mosaik/core'
 import { definePubSub, type PubSub, type Streams } from '@mosaik/streams'
 import { isThenable } from './store-map.ts'
 
@@ -17,6 +17,8 @@ export interface BusOptions {
 export interface Bus<T> {
   readonly pubSub: PubSub<T>
   readonly endpoint: Endpoint
+  readonly discovery: BusNetwork['discovery']
+  readonly name: string
 }
 
 /** Opens a `PubSub`. Without a promise it does so at once, so that `network.ready()` waits for it. */
@@ -24,14 +26,15 @@ export function openBus<T>(
   library: string,
   source: BusNetwork | PromiseLike<BusNetwork>,
   options: BusOptions | undefined,
+  names: OptionNames,
 ): Bus<T> | Promise<Bus<T>> {
   const definition = definePubSub<T>(check.options('options', options).name ?? library)
   const open = (network: BusNetwork | undefined): Bus<T> => {
     if (network?.streams === undefined)
       throw new MosaikError('ERR_INVALID_OPTION', `the adapter for ${library} needs the result of createNetwork`)
-    const { endpoint } = network.discovery
-    warnUnknownOptions(endpoint.logger, optionNames<BusOptions>(`the adapter for ${library}`, { name: true }), options)
-    return { pubSub: network.streams.pubSub(definition), endpoint }
+    const { discovery, streams } = network
+    warnUnknownOptions(discovery.endpoint.logger, names, options)
+    return { pubSub: streams.pubSub(definition), endpoint: discovery.endpoint, discovery, name: definition.name }
   }
   if (!isThenable(source)) return open(source)
   const opened = Promise.resolve(source).then(open)
