@@ -167,12 +167,13 @@ groups:
           summary: '{{ $labels.instance }} keeps receiving values of {{ $labels.name }} that do not fit its schema.'
           description: Complete or roll back the release, so that all nodes have the same definition. The log of the node gives the reason.
 
-      # Every replica reports the same jobs and cursors, so the next three rules fire once for all of them.
+      # Every replica reports the same jobs and cursors, so the next three rules fire once for each deployment. Staging and production
+      # have the same ids, and differ only in the labels of their targets. Whether a queue is paused is decided for each replica.
       - alert: MosaikJobsFailed
         expr: |
           (
-            max by (network, group, store) (mosaik_collections_jobs{state="failed"}) > 0
-            or max by (network, group, store) (mosaik:group:recent_events{event="job_failed"})
+            max by (cluster, env, namespace, job, network, group, store) (mosaik_collections_jobs{state="failed"}) > 0
+            or max by (cluster, env, namespace, job, network, group, store) (mosaik:group:recent_events{event="job_failed"})
           ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 5m
         labels: { severity: warning }
@@ -183,8 +184,9 @@ groups:
       - alert: MosaikJobsWaiting
         expr: |
           (
-            max by (network, group, store) (mosaik_collections_jobs_oldest_waiting_seconds) > 900
-            unless on (network, group, store) mosaik_collections_jobs_paused == 1
+            max by (cluster, env, namespace, job, network, group, store) (
+              mosaik_collections_jobs_oldest_waiting_seconds unless mosaik_collections_jobs_paused == 1
+            ) > 900
           ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 5m
         labels: { severity: warning }
@@ -195,7 +197,7 @@ groups:
       - alert: MosaikCursorLagging
         expr: |
           (
-            max by (network, group, store, cursor) (mosaik_collections_topic_lag) > 1000
+            max by (cluster, env, namespace, job, network, group, store, cursor) (mosaik_collections_topic_lag) > 1000
           ) * on (network, group, store) group_left (name, kind) mosaik:store:name
         for: 15m
         labels: { severity: warning }

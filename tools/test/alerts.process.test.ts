@@ -156,6 +156,30 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
     ).toBeUndefined()
   })
 
+  it('each deployment has its own alerts, although they share their ids and one has paused its queue', () => {
+    const [production, staging] = ['production', 'staging'].map((name) => `cluster="eu",env="${name}",namespace="${name}",job="${name}"`)
+    const replica = (labels: string, paused: number): Samples => ({
+      [`mosaik_collections_jobs{${labels},network="n",group="g",state="failed"}`]: '1x30',
+      [`mosaik_collections_topic_lag{${labels},network="n",group="g",cursor="c"}`]: '2000x30',
+      [`mosaik_collections_jobs_oldest_waiting_seconds{${labels},network="n",group="g"}`]: '1000x30',
+      [`mosaik_collections_jobs_paused{${labels},network="n",group="g"}`]: `${paused}x30`,
+    })
+    const samples = {
+      ...BACKGROUND,
+      ...replica(`${production},instance="a"`, 0),
+      ...replica(`${production},instance="b"`, 0),
+      ...replica(`${staging},instance="c"`, 1),
+      ...replica(`${production},instance="d",stage="a label that the rules do not know"`, 1),
+    }
+    const alerts = ['MosaikJobsFailed', 'MosaikCursorLagging'].flatMap((alert) => [`"${alert}",${production}`, `"${alert}",${staging}`])
+    const check = {
+      expr: 'count by (alertname, cluster, env, namespace, job) (ALERTS{alertstate="firing"})',
+      eval_time: '20m',
+      exp_samples: [...alerts, `"MosaikJobsWaiting",${production}`].map((labels) => ({ labels: `{alertname=${labels}}`, value: 1 })),
+    }
+    expect(problemsOf(inBothTexts(samples, check).slice(1))).toBeUndefined()
+  })
+
   it('an old event does not fire again after scrapes have failed', () => {
     const gap = '1x30 stale _x10 1x80'
     const samples = { ...BACKGROUND, [`mosaik_groups_raft_term{${GROUP}}`]: gap, [`mosaik_groups_raft_diverged*{${GROUP}}`]: gap }
