@@ -122,4 +122,5 @@ catalog:
   weald: 1.1.3
   winston: 3.19.0
   xz-decompress: 0.2.3
+  yaml: 2.9.1
   zod: 4.6.7

@@ -5,6 +5,8 @@ services:
     build: .
     deploy:
       replicas: 3
+      resources:
+        limits: { memory: 512M }
     environment:
       MOSAIK_BOOTSTRAP: shop:4001
       MOSAIK_NETWORK_SECRET: ${MOSAIK_NETWORK_SECRET:?set it to the output of openssl rand -hex 32}

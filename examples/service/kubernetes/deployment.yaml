@@ -13,21 +13,34 @@ spec:
     metadata:
       labels: { app: shop }
     spec:
-      securityContext: { runAsNonRoot: true }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000 # the image's user
+        runAsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      # Without matchLabelKeys the scheduler also counts the old release's pods, and often puts two new ones on one machine.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: { app: shop }
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: { app: shop }
       containers:
         - name: shop
           image: shop:1.0.0
+          resources:
+            requests: { cpu: 250m, memory: 512Mi }
+            limits: { memory: 512Mi } # the collections may take a quarter of what exceeds 128 MiB
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           env:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
             - { name: MOSAIK_REPLICAS, value: '3' }

@@ -13,7 +13,14 @@ spec:
     metadata:
       labels: { app: shop }
     spec:
-      securityContext: { runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000 # the image's user
+        runAsGroup: 1000
+        fsGroup: 1000 # lets that user write to the volume
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      # A release stops each pod before it starts the next, so the scheduler must count the pods of both releases.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -28,6 +35,12 @@ spec:
       containers:
         - name: shop
           image: shop:1.0.0
+          resources:
+            requests: { cpu: 250m, memory: 512Mi }
+            limits: { memory: 512Mi } # the collections may take a quarter of what exceeds 128 MiB
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           env:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
             - { name: MOSAIK_REPLICAS, value: '3' }
