@@ -23,7 +23,8 @@ const NAMES = optionNames<ThreadOptions>('inThreads', { threads: true }, { concu
  * jobs.work(inThreads(new URL('./resize.ts', import.meta.url), { threads: 4 }), { timeout: '5m' })
  * ```
  *
- * When the job's signal aborts, its thread ends within 100 ms. A thread that crashes or exits fails only its attempt.
+ * When the job's signal aborts, its thread ends within 100 ms. A thread that throws or exits fails only its attempt.
+ * A thread that runs out of memory, or crashes in native code, can end the whole process.
  * Threads start on demand, end after 30 s without a job, and do not keep the process alive meanwhile.
  *
  * `url` is a `file:` URL or an absolute path. Throws `ERR_INVALID_OPTION` if there is no such file, and
