@@ -7,8 +7,12 @@ export interface ListColumn<T> {
   readonly title: string
   /** Whether the column is right-aligned. */
   readonly isNumber?: boolean
-  /** Whether the column is hidden when space is short. */
+  /** Whether the column has names or other text of any length, which wraps. The first column always has. */
+  readonly isText?: boolean
+  /** Whether the column is hidden on a phone. */
   readonly isExtra?: boolean
+  /** Whether the column is shown only if the list is wide. */
+  readonly isMinor?: boolean
   readonly cell: (row: T) => ComponentChildren
 }
 
@@ -33,7 +37,8 @@ const MAX_ROWS = 200
 export function List<T>({ title, kind, rows, columns, idOf, selection, empty, omitted = 0 }: ListProps<T>): VNode {
   const [isWhole, setWhole] = useState(false)
   const shown = rows.slice(0, isWhole ? MAX_ROWS : rows.length === INITIAL_ROWS + 1 ? INITIAL_ROWS + 1 : INITIAL_ROWS)
-  const classOf = ({ isNumber, isExtra }: ListColumn<T>): string => `${isNumber ? 'number' : ''} ${isExtra ? 'extra' : ''}`
+  const classOf = ({ isNumber, isText, isExtra, isMinor }: ListColumn<T>): string =>
+    [isNumber && 'number', isText && 'text', isExtra && 'extra', isMinor && 'minor'].filter(Boolean).join(' ')
   return (
     <section class="card" id={title.toLowerCase()}>
       <h2>

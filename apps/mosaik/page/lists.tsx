@@ -97,7 +97,7 @@ function groupColumns(names: ReadonlyMap<string, string>): readonly ListColumn<G
   return [
     { title: 'Name', cell: displayName },
     { title: 'State', cell: ({ health }) => <StatusLabel tone={HEALTH[health].tone}>{HEALTH[health].text}</StatusLabel> },
-    { title: 'Leader', isExtra: true, cell: ({ leader }) => (leader === undefined ? 'none' : names.get(leader)) },
+    { title: 'Leader', isText: true, isExtra: true, cell: ({ leader }) => (leader === undefined ? 'none' : names.get(leader)) },
     { title: 'Voters up', cell: (group) => <Pips group={group} /> },
     {
       title: 'May lose',
@@ -114,8 +114,8 @@ function streamColumns(gone: ReadonlySet<string>): readonly ListColumn<PageStrea
   const there = (ends: PageStream['producers']): PageStream['producers'] => ends.filter(({ peerId }) => !gone.has(peerId))
   return [
     { title: 'Name', cell: displayName },
-    { title: 'From', isExtra: true, cell: ({ producers }) => endsOf(there(producers)) },
-    { title: 'To', isExtra: true, cell: ({ consumers }) => endsOf(there(consumers)) },
+    { title: 'From', isText: true, isExtra: true, cell: ({ producers }) => endsOf(there(producers)) },
+    { title: 'To', isText: true, isExtra: true, cell: ({ consumers }) => endsOf(there(consumers)) },
     { title: 'Lately', cell: ({ trend }) => <Spark values={trend} /> },
     { title: 'Items/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : formatCount(rate.items)) },
     { title: 'Queued', isNumber: true, isExtra: true, cell: queuedIn },
@@ -136,8 +136,13 @@ export function queuedIn({ producers, consumers }: PageStream): string {
 
 const FUNCTION_COLUMNS: readonly ListColumn<PageFunction>[] = [
   { title: 'Name', cell: ({ title }) => title },
-  { title: 'Handlers', isExtra: true, cell: ({ handlers }) => (handlers.length === 0 ? <b class="bad">nobody</b> : endsOf(handlers)) },
-  { title: 'Callers', isExtra: true, cell: ({ callers }) => endsOf(callers) },
+  {
+    title: 'Handlers',
+    isText: true,
+    isExtra: true,
+    cell: ({ handlers }) => (handlers.length === 0 ? <b class="bad">nobody</b> : endsOf(handlers)),
+  },
+  { title: 'Callers', isText: true, isExtra: true, cell: ({ callers }) => endsOf(callers) },
   { title: 'Lately', isExtra: true, cell: ({ trend }) => <Spark values={trend} /> },
   { title: 'Calls/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : formatCount(rate.calls)) },
   { title: 'p50', isNumber: true, isExtra: true, cell: ({ latency }) => (latency === undefined ? '–' : formatLatency(latency.p50)) },
@@ -156,9 +161,9 @@ const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
   { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + versionedName(each) },
   { title: 'Kind', isExtra: true, cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
-  ...USAGE_COLUMNS,
-  { title: 'Activity', isExtra: true, cell: (collection) => activityOf(collection) || '–' },
-  { title: 'Copies', isNumber: true, isExtra: true, cell: ({ replicas }) => replicas.length },
+  ...USAGE_COLUMNS.map((column) => ({ ...column, isMinor: column.isExtra === true })),
+  { title: 'Activity', isText: true, isExtra: true, cell: (collection) => activityOf(collection) || '–' },
+  { title: 'Copies', isNumber: true, isExtra: true, isMinor: true, cell: ({ replicas }) => replicas.length },
   {
     title: 'Displaced',
     isNumber: true,
@@ -171,7 +176,7 @@ function nodeColumns(now: number): readonly ListColumn<PageNode>[] {
   return [
     { title: 'Name', cell: ({ name }) => name },
     { title: 'State', cell: (node) => <NodeStatusLabel node={node} now={now} /> },
-    { title: 'Version', isExtra: true, cell: ({ version }) => version ?? '–' },
+    { title: 'Version', isText: true, isExtra: true, cell: ({ version }) => version ?? '–' },
     { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => formatLatency(rtt) },
     {
       title: 'Running for',

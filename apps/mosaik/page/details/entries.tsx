@@ -33,6 +33,15 @@ function seen(before: Seen | undefined, rows: Rows): Seen {
   return { ...rows, changed: new Set(before === undefined ? [] : rows.rows.filter(isNew).map((row) => rowKeyOf(rows.fields, row))) }
 }
 
+/** A key wraps, because keys often differ only at their ends. Other text is cut at the end of its line. */
+function Cell({ text, isKey }: { readonly text: string; readonly isKey: boolean }): VNode {
+  return (
+    <span class={isKey ? 'key' : ''} title={text}>
+      {text}
+    </span>
+  )
+}
+
 /** Shows a collection's entries live. The user can search and expand them, and edit them if writing is allowed. */
 export function Entries({ group, kind, canWrite, now }: EntriesProps): VNode {
   const [find, setFind] = useState('')
@@ -116,10 +125,10 @@ export function Entries({ group, kind, canWrite, now }: EntriesProps): VNode {
                   {row.map((json, i) => (
                     <td key={`${fields[i]} ${json}`} class={changed.has(key) ? 'fresh' : ''}>
                       {i > 0 ? (
-                        inlineText(json)
+                        <Cell text={inlineText(json)} isKey={fields[i] === 'key'} />
                       ) : (
                         <button class="row" aria-expanded={isOpen} onClick={() => open(isOpen ? undefined : key)}>
-                          {inlineText(json)}
+                          <Cell text={inlineText(json)} isKey />
                         </button>
                       )}
                     </td>

@@ -84,7 +84,7 @@ export function Jobs({ group, page, first }: JobsProps): VNode {
               <tr key={`row ${job.id}`} class={opened === job.id ? 'open' : ''}>
                 <td>
                   <button class="row" aria-expanded={opened === job.id} onClick={() => open(opened === job.id ? undefined : job.id)}>
-                    {job.id}
+                    <span class="key">{job.id}</span>
                   </button>
                 </td>
                 <td>{state === 'failed' ? job.error : inlineText(job.data)}</td>

@@ -47,12 +47,12 @@ export function StreamDetails({ stream, page }: { readonly stream: PageStream; r
         <tbody>
           {sorted.slice(0, MOST).map((edge) => (
             <tr key={edge.from + edge.to}>
-              <td>
+              <td class="party">
                 <DetailsLink kind="node" id={edge.from}>
                   {names.get(edge.from)}
                 </DetailsLink>
               </td>
-              <td>
+              <td class="party">
                 <DetailsLink kind="node" id={edge.to}>
                   {names.get(edge.to)}
                 </DetailsLink>

@@ -131,11 +131,13 @@ function widthFor(texts: readonly string[], { min, max, around }: typeof NAME, m
   return Math.ceil(Math.min(max, Math.max(min, ...texts.map((text) => measure(text) + around))))
 }
 
+/** Removes the middle of a text that is too wide, because the names of replicas differ at their ends. */
 function cut(text: string, room: number, measure: (text: string) => number): string {
   if (measure(text) <= room) return text
   const letters = Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment)
-  while (letters.length > 1 && measure(`${letters.join('')}…`) > room) letters.pop()
-  return `${letters.join('')}…`
+  const shown = (): string => letters.toSpliced(Math.ceil(letters.length / 2), 0, '…').join('')
+  while (letters.length > 1 && measure(shown()) > room) letters.splice(letters.length >> 1, 1)
+  return shown()
 }
 
 function moved(family: PlacedFamily, x: number, y: number): PlacedFamily {

@@ -61,6 +61,8 @@ export function thicknessOf({ items }: StreamLine): number {
 
 const APART = 5
 const HEAD = 7
+/** Largest distance of an arc's control points from its boxes, at which the arc still stays within the map's margin. */
+const MAX_OUT = 40
 
 export interface Drawing {
   readonly path: string
@@ -91,8 +93,9 @@ function arc(from: Box, to: Box): Drawing {
   const isLoop = from === to
   const direction = isLoop || to.y > from.y ? 1 : -1
   const side = (box: Box): number => (direction === 1 ? box.x + box.width : box.x)
-  const [start, end] = isLoop ? [from.y + 12, from.y + 34] : [from.y + from.height / 2, to.y + to.height / 2]
-  const out = (isLoop ? 30 : 18 + Math.abs(end - start) * 0.3) * direction
+  const [start, end] = isLoop ? [from.y + 7, from.y + 23] : [from.y + from.height / 2, to.y + to.height / 2]
+  const span = Math.abs(end - start)
+  const out = MAX_OUT * (span / (span + 30)) * direction
   const [x1, x2] = [side(from), side(to)]
   const tip = x2 + direction * HEAD
   return { path: `M${x1} ${start}C${x1 + out} ${start} ${tip + out} ${end} ${tip} ${end}`, head: headAt(x2, end, direction === 1 ? -1 : 1) }

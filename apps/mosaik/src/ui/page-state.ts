@@ -44,7 +44,11 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     streams,
     functions,
     collections,
-    databases,
+    // A database counts only the collections that were written, but the page also lists those that are merely open.
+    databases: databases.map((each) => ({
+      ...each,
+      size: collections.filter(({ group }) => group === each.group).length + unreportedCount(each, overview),
+    })),
     warnings: warnings.slice(0, MAX_WARNINGS),
     timeline: overview.timeline.map(({ seenBy: _, ...event }) => event),
     trend: trends.recent(),

@@ -4,7 +4,7 @@ import { inlineText, isCut, pretty } from '../../page/json.ts'
 import { conduitsOf } from '../../page/map/conduits.ts'
 import { familiesOf } from '../../page/map/families.ts'
 import { type Flow, flowsOf, type Layout, layoutOf, nextNode } from '../../page/map/layout.ts'
-import { linesOf } from '../../page/map/lines.ts'
+import { drawingOf, linesOf } from '../../page/map/lines.ts'
 import { buildOverview } from '../../src/monitor/overview.ts'
 import { pageStateOf } from '../../src/ui/page-state.ts'
 import { createTrends } from '../../src/ui/trends.ts'
@@ -112,4 +112,23 @@ describe('values', () => {
     expect([inlineText(json), pretty(json)]).toEqual([read, edited])
     expect(isCut(json)).toBe(json === '["cut')
   })
+})
+
+it('every arrow of a pub/sub ends at its node, also the one to the node itself, and stays within the margin', () => {
+  const labels = Array.from({ length: 8 }, (_, i) => `web-${i}`)
+  const sends = Object.fromEntries(labels.map((label) => [label, labels]))
+  const lines = linesOf(mapOf(labels, sends), conduitsOf(pageWith(labels, sends)))
+  expect(lines).toHaveLength(64)
+  for (const line of lines) {
+    const { head, path } = drawingOf(line)
+    const [[x, y], [x0, , x1, , x2, , x3]] = [head, path].map((text) => text.match(/-?[\d.]+/g)!.map(Number))
+    expect([line.to.x, line.to.x + line.to.width]).toContain(x)
+    expect(Math.abs(y - line.to.y - line.to.height / 2)).toBeLessThan(line.to.height / 2)
+    expect(Math.abs((x0 + 3 * x1 + 3 * x2 + x3) / 8 - x)).toBeLessThan(34)
+  }
+})
+
+it('a long name keeps its end, which tells replicas apart', () => {
+  const { families } = mapOf(['customer-portal-backend-7d9f8c6b5d-x7k2p'])
+  expect(families[0]?.nodes[0]?.text).toMatch(/^customer.*….*-x7k2p$/)
 })

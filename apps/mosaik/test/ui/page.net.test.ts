@@ -251,6 +251,25 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('#collections', { hasText: 'matches the search' }).waitFor()
   })
 
+  it('keeps long names and keys whole within their cards, and counts the collections that it lists', async () => {
+    const [long, key] = ['customer_sessions_'.repeat(3), `tenant:acme:session:${'0123456789'.repeat(5)}`]
+    const db = nodes[0]!.database(long, { consensus: 'fast' })
+    db.writer(defineMap(`unwritten ${long}`))
+    await db.writer(defineMap(long)).insert(key, { text: long }, { ttl: '1h' })
+    await page.getByRole('searchbox').first().fill(long)
+    await open('collection', `${long} / ${long}`)
+    await row(key).waitFor()
+    await expect.poll(() => page.locator('#collections tbody tr').count(), EVENTUALLY).toBe(2)
+    expect(await page.locator('#databases td').nth(1).textContent()).toBe('2')
+    for (const width of [1_000, 1_120, 1_400]) {
+      await page.setViewportSize({ width, height: 720 })
+      const cut = await page
+        .locator('.card, main td, .entries td:has(.key), .key')
+        .evaluateAll((all) => all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.textContent))
+      expect(cut, `at ${width} px`).toEqual([])
+    }
+  })
+
   it('has logged no unexpected browser errors', () => {
     // The browser logs each refused request. These two are the edits that came too late.
     expect(complaints).toEqual(Array(2).fill(expect.stringContaining('400 (Bad Request)')))
