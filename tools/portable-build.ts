@@ -68,7 +68,7 @@ export const portable = {
   plugins: [patchedDependencies(), threadMain(), portableChunks()],
 } satisfies InputOptions
 
-/** Output that loads quickly. One character beyond Latin-1 doubles the memory that a chunk's source takes. */
+/** Output that loads quickly. `withNotices` keeps the legal comments. One character beyond Latin-1 doubles the memory that a chunk's source takes. */
 export const lean = { comments: { legal: false, jsdoc: false }, charset: 'ascii' } satisfies OutputOptions
 
 /** Stands in for the `#` of private names while the minifier runs, because it has no option to keep those names. */

@@ -1,10 +1,11 @@
 import { defineConfig } from 'rolldown'
 import license from 'rollup-plugin-license'
+import { withNotices } from '../../tools/notices.ts'
 import { page } from './page/bundle.ts'
 
 /** Bundles the page into `dist`, next to the module that serves it. */
 export default defineConfig({
   ...page,
-  plugins: [license({ thirdParty: { output: 'dist/ui/page-licenses.txt' } })],
+  plugins: [withNotices(license, 'dist/ui/page-licenses.txt')],
   output: { ...page.output, file: 'dist/ui/page.js' },
 })

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { cpSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
@@ -37,6 +37,13 @@ it('the repository installs from git and from a packed archive, and runs example
 
 it('the executables load their programs', async () => {
   expect(await fromArchive.run('node_modules/.bin/mosaik', '--version')).toBe(`${manifest('.').version}\n`)
+})
+
+it('the package has the copyright notices that its dependencies give only in their sources', () => {
+  const licences = readFileSync(join(fromArchive.path, 'node_modules/mosaik/dist/THIRD-PARTY-LICENSES.txt'), 'utf8').split('\nName: ')
+  const of = (name: string): string | undefined => licences.find((entry) => entry.startsWith(`${name}\n`))
+  expect(of('xz-decompress')).toMatch(/xzwasm \(c\) .*\n.*\n.* walloc \(c\) /)
+  expect(of('multiformats')).toMatch(/Copyright \(c\) 2018 base-x contributors\n.*\n.* MIT software license/)
 })
 
 it('the packed package runs jobs in threads', async () => {
