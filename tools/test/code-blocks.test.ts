@@ -12,6 +12,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   output: 'the exact output of the program above it; `…` matches any text within a line',
   sh: 'commands, each of which is in commands.ts: run by commands.process.test.ts',
   diff: 'lines to change: each added line is in a file of ADDED, which is compiled',
+  js: 'the configuration of a tool: a test of DATA reads it',
   csv: 'data: a test of DATA reads it',
   json: 'data: a test of DATA reads it',
   text: 'a picture or a layout: nothing that could be executed. The bytes in docs/protocol are compared by a test of PROTOCOL_PAGES',
@@ -20,7 +21,10 @@ const LANGUAGES: Readonly<Record<string, string>> = {
 const ADDED = ['packages/adapters/test/types.test-d.ts', 'examples/express/stores.ts']
 
 /** The tests that read the data in pages. */
-const DATA: Readonly<Record<string, string>> = { 'apps/orderbook/README.md': 'apps/orderbook/test/readme.test.ts' }
+const DATA: Readonly<Record<string, string>> = {
+  'apps/orderbook/README.md': 'apps/orderbook/test/readme.test.ts',
+  'docs/reference/testing.md': 'tools/test/toolchains.ts',
+}
 
 /** The tests that check the example bytes in the protocol pages. */
 const PROTOCOL_PAGES: Readonly<Record<string, string>> = {
@@ -44,8 +48,7 @@ describe('every block of every page is executed', () => {
         .replaceAll(/\.\.\/src\/(.*)\.ts'/g, "mosaik/adapters/$1'")
       for (const [line] of code.matchAll(/(?<=^\+).*/gm)) expect(known.split('\n')).toContain(line)
     }
-    if (language === 'csv' || language === 'json')
-      expect(tests(DATA[page]), `${page} has no test in DATA`).toContain(page.split('/').at(-1))
+    if (['csv', 'js', 'json'].includes(language)) expect(tests(DATA[page]), `${page} has no test in DATA`).toContain(page.split('/').at(-1))
     if (page.startsWith('docs/protocol/') && /\b[0-9a-f]{8,}\b/.test(code)) {
       expect(tests(PROTOCOL_PAGES[page]), `${page} has no test in PROTOCOL_PAGES`).toContain(page.split('/').at(-1))
     }

@@ -1,7 +1,7 @@
 /** Tests of the installed package with other runtimes, bundlers and test runners, which tools/toolchains.sh installs. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -10,6 +10,7 @@ import { checkPlatform } from '../platforms/check.ts'
 import { BUN } from '../platforms/platforms.ts'
 import type { Project, Projects } from '../projects.ts'
 import { COMMANDS } from './commands.ts'
+import { blocks } from './markdown.ts'
 import { canRun } from './prerequisite.ts'
 import { TIME_FACTOR } from './time.ts'
 import { root } from './workspace.ts'
@@ -49,6 +50,7 @@ export function describeToolchains(projects: Projects, project: Project, which: 
     itRunsOnDeno(project)
     it('Bun passes the platform check', async () => void (await checkPlatform(BUN, project)))
     itRunsInJest(project)
+    itRunsInJestWithSetup(projects, project, which === 'all' ? ['jest-29', 'jest'] : ['jest-29'])
     itReloads(project)
     if (which === 'documented') return
     if (!canRun('more toolchains', existsSync(join(TOOLS, 'node-18')) ? undefined : 'run tools/toolchains.sh --campaign')) return
@@ -125,25 +127,47 @@ function itRunsOnDeno(project: Project): void {
   })
 }
 
-function itRunsInJest(project: Project): void {
-  const tests = `${SHARE}
+const JEST_FLAGS = `--runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`
+const JEST_TESTS = `${SHARE}
 test('real nodes', async () => expect((await share(createNetwork, '/127.0.0.1/')).price).toStrictEqual({ cents: [3200] }))
 test('simulated nodes', async () => {
   const world = simWorld({ seed: 1 })
   expect((await world.run(() => share((name, options) => world.node(name, options)))).price).toStrictEqual({ cents: [3200] })
   await world.close()
 })`
+const REQUIRES = `const { createNetwork, defineMap } = require('mosaik')\nconst { simWorld } = require('mosaik/testing')`
 
+function itRunsInJest(project: Project): void {
   it('Jest runs tests that import and tests that require', async () => {
-    write(project, 'import.test.mjs', `${IMPORTS}\nimport { simWorld } from 'mosaik/testing'${tests}`)
-    write(
-      project,
-      'require.test.cjs',
-      `const { createNetwork, defineMap } = require('mosaik')\nconst { simWorld } = require('mosaik/testing')${tests}`,
-    )
+    write(project, 'import.test.mjs', `${IMPORTS}\nimport { simWorld } from 'mosaik/testing'${JEST_TESTS}`)
+    write(project, 'require.test.cjs', REQUIRES + JEST_TESTS)
     // The platform check leaves data directories in this project.
-    const flags = `--modulePathIgnorePatterns='<rootDir>/data-' --runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`
+    const flags = `--modulePathIgnorePatterns='<rootDir>/data-' ${JEST_FLAGS}`
     expect(await runDocumented(project, 'NODE_OPTIONS=', flags)).toMatch(/^Tests: +4 passed, 4 total$/m)
+  })
+}
+
+/** Tests the setup file of the docs in CommonJS projects: a plain one, and one with the settings that NestJS generates. */
+function itRunsInJestWithSetup(projects: Projects, installed: Project, packages: readonly string[]): void {
+  const setup = blocks.find(({ page, language }) => page === 'docs/reference/testing.md' && language === 'js')!.code
+  const nest = { moduleFileExtensions: ['js', 'json', 'ts'], rootDir: 'src', transform: { '^.+\\.(t|j)s$': 'ts-jest' } }
+  const compilerOptions = { module: 'nodenext', isolatedModules: true, esModuleInterop: true, target: 'ES2023', skipLibCheck: true }
+  describe.each(packages)('Jest runs a CommonJS project with the setup file: %s', (jestPackage) => {
+    it.each([
+      ['js', REQUIRES, { setupFilesAfterEnv: ['<rootDir>/jest.setup.mjs'] }],
+      ['ts', `${IMPORTS}\nimport { simWorld } from 'mosaik/testing'`, { ...nest, setupFilesAfterEnv: ['<rootDir>/../jest.setup.mjs'] }],
+    ])('%s', async (extension, imports, jest) => {
+      const project = projects.create(`${jestPackage}-${extension}`)
+      for (const folder of ['src', 'node_modules/.bin']) mkdirSync(join(project.path, folder), { recursive: true })
+      symlinkSync(join(installed.path, 'node_modules/mosaik'), join(project.path, 'node_modules/mosaik'))
+      symlinkSync(join(TOOLS, 'ts-jest'), join(project.path, 'node_modules/ts-jest'))
+      symlinkSync(join(TOOLS, jestPackage, 'bin/jest.js'), join(project.path, 'node_modules/.bin/jest'))
+      write(project, 'package.json', JSON.stringify({ jest }))
+      write(project, 'tsconfig.json', JSON.stringify({ compilerOptions }))
+      write(project, 'jest.setup.mjs', setup)
+      write(project, `src/share.spec.${extension}`, imports + JEST_TESTS)
+      expect(await runDocumented(project, 'NODE_OPTIONS=', JEST_FLAGS)).toMatch(/^Tests: +2 passed, 2 total$/m)
+    })
   })
 }
 
