@@ -71,6 +71,11 @@ describe.each(FORMATS)('an export as %s', (format) => {
   })
 })
 
+it.each(FORMATS)('an export as %s keeps the times at which entries expire', async (format) => {
+  const entries = [{ key: 'a', value: '=1', expiresAt: 1_769_860_800_123 }, { key: 'b', value: { ttl: 1, $expires: 2 } }] // prettier-ignore
+  expect((await read([...exportLines(entries, ['key', 'value'], format)].join(''))).entries).toStrictEqual(entries)
+})
+
 it('an export has plain cells where they are unambiguous', () => {
   const entries = [{ key: 'a b', value: -1.5 }, { key: '007', value: 1e-7 }, { key: '=A1', value: 7 }] // prettier-ignore
   expect([...exportLines(entries, ['key', 'value'], 'csv')].join('')).toBe('key,value\na b,-1.5\n007,1e-7\n"""=A1""",7\n')

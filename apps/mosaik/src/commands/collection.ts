@@ -11,7 +11,7 @@ import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatDuration, plural } from '../terminal/units.ts'
 import { checkWords, databaseFlag, groupFlag, operandsOf, reportLeaderless, secretFlag } from './actions.ts'
-import { checkTransferFlags, exportStale, exportTo, importFrom, readFor, type TransferFlags } from './import-export.ts'
+import { checkTransferFlags, exportCurrent, exportStale, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
 const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'clear'] as const
 type Action = (typeof ACTIONS)[number] | 'ttl' | 'expire'
@@ -62,7 +62,11 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
     flags: [
       secretFlag(),
       ...(kind === 'map' ? [new Option('--ttl <time>', 'time after which the entry of set is removed, like 10m; default: never')] : []),
-      new Option('--format <format>', "format of an export; default: from the file's extension, or jsonl").choices(FORMATS),
+      new Option(
+        '--format <format>',
+        "format of an export; default: from the file's extension, or jsonl. For an import, whether JSON is a dump of Redis",
+      ).choices(kind === 'map' ? [...FORMATS, 'redis'] : FORMATS),
+      ...(kind === 'map' ? [new Option('--prefix <text>', 'import only the keys that begin with this text, and remove it from them')] : []),
       new Option('--key <column>', 'column or field that holds the keys of an import').default('key'),
       new Option('--text', 'import all CSV cells as text, even numbers'),
       new Option('--skip <number>', 'number of entries to skip, to resume an interrupted import').argParser(wholeNumber(0)).default(0),
@@ -96,7 +100,7 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
         adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Collection<unknown>>,
       }
       if (read !== undefined) await importFrom(run, client, read, kind, handle)
-      else if (action === 'export') await exportTo(run, kind, [...open.adapter.entries(handle)])
+      else if (action === 'export') await exportCurrent(run, client, kind, handle)
       else await HANDLERS[action as keyof typeof HANDLERS](open)
     },
   }

@@ -4,11 +4,14 @@ import type { NetworkClient } from '../connect.ts'
 import { copyCollection } from '../data/collections/copy.ts'
 import { decodeItem, unpack } from '../data/collections/items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
+import { lifetimesOf } from '../data/collections/sections.ts'
 import { checkCapacity, checkTypes } from '../data/files/check-target.ts'
 import { exportLines, type Format, writeLines } from '../data/files/export.ts'
 import { importEntries, importReplacing } from '../data/files/import.ts'
 import { readFailure } from '../data/files/input.ts'
+import { livingAt } from '../data/files/lifetimes.ts'
 import { readEntries, type ReadEntries } from '../data/files/read.ts'
+import { jsonText } from '../data/values.ts'
 import type { CollectionState } from '../monitor/index.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -16,7 +19,8 @@ import { formatCount, plural } from '../terminal/units.ts'
 
 export interface TransferFlags {
   readonly words: readonly string[]
-  readonly format?: Format
+  readonly format?: Format | 'redis'
+  readonly prefix?: string
   readonly key: string
   readonly text?: boolean
   readonly skip: number
@@ -25,10 +29,11 @@ export interface TransferFlags {
 }
 
 /**
- * Throws `ERR_INVALID_OPTION` if `--stale` or `--replace` does not apply to the action, or if `--skip` is combined with
- * `--replace`.
+ * Throws `ERR_INVALID_OPTION` if a flag does not apply to the action, or if `--skip` is combined with `--replace`.
  */
-export function checkTransferFlags(action: string, { replace, stale, skip }: TransferFlags): void {
+export function checkTransferFlags(action: string, { replace, stale, skip, format, prefix }: TransferFlags): void {
+  if (action !== 'import' && (format === 'redis' || prefix !== undefined))
+    throw new MosaikError('ERR_INVALID_OPTION', `${prefix === undefined ? '--format redis' : '--prefix'} is for import, not for ${action}`)
   if (stale === true && action !== 'export') throw new MosaikError('ERR_INVALID_OPTION', `--stale is for export, not for ${action}`)
   if (replace !== true) return
   if (action !== 'import') throw new MosaikError('ERR_INVALID_OPTION', `--replace is for import, not for ${action}`)
@@ -51,19 +56,38 @@ export async function exportStale(
 ): Promise<void> {
   const kind = collection.kind as CollectionKindName
   const secrets = secret === undefined ? [] : [secret]
-  const { items, withLeased = items, staleFrom } = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
+  const copy = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
+  const { items, withLeased = items, extra, staleFrom } = copy
   if (staleFrom !== undefined)
     run.logger.warn('exporting the replica on %s without confirmation by a majority; it may lack acknowledged writes', sanitize(staleFrom))
-  await exportTo(run, kind, Array.from(unpack(withLeased), (item) => decodeItem(kind, item))) // prettier-ignore
+  const [lifetimes, now] = [lifetimesOf(kind === 'map' ? extra : undefined), client.network.discovery.endpoint.clock.now()]
+  const entries = unpack(withLeased).map((item) => withExpiry(decodeItem(kind, item), now, lifetimes.get(item[0].toString('latin1'))))
+  await exportTo(run, kind, entries.toArray())
 }
 
-export async function exportTo(
+export function exportCurrent(
+  run: Run<TransferFlags>,
+  { network }: NetworkClient,
+  kind: CollectionKindName,
+  handle: Collection<unknown>,
+): Promise<void> {
+  const adapter = KIND_ADAPTERS[kind] as KindAdapter<Collection<unknown>>
+  const { clock } = network.discovery.endpoint
+  const entries = Array.from(adapter.entries(handle), (entry) => withExpiry(entry, clock.now(), adapter.ttlOf?.(handle, entry)))
+  return exportTo(run, kind, entries)
+}
+
+function withExpiry(entry: CollectionEntry, now: number, ttl: number | undefined): CollectionEntry {
+  return ttl === undefined ? entry : { ...entry, expiresAt: now + ttl }
+}
+
+async function exportTo(
   { options, output, signal }: Run<TransferFlags>,
   kind: CollectionKindName,
   entries: readonly CollectionEntry[],
 ): Promise<void> {
   const [file] = options.words
-  const format = options.format ?? (file?.toLowerCase().endsWith('.csv') === true ? 'csv' : 'jsonl')
+  const format = (options.format as Format | undefined) ?? (file?.toLowerCase().endsWith('.csv') === true ? 'csv' : 'jsonl')
   try {
     await writeLines(exportLines(entries, KIND_ADAPTERS[kind].fields, format), file === '-' ? undefined : file, signal)
   } catch (cause) {
@@ -77,8 +101,9 @@ export async function exportTo(
 /** Reads and checks the file to import. This step needs no connection, so mistakes in the file are reported at once. */
 export async function readFor({ options, signal }: Run<TransferFlags>, kind: CollectionKindName): Promise<ReadEntries> {
   const [file = '-'] = options.words
+  const { key, prefix, format } = options
   try {
-    return await readEntries(file, { kind, key: options.key, isText: options.text === true, signal })
+    return await readEntries(file, { kind, key, prefix, isText: options.text === true, isRedis: format && format === 'redis', signal })
   } catch (cause) {
     throw readFailure(file, cause, signal)
   }
@@ -93,44 +118,68 @@ export async function importFrom(
 ): Promise<void> {
   const adapter = KIND_ADAPTERS[kind] as KindAdapter<Collection<unknown>>
   const { options, output, signal } = run
-  const { entries, types, repeated, isWindows1252 } = read
+  const { entries } = read
+  const { clock } = network.discovery.endpoint
   if (options.skip > entries.length)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
       `--skip is ${options.skip}, but the file has only ${plural(entries.length, 'entry', 'entries')}`,
     )
-  if (options.replace === true && entries.length === 0)
+  if (entries.length === 0 && read.unmatched > 0)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `${sanitize(read.file)} has no entries, so nothing was replaced; to remove all entries, use clear`,
+      `--prefix is ${jsonText(options.prefix)}, but no key of the file begins with it; correct it`,
+    )
+  const wanted = options.replace === true ? livingAt(entries, clock.now()) : undefined
+  if (wanted?.length === 0)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${sanitize(read.file)} has ${entries.length === 0 ? 'no' : 'only expired'} entries, so nothing was replaced; to remove all entries, use clear`,
     )
   checkTypes(read, adapter.entries(handle), adapter.fields)
-  for (const warning of read.warnings ?? []) run.logger.warn('%s', warning)
-  const screen = createScreen(output, options)
+  for (const warning of read.warnings) run.logger.warn('%s', warning)
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
   const progress = (done: number, total = entries.length): void => line.show(`${formatCount(done)} of ${plural(total, 'entry', 'entries')}`)
-  const { clock } = network.discovery.endpoint
-  const replaced = options.replace === true ? await importReplacing(handle, kind, entries, { clock, signal, progress }) : undefined
-  if (replaced === undefined) {
+  let outcome: Outcome
+  if (wanted === undefined) {
     checkCapacity(read, handle, options.skip)
-    await importEntries(handle, adapter, read, { skip: options.skip, signal, progress })
-  }
+    const expired = await importEntries(handle, adapter, read, { skip: options.skip, clock, signal, progress })
+    outcome = { written: entries.length - options.skip - expired, expired }
+  } else
+    outcome = { ...(await importReplacing(handle, kind, wanted, { clock, signal, progress })), expired: entries.length - wanted.length }
   line[Symbol.dispose]()
-  const written = replaced?.written ?? entries.length - options.skip
+  reportImport(run, read, outcome)
+}
+
+/** The numbers of entries of an import. Only `--replace` removes any. */
+interface Outcome {
+  readonly written: number
+  readonly removed?: number
+  readonly expired: number
+}
+
+function reportImport({ options, output }: Run<TransferFlags>, read: ReadEntries, { expired, ...counts }: Outcome): void {
+  const { entries, types, repeated, unmatched, isWindows1252, isRedis } = read
+  const { written, removed } = counts
   output.value({
-    written,
-    ...replaced,
+    ...counts,
     types: Object.fromEntries(types),
     ...(repeated > 0 && { repeated }),
+    ...(expired > 0 && { expired }),
+    ...(unmatched > 0 && { unmatched }),
     ...(isWindows1252 && { encoding: 'windows-1252' }),
+    ...(isRedis && { format: 'redis' }),
   })
   const readAs = Array.from(types, ([name, type]) => `${sanitize(name)} as ${type}`)
   if (isWindows1252) readAs.unshift('the file as Windows-1252')
+  if (isRedis) readAs.unshift('the file as a dump of Redis')
   const notes = [
     `${plural(written, 'entry', 'entries')} written`,
-    ...(replaced === undefined ? [] : [`${formatCount(replaced.removed)} removed`, `${formatCount(entries.length - written)} unchanged`]),
+    ...(removed === undefined ? [] : [`${formatCount(removed)} removed`, `${formatCount(entries.length - expired - written)} unchanged`]),
     ...(repeated > 0 ? [`${plural(repeated, 'repeated value', 'repeated values')} left out`] : []),
+    ...(expired > 0 ? [`${plural(expired, 'expired entry', 'expired entries')} left out`] : []),
+    ...(unmatched > 0 ? [`${plural(unmatched, 'key')} without the prefix left out`] : []),
     ...(readAs.length > 0 ? [`read ${readAs.join(', ')}`] : []),
   ]
-  screen.line(notes.join('; '))
+  createScreen(output, options).line(notes.join('; '))
 }

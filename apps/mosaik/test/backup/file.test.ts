@@ -45,7 +45,8 @@ it('refuses every truncation and every changed byte', async () => {
 it.each([
   [gzipSync(plain).subarray(0, -1), 'f is truncated or corrupt'],
   [Buffer.alloc(0), 'f is empty'],
-  [Buffer.from('{"key":1,"value":2}\n'), 'to load an exported file, use the import action'],
+  [Buffer.from('{"key":1,"value":2}\n'), 'a JSON dump of Redis, use the import action'],
+  [Buffer.from('REDIS0011\xfa\x09redis-ver'), 'convert it with "rdb -c json'],
   [fileOf(ITEM, { format: 3 }), 'has backup format 3'],
   [fileOf(ITEM, { entries: 2 }), 'has 1 entries, but the manifest declares 2'],
   [fileOf(ITEM + ITEM, { entries: 2 }), 'not in ascending order'],

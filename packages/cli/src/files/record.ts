@@ -45,6 +45,8 @@ export interface RecordRules {
    * for any 8-bit text that is not UTF-8.
    */
   readonly onEncoding?: (encoding: 'utf-8' | 'utf-16' | 'windows-1252') => void
+  /** Called with the first chunk of the file's bytes, before anything is decoded or checked. May throw to refuse the file. */
+  readonly onStart?: (bytes: Buffer) => void
   readonly signal?: AbortSignal
 }
 

@@ -43,12 +43,13 @@ export class TextStream {
  */
 export async function* streamBytes(
   file: string,
-  { signal, maxBytes = Infinity }: Pick<RecordRules, 'signal' | 'maxBytes'> = {},
+  { signal, maxBytes = Infinity, onStart }: Pick<RecordRules, 'signal' | 'maxBytes' | 'onStart'> = {},
 ): AsyncGenerator<Buffer, void, undefined> {
   const { stream, size } = file === '-' ? { stream: process.stdin, size: 0 } : await opened(file)
   if (signal !== undefined) addAbortSignal(signal, stream)
   let count = 0
   for await (const piece of stream as AsyncIterable<Buffer>) {
+    if (count === 0) onStart?.(piece)
     count += piece.length
     if (Math.max(size, count) > maxBytes)
       throw new MosaikError('ERR_TOO_LARGE', `the input has more than ${maxBytes} bytes; give a smaller file`)

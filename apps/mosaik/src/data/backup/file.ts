@@ -9,6 +9,7 @@ import type { CollectionState } from '../../monitor/index.ts'
 import { decodeItem, type PackedItems, unpack } from '../collections/items.ts'
 import { type AnyKindName, hasAdapter } from '../collections/kinds.ts'
 import { isSectionItem, splitSnapshot } from '../collections/sections.ts'
+import { refuseRedisFile } from '../files/redis-files.ts'
 
 /** The latest format. A file that needs nothing of it has format 1, so that older releases can read it. */
 const FORMAT = 2
@@ -109,11 +110,11 @@ export async function decodeBackup(stored: Buffer, file: string): Promise<Backup
 /** Returns the line that names the format. Throws unless this program reads that format. */
 function firstLine(bytes: Buffer, file: string): string {
   const [line, format] = new RegExp(`^${MAGIC} (\\d+)\n`).exec(bytes.toString('latin1', 0, FIRST_LINE_BYTES)) ?? []
-  if (line === undefined)
-    throw refused(
-      file,
-      bytes.length === 0 ? 'is empty' : 'was not written by "mosaik backup"; to load an exported file, use the import action',
-    )
+  if (line === undefined) {
+    refuseRedisFile(bytes, file)
+    const way = 'to load an exported file or a JSON dump of Redis, use the import action'
+    throw refused(file, bytes.length === 0 ? 'is empty' : `was not written by "mosaik backup"; ${way}`)
+  }
   if (Number(format) < 1 || Number(format) > FORMAT)
     throw refused(file, `has backup format ${format}, but this program reads formats 1 and ${FORMAT}; use a newer mosaik`)
   return line

@@ -80,7 +80,7 @@ function itemOf(kind: CollectionKindName, { priority, key, value }: CollectionEn
   return [position, stored]
 }
 
-function encodeKey(key: unknown): Uint8Array {
+export function encodeKey(key: unknown): Buffer {
   if (typeof key === 'string') return Buffer.from(`t${key}`)
   if (typeof key !== 'number') return Buffer.concat([Buffer.from('c'), canonicalPooled(key as CanonicalValue)])
   const double = Buffer.allocUnsafe(8)

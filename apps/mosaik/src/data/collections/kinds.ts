@@ -48,12 +48,12 @@ export interface KindAdapter<Handle> {
   /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
-   * Adds the entries in one write.
+   * Adds the entries in one write, except that each entry of a Map with a `ttl`, in ms, takes a write of its own.
    *
    * A single entry has the same limits on size and nesting depth as in `set`. With several entries, the maximum nesting
    * depth of each is two levels lower, because they are sent inside a list of tuples.
    */
-  add(handle: Handle, entries: readonly CollectionEntry[]): Written
+  add(handle: Handle, entries: readonly CollectionEntry[]): Promise<unknown>
 }
 
 const map: KindAdapter<MapWriter<unknown, unknown>> = {
@@ -66,10 +66,13 @@ const map: KindAdapter<MapWriter<unknown, unknown>> = {
   set: (handle, [key = '', value = ''], lifetime) => handle.insert(keyIn(handle, key), valueOf(value, handle.values()), lifetime),
   ttlOf: (handle, { key }) => handle.ttlOf(key),
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
-  add: (handle, entries) =>
-    entries.length === 1
-      ? handle.insert(entries[0]?.['key'], onlyOne(entries))
-      : handle.extend(entries.map(({ key, value }) => [key, value])),
+  add: (handle, entries) => {
+    const { expiring = [], lasting = [] } = Object.groupBy(entries, ({ ttl }) => (ttl === undefined ? 'lasting' : 'expiring'))
+    const writes: Written[] = expiring.map(({ key, value, ttl }) => handle.insert(key, value, { ttl: ttl as number }))
+    if (lasting.length === 1) writes.push(handle.insert(lasting[0]?.['key'], onlyOne(lasting)))
+    else if (lasting.length > 1) writes.push(handle.extend(lasting.map(({ key, value }) => [key, value])))
+    return Promise.all(writes)
+  },
 }
 
 const vec: KindAdapter<VecWriter<unknown>> = {

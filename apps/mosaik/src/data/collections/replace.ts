@@ -6,7 +6,7 @@ import { CHARGED_BYTES } from '@mosaik/collections/internal'
 import { type Clock, sleep } from '@mosaik/core'
 import { type CellWriter, type Collection, type MapWriter, MosaikError, type VecWriter } from '@mosaik/node'
 import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 
 /**
  * Size limits of one write, in bytes and in entries. They apply when an import or a replacement is split into several
@@ -25,6 +25,8 @@ export interface Replacement {
   readonly lifetimes?: ReadonlyMap<string, number>
   /** The keys of the current entries that have a `ttl`, in the same form. */
   readonly expiring?: Pick<ReadonlySet<string>, 'has'>
+  /** Whether an entry with a wanted `ttl` is written even if its value is unchanged. */
+  readonly renews?: boolean
 }
 
 /** Numbers of entries that must be written and removed to replace a collection's contents. */
@@ -104,14 +106,22 @@ export async function whenRoom<T>(write: () => Promise<T>, { clock, signal }: Pa
  * Compares the current and the wanted contents, and yields the stored entries to write and to remove, in key order. A
  * vec is rewritten from its first difference to its end.
  */
-function* differences({ kind, current, wanted, lifetimes, expiring }: Replacement): Generator<readonly [Step, StoredItem], undefined> {
+function* differences({
+  kind,
+  current,
+  wanted,
+  lifetimes,
+  expiring,
+  renews,
+}: Replacement): Generator<readonly [Step, StoredItem], undefined> {
   const [olds, news] = [unpack(current), unpack(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
   let isRewriting = false
+  const isRenewed = ([key]: StoredItem): boolean => renews === true && lifetimes?.has(key.toString('latin1')) === true
   while (old !== undefined || next !== undefined) {
     const order = old === undefined ? 1 : next === undefined ? -1 : Buffer.compare(old[0], next[0])
     if (order < 0) yield ['removed', old as StoredItem]
-    else if (order > 0 || isRewriting || !(old as StoredItem)[1].equals((next as StoredItem)[1])) {
+    else if (order > 0 || isRewriting || isRenewed(next as StoredItem) || !(old as StoredItem)[1].equals((next as StoredItem)[1])) {
       isRewriting = kind === 'vec'
       const [key, value] = next as StoredItem
       const text = key.toString('latin1')
@@ -161,17 +171,9 @@ async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly 
   }
 }
 
-/** Adds the items in one write, except that each entry with a `ttl` takes a write of its own. */
 function writeItems(handle: Collection<unknown>, { kind, lifetimes }: Replacement, items: readonly StoredItem[]): Promise<unknown> {
-  const lasting: CollectionEntry[] = []
-  const writes: Promise<unknown>[] = []
-  for (const item of items) {
-    const [entry, ttl] = [decodeItem(kind, item), lifetimes?.get(item[0].toString('latin1'))]
-    if (ttl === undefined) lasting.push(entry)
-    else writes.push((handle as MapWriter<unknown, unknown>).insert(entry['key'], entry['value'], { ttl }))
-  }
-  if (lasting.length > 0) writes.push(KIND_ADAPTERS[kind].add(handle as never, lasting))
-  return Promise.all(writes)
+  const entries = items.map((item) => ({ ...decodeItem(kind, item), ttl: lifetimes?.get(item[0].toString('latin1')) }))
+  return KIND_ADAPTERS[kind].add(handle as never, entries)
 }
 
 function removeItems(handle: Collection<unknown>, kind: CollectionKindName, items: readonly StoredItem[]): Promise<unknown> {

@@ -1,6 +1,7 @@
 import type { CollectionEntry } from '../collections/kinds.ts'
 import { toJson } from '../values.ts'
 import { isPlainText, safeJson, safeJsonCell } from './cells.ts'
+import { EXPIRES } from './lifetimes.ts'
 import { writeOutput } from './output.ts'
 
 export const FORMATS = ['csv', 'jsonl'] as const
@@ -12,8 +13,10 @@ const CHUNK = 65_536
 /** Yields the lines of an export file. Importing that file with `readEntries` gives the same entries back. */
 export function* exportLines(entries: readonly CollectionEntry[], fields: readonly string[], format: Format): Generator<string> {
   if (format === 'jsonl') {
-    for (const entry of entries)
-      yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
+    for (const entry of entries) {
+      const line = { ...Object.fromEntries(fields.map((field) => [field, toJson(entry[field])])), [EXPIRES]: expiryOf(entry) }
+      yield `${safeJson(JSON.stringify(line))}\n`
+    }
     return
   }
   // Find the columns that contain a number, a boolean or null. In such a column, text must be written as a JSON string,
@@ -22,8 +25,16 @@ export function* exportLines(entries: readonly CollectionEntry[], fields: readon
   // The reason is that an import reads a whole column as text if it finds any plain text in it. For example, a column
   // with the cells `abc` and `7` would come back as the strings "abc" and "7".
   const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
-  yield `${fields.join(',')}\n`
-  for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`
+  const hasExpiry = entries.some((entry) => 'expiresAt' in entry)
+  yield `${fields.join(',')}${hasExpiry ? `,${EXPIRES}` : ''}\n`
+  for (const entry of entries) {
+    const cells = fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true)))
+    yield `${cells.join(',')}${hasExpiry ? `,${expiryOf(entry) ?? ''}` : ''}\n`
+  }
+}
+
+function expiryOf({ expiresAt }: CollectionEntry): string | undefined {
+  return expiresAt === undefined ? undefined : new Date(expiresAt as number).toISOString()
 }
 
 /** Writes lines to a file, which is replaced atomically, or to the standard output, with backpressure. */

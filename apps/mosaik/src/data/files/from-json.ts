@@ -1,10 +1,9 @@
 import type { FileRecord } from '@mosaik/cli/files'
 import { valueAt } from '../values.ts'
 import { checkJson } from './exact-json.ts'
+import { EXPIRES, expiryAt } from './lifetimes.ts'
 import { LineError } from './line-error.ts'
-import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape.ts'
-
-type Fields = Readonly<Record<string, unknown>>
+import { type EntryShape, type Fields, findName, isFields, isWrapped, type LocatedEntry } from './shape.ts'
 
 /**
  * Converts each JSON value of a file to a collection entry. The meaning of the fields is decided once for the whole
@@ -13,7 +12,7 @@ type Fields = Readonly<Record<string, unknown>>
 export function* fromRecords(records: readonly FileRecord[], shape: EntryShape): Generator<LocatedEntry> {
   for (const { text, line } of records) checkJson(text, line)
   if (shape.fields.includes('key')) return yield* keyed(records, shape)
-  const isExport = records.every(({ value }) => isObject(value) && isWrapped(Object.keys(value), shape))
+  const isExport = records.every(({ value }) => isFields(value) && isWrapped(Object.keys(value), shape))
   for (const record of records) {
     const value = valueAt(record, record.value)
     yield { place: record, entry: isExport ? (value as Fields) : { value } }
@@ -27,7 +26,7 @@ export function* fromRecords(records: readonly FileRecord[], shape: EntryShape):
  * - It has a `value` field and at most one other field. That other field is probably a misspelt `key`.
  */
 export function isWholeMap(value: unknown, { key }: EntryShape): boolean {
-  if (!isObject(value) || key !== 'key') return false
+  if (!isFields(value) || key !== 'key') return false
   const names = Object.keys(value)
   return findName(names, key) === undefined && !(names.includes('value') && names.length <= 2)
 }
@@ -61,7 +60,8 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
     const [only] = rest
     if (only === undefined && names.size < 2) throw new LineError(record, 'the field "value" is missing')
     const value = names.size < 2 ? read(only as string) : Object.fromEntries(rest.map((name) => [name, read(name)]))
-    yield { place: record, entry: { ...(priority !== undefined && { priority: read(priority) }), key: read(key), value } }
+    const expiry = shape.hasLifetimes ? expiryAt(record, (record.value as Fields)[EXPIRES]) : {}
+    yield { place: record, entry: { ...(priority !== undefined && { priority: read(priority) }), key: read(key), value, ...expiry } }
   }
 }
 
@@ -70,16 +70,12 @@ function split(
   record: FileRecord,
   shape: EntryShape,
 ): { readonly key: string; readonly priority: string | undefined; readonly rest: readonly string[] } {
-  if (!isObject(record.value)) throw new LineError(record, `an entry must be an object with ${shape.fields.join(', ')}`)
-  const names = Object.keys(record.value)
+  if (!isFields(record.value)) throw new LineError(record, `an entry must be an object with ${shape.fields.join(', ')}`)
+  const names = Object.keys(record.value).filter((name) => !shape.hasLifetimes || name !== EXPIRES)
   const key = findName(names, shape.key)
   if (key === undefined) throw new LineError(record, `the field ${shape.key} is missing; use --key to name the field that has the keys`)
   const isOrdered = shape.fields.includes('priority')
   const priority = isOrdered ? findName(names, 'priority') : undefined
   if (isOrdered && priority === undefined) throw new LineError(record, 'the field "priority" is missing')
   return { key, priority, rest: names.filter((name) => name !== key && name !== priority) }
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,5 +1,6 @@
 import { NUMBER } from './cells.ts'
 import { cellValue, type ColumnType, type CsvColumn, type TableRow, typeOf } from './columns.ts'
+import { EXPIRES, expiryAt } from './lifetimes.ts'
 import { excerpt, LineError } from './line-error.ts'
 import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape.ts'
 
@@ -35,12 +36,13 @@ export function fromTable(
 ): { readonly types: ReadonlyMap<string, ColumnType>; readonly found: Iterable<LocatedEntry> } {
   checkUnnamed(table)
   const { separator, rows } = table
-  const names = table.names.filter((name) => name !== '')
+  const expiry = shape.hasLifetimes ? table.names.indexOf(EXPIRES) : -1
+  const names = table.names.filter((name, place) => name !== '' && place !== expiry)
   const parts = partsOf(names, shape)
   const isExport = names.every((name) => shape.fields.includes(name))
   const columns = table.names
     .map((name, place): CsvColumn => ({ name, place, separator, isExport, isKey: name === parts.get('key') }))
-    .filter(({ name }) => name !== '')
+    .filter(({ name, place }) => name !== '' && place !== expiry)
   const types = new Map(columns.map((column) => [column.name, isText ? 'text' : typeOf(column, rows)]))
   const read = (row: TableRow, column: CsvColumn): unknown =>
     isText ? row.cells[column.place] : cellValue(row, column, types.get(column.name) ?? 'text')
@@ -64,7 +66,7 @@ export function fromTable(
         entry['value'] = Object.fromEntries(
           rest.map((column) => [column.name, read(row, column)]).filter(([, value]) => value !== undefined),
         )
-      yield { place: row, entry }
+      yield { place: row, entry: Object.assign(entry, expiryAt(row, row.cells[expiry]?.trim())) }
     }
   }
   return { types, found: found() }

@@ -1,15 +1,17 @@
+import type { Clock } from '@mosaik/core'
 import { type Collection, type MapReader, MosaikError } from '@mosaik/node'
-import { decodeKey, pack, unpack } from '../collections/items.ts'
+import { decodeKey, encodeKey, pack, unpack } from '../collections/items.ts'
 import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../collections/kinds.ts'
 import { BATCH, countDifferences, type Differences, type Patience, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
 import type { Checked } from './check.ts'
+import { isExpiring, livingAt } from './lifetimes.ts'
 
 /** Maximum encoded size, in bytes, of an import that is sent as one atomic write. */
 const ONE_WRITE = 4 * 1024 * 1024
 
 /** Splits entries with these encoded sizes into batches, one per write. Each batch is an index range [from, to). */
-export function batchesOf(sizes: readonly number[]): readonly (readonly [from: number, to: number])[] {
-  if (sizes.reduce((a, b) => a + b, 0) <= ONE_WRITE) return sizes.length === 0 ? [] : [[0, sizes.length]]
+export function batchesOf(sizes: readonly number[], oneWrite: number = ONE_WRITE): readonly (readonly [from: number, to: number])[] {
+  if (sizes.reduce((a, b) => a + b, 0) <= oneWrite) return sizes.length === 0 ? [] : [[0, sizes.length]]
   const batches: [number, number][] = []
   let size = 0
   for (const [i, bytes] of sizes.entries()) {
@@ -25,43 +27,60 @@ export function batchesOf(sizes: readonly number[]): readonly (readonly [from: n
   return batches
 }
 
+interface Importing {
+  readonly skip: number
+  readonly clock: Pick<Clock, 'now'>
+  readonly signal: AbortSignal
+  /** Receives the number of entries that are done so far. */
+  readonly progress: (done: number) => void
+}
+
 /**
- * Writes the entries in order, leaving out the first `skip` of them. `progress` receives the number written so far.
- * After a failure or an abort, the error says which entries are stored and how to continue.
+ * Writes the entries in order, leaving out the first `skip` of them. Also leaves out those that have expired, and returns
+ * their number. After a failure or an abort, the error says which entries are stored and how to continue.
  */
 export async function importEntries<Handle extends Collection<unknown>>(
   handle: Handle,
   { add, fields }: KindAdapter<Handle>,
   { entries, sizes }: Pick<Checked, 'entries' | 'sizes'>,
-  { skip, signal, progress }: { readonly skip: number; readonly signal: AbortSignal; readonly progress: (written: number) => void },
-): Promise<void> {
-  for (const [from, to] of batchesOf(sizes.slice(skip))) {
+  { skip, clock, signal, progress }: Importing,
+): Promise<number> {
+  // Each entry with a lifetime is a write, so a batch must bound their number, and can fail in part.
+  const hasLifetimes = entries.some(isExpiring)
+  let expired = 0
+  for (const [from, to] of batchesOf(sizes.slice(skip), hasLifetimes ? 0 : ONE_WRITE)) {
+    const batch = entries.slice(skip + from, skip + to)
+    const living = hasLifetimes ? livingAt(batch, clock.now()) : batch
     try {
       signal.throwIfAborted()
-      await add(handle, entries.slice(skip + from, skip + to))
+      await add(handle, living)
     } catch (cause) {
-      if (from === 0 && skip === 0 && !mayBeApplied(cause)) throw cause
-      throw interrupted(skip + from, skip + to, fields.includes('index'), cause)
+      const isUnknown = mayBeApplied(cause) || (hasLifetimes && living.length > 1)
+      if (from === 0 && skip === 0 && !isUnknown) throw cause
+      throw interrupted(skip + from, isUnknown ? skip + to : undefined, fields.includes('index'), cause)
     }
+    expired += batch.length - living.length
     progress(skip + to)
   }
+  return expired
 }
 
 function mayBeApplied(failure: unknown): boolean {
   return (['ERR_UNKNOWN', 'ERR_CLOSED', 'ERR_STORAGE', 'ERR_SUPERSEDED'] as const).some((code) => MosaikError.is(failure, code))
 }
 
-function interrupted(written: number, under: number, isList: boolean, cause: unknown): MosaikError {
+/** `under` is the last entry that may be written, if that is unknown. */
+function interrupted(written: number, under: number | undefined, isList: boolean, cause: unknown): MosaikError {
   const why = cause instanceof Error ? cause.message : String(cause)
-  const isUnknown = mayBeApplied(cause)
+  const isUnknown = under !== undefined
   const state = `the import stopped: ${written} entries are written${isUnknown ? `, those up to entry ${under} may be written` : ''}, the others are not`
   const next = isUnknown && isList ? 'see how long the list is, then continue with --skip' : `continue with --skip ${written}`
   return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
 }
 
 /**
- * Replaces the collection's contents with the entries. Rejects with `ERR_NOT_ALLOWED`, before writing anything, if that
- * is impossible. Rejects with `ERR_INTERRUPTED` if writing fails partway.
+ * Replaces the collection's contents with the entries, as `livingAt` returns them. Rejects with `ERR_NOT_ALLOWED`, before
+ * writing anything, if that is impossible. Rejects with `ERR_INTERRUPTED` if writing fails partway.
  */
 export async function importReplacing(
   handle: Collection<unknown> & { readonly capacity?: number | undefined },
@@ -74,7 +93,8 @@ export async function importReplacing(
   if (kind === 'map')
     for (const [key] of unpack(current))
       if ((handle as MapReader<unknown, unknown>).ttlOf(decodeKey(key)) !== undefined) expiring.add(key.toString('latin1'))
-  const replacement = { kind, current, wanted: pack(kind, entries), expiring }
+  const lifetimes = new Map(entries.filter(isExpiring).map(({ key, ttl }) => [encodeKey(key).toString('latin1'), ttl as number]))
+  const replacement = { kind, current, wanted: pack(kind, entries), expiring, lifetimes, renews: true }
   const obstacle = whyNotReplaceable(replacement, entries.length, handle.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', `the collection cannot be replaced: ${obstacle}`)
   const { written, removed } = countDifferences(replacement)

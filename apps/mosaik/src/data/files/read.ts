@@ -4,10 +4,12 @@ import { type Checked, checkEntries, checkImportLimits } from './check.ts'
 import type { ColumnType, TableRow } from './columns.ts'
 import { tableDoubts } from './doubts.ts'
 import { fromRecords, fromWholeMap, isWholeMap } from './from-json.ts'
+import { asRedisDump } from './from-redis.ts'
 import { checkHeader, fromTable } from './from-table.ts'
-import { MAX_INPUT_LINE } from './input.ts'
+import { inputName, MAX_INPUT_LINE } from './input.ts'
 import { LineError } from './line-error.ts'
-import type { EntryShape } from './shape.ts'
+import { refuseRedisFile } from './redis-files.ts'
+import type { EntryShape, LocatedEntry } from './shape.ts'
 
 export interface ReadEntries extends Checked {
   readonly file: string
@@ -15,7 +17,11 @@ export interface ReadEntries extends Checked {
   readonly types: ReadonlyMap<string, ColumnType>
   /** True if the file is not Unicode and was decoded as Windows-1252, which is only a guess. */
   readonly isWindows1252: boolean
-  readonly warnings?: readonly string[]
+  readonly warnings: readonly string[]
+  /** Whether the file was read as a dump of Redis. */
+  readonly isRedis: boolean
+  /** Number of entries that were left out because their keys lack the prefix. */
+  readonly unmatched: number
 }
 
 export interface ReadRules {
@@ -24,6 +30,10 @@ export interface ReadRules {
   readonly key: string
   /** Whether to read all cells of a table as text, even those that look like numbers. */
   readonly isText: boolean
+  /** Whether JSON is a dump of Redis. Default: decided by its fields. */
+  readonly isRedis?: boolean | undefined
+  /** Text with which the wanted keys begin, and which is removed from them. */
+  readonly prefix?: string | undefined
   readonly signal: AbortSignal
 }
 
@@ -42,26 +52,49 @@ interface Contents {
 /**
  * Reads and checks all entries of a file. The name `-` means standard input.
  *
- * Throws `ERR_BAD_LINE` for an invalid line, and `ERR_TOO_LARGE` for a file above 512 MiB. Also throws file system
- * errors and `AbortError`.
+ * Throws `ERR_BAD_LINE` for an invalid line, `ERR_INVALID_DATUM` for a file of Redis that is not JSON, and
+ * `ERR_TOO_LARGE` for a file above 512 MiB. Also throws file system errors and `AbortError`.
  */
 export async function readEntries(file: string, rules: ReadRules): Promise<ReadEntries> {
-  const { kind, key, isText } = rules
-  const shape = { fields: KIND_ADAPTERS[kind].fields, key }
+  const { kind, key, prefix } = rules
+  const shape = { fields: KIND_ADAPTERS[kind].fields, key, hasLifetimes: kind === 'map' }
+  let unmatched = 0
+  function* withoutPrefix(found: Iterable<LocatedEntry>, start: string): Generator<LocatedEntry> {
+    for (const { place, entry } of found) {
+      const whole = entry['key']
+      if (typeof whole === 'string' && whole.startsWith(start)) yield { place, entry: { ...entry, key: whole.slice(start.length) } }
+      else unmatched++
+    }
+  }
   try {
     const contents = await contentsOf(file, shape, rules)
-    const { format, records, isWindows1252 } = contents
-    if (format === 'table') {
-      const { types, found } = fromTable(contents, shape, isText)
-      const warnings = tableDoubts(isText ? [] : contents.names, contents.rows, types)
-      return { file, types, isWindows1252, warnings, ...checkEntries(found, kind) }
-    }
-    const only = format === 'json' && records.length === 1 && !/\.(?:jsonl|ndjson)$/i.test(file) ? records[0] : undefined
-    const found = kind === 'map' && only !== undefined && isWholeMap(only.value, shape) ? fromWholeMap(only) : fromRecords(records, shape)
-    return { file, types: new Map(), isWindows1252, ...checkEntries(found, kind) }
+    const { found, types = new Map(), warnings = [], isRedis = false } = interpret(file, contents, shape, rules)
+    const checked = checkEntries(prefix === undefined ? found : withoutPrefix(found, prefix), kind)
+    return { file, types, warnings, isRedis, unmatched, isWindows1252: contents.isWindows1252, ...checked }
   } catch (error) {
     throw error instanceof LineError ? error.in(file) : error
   }
+}
+
+function interpret(
+  file: string,
+  contents: Contents,
+  shape: EntryShape,
+  { kind, key, isText, isRedis }: ReadRules,
+): { readonly found: Iterable<LocatedEntry> } & Partial<Pick<ReadEntries, 'types' | 'warnings' | 'isRedis'>> {
+  const { format, records } = contents
+  if (format === 'table') {
+    if (isRedis === true && contents.rows.length > 0) throw new LineError({ line: 1 }, 'the file is a table, but --format redis reads JSON')
+    const { types, found } = fromTable(contents, shape, isText)
+    return { types, found, warnings: tableDoubts(isText ? [] : contents.names, contents.rows, types) }
+  }
+  const dump = (isRedis ?? key === 'key') ? asRedisDump(records, format === 'json-array') : undefined
+  if (kind === 'map' && dump !== undefined && (isRedis ?? dump.isCertain)) return { ...dump.read(), isRedis: true }
+  const only = format === 'json' && records.length === 1 && !/\.(?:jsonl|ndjson)$/i.test(file) ? records[0] : undefined
+  const found = kind === 'map' && only !== undefined && isWholeMap(only.value, shape) ? fromWholeMap(only) : fromRecords(records, shape)
+  if (dump === undefined || !(kind === 'map' ? dump.isLikely : dump.isCertain)) return { found }
+  const remedy = `if it is a dump of Redis, import it into a map with --format redis; otherwise --format jsonl avoids this warning`
+  return { found, warnings: [`the file's fields such as type and ttl are stored as part of each value, and nothing expires; ${remedy}`] }
 }
 
 async function contentsOf(file: string, { fields, key }: EntryShape, { kind, signal }: ReadRules): Promise<Contents> {
@@ -73,6 +106,7 @@ async function contentsOf(file: string, { fields, key }: EntryShape, { kind, sig
     maxBytes: MAX_BYTES,
     keepArrays: kind === 'cell' || kind === 'once',
     signal,
+    onStart: (bytes) => refuseRedisFile(bytes, inputName(file)),
     // Identify each column by its position instead of its name, so that columns without a name are read too.
     columns: (cells) => {
       contents.names = cells.map((cell) => cell.trim())

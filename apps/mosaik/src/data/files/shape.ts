@@ -7,7 +7,11 @@ export interface EntryShape {
   readonly fields: readonly string[]
   /** Name of the column or JSON field with the keys. */
   readonly key: string
+  /** Whether entries can expire, as in a Map. */
+  readonly hasLifetimes: boolean
 }
+
+export type Fields = Readonly<Record<string, unknown>>
 
 /** An entry with its position in the file. */
 export interface LocatedEntry {
@@ -26,4 +30,8 @@ export function findName(names: readonly string[], wanted: string): string | und
  */
 export function isWrapped(names: readonly string[], { fields }: EntryShape): boolean {
   return names.includes('value') && names.every((name) => fields.includes(name))
+}
+
+export function isFields(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
