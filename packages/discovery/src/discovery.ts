@@ -12,7 +12,7 @@ import {
 } from '@mosaik/core'
 import type { Endpoint, FunctionId, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
-import { checkTags, DISCOVERY, readOptions, checkDialTarget } from './config.ts'
+import { checkTags, DISCOVERY, type DiscoveryConfig, readOptions, checkDialTarget } from './config.ts'
 import { DiscoveryNode } from './driver/node.ts'
 import type { CatalogState } from './driver/catalog/catalog-state.ts'
 import { createEntry, freezeDetails } from './logic/catalog/entry.ts'
@@ -40,19 +40,21 @@ export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOpt
     await node.close()
     throw error
   }
-  return new DiscoveryHandle(endpoint, node, config.bootstrap.length > 0 || config.dht !== undefined)
+  return new DiscoveryHandle(endpoint, node, config)
 }
 
 class DiscoveryHandle implements Discovery {
   readonly endpoint: Endpoint
+  readonly bootstrapAddresses: readonly string[]
   readonly #node: DiscoveryNode
   readonly #state: CatalogState
   #closed = false
   #hasDialled: boolean
 
-  constructor(endpoint: Endpoint, node: DiscoveryNode, hasDialled: boolean) {
-    this.#hasDialled = hasDialled
+  constructor(endpoint: Endpoint, node: DiscoveryNode, { bootstrap, dht }: DiscoveryConfig) {
+    this.#hasDialled = bootstrap.length > 0 || dht !== undefined
     this.endpoint = endpoint
+    this.bootstrapAddresses = bootstrap
     this.#node = node
     this.#state = node.state
   }

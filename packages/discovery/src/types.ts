@@ -250,6 +250,8 @@ export interface Discovery extends AsyncDisposable {
    * A DNS name may have several addresses. Once one of them has answered, the node waits at most 2 s for the others.
    */
   readonly isBootstrapping?: boolean
+  /** @internal The addresses of the option `bootstrap`. */
+  readonly bootstrapAddresses?: readonly string[]
   /** @internal True if nobody can dial this node, and it has nobody to dial. */
   readonly isIsolated?: boolean
   /** @internal True if this node knows no peer, has no address to dial, and does not search for any. */

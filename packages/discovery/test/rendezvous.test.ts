@@ -31,7 +31,7 @@ test('the id of a peer is enough to dial it when its addresses are known', async
   a.discovery.dial(b.id)
   await converged(world, [a, b], 10_000)
   const c = await simNode(world, { bootstrap: a.id })
-  expect(c.log).toEqual([expect.stringMatching(`cannot be reached.* ${a.id} no address`)])
+  expect(c.log).toEqual([expect.stringMatching(`${a.id} cannot be reached.* no address`)])
   await closeAll(world, [a, b, c])
 })
 

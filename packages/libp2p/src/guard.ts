@@ -1,4 +1,5 @@
-import { type Clock, createMetrics, type Logger, type Metrics, noMetrics, silentLogger } from '@mosaik/core'
+import { type ApplicationLogger, type Clock, createMetrics, type Logger, type Metrics, noMetrics, silentLogger } from '@mosaik/core'
+import { loggerFor } from '@mosaik/core/internal'
 import { systemLogger } from '@mosaik/core/system'
 
 // Helpers that log the exceptions of timers, event listeners and background tasks. No caller can catch such an
@@ -8,7 +9,7 @@ import { systemLogger } from '@mosaik/core/system'
 export const logFailure =
   (logger: Logger, what: string) =>
   (error: unknown): void =>
-    logger.error('%s failed: %s', what, error instanceof Error ? (error.stack ?? error.message) : error)
+    logger.error('%s failed: %o', what, error)
 
 /** Returns a version of `handler` that logs its exceptions. */
 export function guarded<Args extends unknown[]>(logger: Logger, what: string, handler: (...args: Args) => void): (...args: Args) => void {
@@ -58,10 +59,10 @@ function attempts(what: string): Attempt {
 }
 
 /** Returns a logger that never throws. `undefined` selects the system's logger, and `false` a silent one. */
-export function loggerOf(given: Logger | false | undefined): Logger {
+export function loggerOf(given: ApplicationLogger | false | undefined): Logger {
   if (given === false) return silentLogger
-  if (given === undefined || given === systemLogger || given === silentLogger) return given ?? systemLogger
-  return guardedLogger(given, attempts('the logger'))
+  const logger = given === undefined ? systemLogger : loggerFor(given)
+  return logger === systemLogger || logger === silentLogger ? logger : guardedLogger(logger, attempts('the logger'))
 }
 
 function guardedLogger(logger: Logger, attempt: Attempt): Logger {

@@ -1,5 +1,6 @@
 import {
   check,
+  type ApplicationLogger,
   componentLogger,
   createNetworkSecrets,
   generateSecretKey,
@@ -97,7 +98,7 @@ export interface EndpointOptions {
    * Destination of log lines, or `false` to log nothing. By default, warnings, errors and the namespaces that `DEBUG`
    * selects (`DEBUG=mosaik:*`) go to standard error.
    */
-  logger?: Logger | false
+  logger?: ApplicationLogger | false
   /** Registry for the endpoint's metrics. Default: none, so no metrics are recorded. */
   metrics?: Metrics
   /** Aborts the startup. It has no effect afterwards; call `close` to stop the endpoint. */
@@ -170,10 +171,9 @@ export function resolveOptions(given: EndpointInput | undefined): ResolvedOption
   const sources = discoverySourcesOf(
     check.oneOf('zeroConfig', options.zeroConfig, [false, true, ...SCOPES], { default: 'off' }),
     check.boolean('mdns', options.mdns, { default: undefined }),
-    check.oneOf('MOSAIK_ZERO_CONFIG', process.env['MOSAIK_ZERO_CONFIG'] || undefined, SCOPES, { default: 'internet' }),
+    check.oneOf('MOSAIK_ZERO_CONFIG', process.env['MOSAIK_ZERO_CONFIG']?.trim() || undefined, SCOPES, { default: 'internet' }),
   )
-  const written = loggerOf(options.logger === false ? false : check.having('logger', options.logger, ['debug', 'info', 'warn', 'error']))
-  const { logger, warnings } = rememberWarnings(written, systemClock)
+  const { logger, warnings } = rememberWarnings(loggerOf(options.logger), systemClock)
   warnUnknownOptions(logger, ENDPOINT, options)
   return {
     secretKey,

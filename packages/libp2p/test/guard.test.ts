@@ -24,7 +24,7 @@ test('an exception from a logger becomes one process warning', () => {
   logger.error('lost')
   logger.info('%s', 'heard')
   logger.forComponent?.('part').warn('lost')
-  expect(heard).toEqual([['%s', 'heard']])
+  expect(heard).toEqual([['heard']])
   expect(warn.mock.calls).toEqual([[expect.stringMatching(/^the logger threw.*a fault of the user/s)]])
   expect(
     loggerOf({ ...given, forComponent: fail })

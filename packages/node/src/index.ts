@@ -120,6 +120,7 @@ export type {
   Expiration,
   GroupId,
   Logger,
+  ApplicationLogger,
   MetricDescription,
   Metrics,
   MetricsTextOptions,

@@ -1,5 +1,15 @@
 import type { Collections, Database, DatabaseOptions } from '@mosaik/collections'
-import type { Duration, Logger, Metrics, NetworkId, NetworkSecret, PeerId, SecretKey, TicketValidator, WaitOptions } from '@mosaik/core'
+import type {
+  ApplicationLogger,
+  Duration,
+  Metrics,
+  NetworkId,
+  NetworkSecret,
+  PeerId,
+  SecretKey,
+  TicketValidator,
+  WaitOptions,
+} from '@mosaik/core'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
 import type { Functions, FunctionsOptions } from '@mosaik/functions'
 import type { EndpointOptions, ZeroConfig } from '@mosaik/libp2p'
@@ -147,7 +157,7 @@ export interface NetworkOptions {
    * Destination of log lines, or `false` to log nothing. By default, warnings, errors and the namespaces that `DEBUG`
    * selects (`DEBUG=mosaik:*`) go to standard error.
    */
-  logger?: Logger | false
+  logger?: ApplicationLogger | false
   /** Registry for the node's metrics. Default: a new one from `createMetrics()`. */
   metrics?: Metrics
   /** Aborts the startup. It has no effect afterwards; call `close` to stop the node. */

@@ -1,6 +1,7 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { check, componentLogger, type Logger, MosaikError, silentLogger, type WaitOptions } from '@mosaik/core'
+import { type ApplicationLogger, check, componentLogger, MosaikError, silentLogger, type WaitOptions } from '@mosaik/core'
+import { loggerFor } from '@mosaik/core/internal'
 import { systemClock, systemHttp } from '@mosaik/core/system'
 import { type Base, readDistribution } from './driver/distribution.ts'
 import { readProgram } from './driver/program.ts'
@@ -77,7 +78,7 @@ export interface ImageOptions extends WaitOptions {
    */
   profile?: MachineProfile
   /** Receives progress messages about downloads. Default: nothing is logged. */
-  logger?: Logger
+  logger?: ApplicationLogger
 }
 
 /**
@@ -183,7 +184,7 @@ async function readBase(options: ImageOptions, output: string): Promise<Base> {
     repositories: options.repositories ?? repositories.map((line) => atSnapshot(line, snapshot ?? latestSnapshot(now))),
     snapshot,
     archive: { http: systemHttp, keys: readKeys(options.repositoryKeys, keys), ...(signal !== undefined && { signal }) },
-    logger: componentLogger(options.logger ?? silentLogger, 'mosaik:tee-image'),
+    logger: componentLogger(loggerFor(options.logger ?? silentLogger), 'mosaik:tee-image'),
   })
   return {
     ...found,

@@ -1,5 +1,6 @@
 import { check, componentLogger, createScope, createWatch, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
-import type { Clock, Duration, Logger, Metrics, Ticket, WaitOptions, Watch } from '@mosaik/core'
+import type { ApplicationLogger, Clock, Duration, Metrics, Ticket, WaitOptions, Watch } from '@mosaik/core'
+import { loggerFor } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { keepRenewed, makeTicket } from './driver/ticket-renewal.ts'
 import { checkNames } from './logic/options.ts'
@@ -17,7 +18,7 @@ export interface AttestOptions extends WaitOptions {
   collateral?: CollateralStore
   /** Clock for renewals, for example `endpoint.clock`. Default: the system clock. */
   clock?: Pick<Clock, 'now' | 'after'>
-  logger?: Logger
+  logger?: ApplicationLogger
   /** Registry in which renewals are counted, as `mosaik.tee.renewals{result}`. */
   metrics?: Metrics
 }
@@ -63,7 +64,7 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
     lifetime: check.duration('lifetime', options.lifetime, { min: '1s', default: '720m' }),
     collateral: check.having('collateral', options.collateral, ['fetch']),
     clock: options.clock ?? systemClock,
-    logger: componentLogger(options.logger ?? silentLogger, 'mosaik:tee'),
+    logger: componentLogger(loggerFor(options.logger ?? silentLogger), 'mosaik:tee'),
     metrics: options.metrics ?? noMetrics,
   }
   const first = await makeTicket(settings, options)

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Metrics, NetworkId, PeerId, Ticket, UniqueId, WaitOptions } from '@mosaik/core'
+import type { ApplicationLogger, Clock, Metrics, NetworkId, PeerId, Ticket, UniqueId, WaitOptions } from '@mosaik/core'
 
 /** Kinds of trusted execution environments: Intel TDX, AMD SEV-SNP, Arm CCA. */
 export type Platform = 'tdx' | 'snp' | 'cca'
@@ -466,7 +466,7 @@ export interface CollateralStoreOptions {
   readonly directory?: string
   /** Clock for expiry and refreshes. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>
-  readonly logger?: Logger
+  readonly logger?: ApplicationLogger
   /** Registry in which fetches are counted, as `mosaik.tee.collateral.fetches{result}`. */
   readonly metrics?: Metrics
 }

@@ -51,7 +51,7 @@ it('both sides report displaced values once: as copies to the program, in a warn
     expect(lists.map((list) => [...list])).toEqual([KEYS.map((key) => ({ key, kept, value }))])
     lists[0]![0]!.kept!.side = 'changed'
     expect(read().get('k1')).toEqual(kept)
-    expect(warnings).toEqual([expect.stringMatching(/prices: a merge displaced 7 of its values.*\nkeys: …, 'k3', 'k4', 'k5', 'k6', 'k7'$/)])
+    expect(warnings).toEqual([expect.stringMatching(/prices: a merge displaced 7 of its values.*; keys: …, 'k3', 'k4', 'k5', 'k6', 'k7'$/)])
     expect(metric).toBe('7')
     const texts = { kept: `{ side: '${kept.side}' }`, value: `{ side: '${value.side}' }` }
     expect(summary).toEqual({ count: 7, latest: KEYS.slice(2).map((key) => ({ key: `'${key}'`, ...texts })) })

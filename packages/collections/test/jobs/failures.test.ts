@@ -97,7 +97,7 @@ describe('a failure', () => {
     queue.work(new Manual().handler)
     await world.run(queue.schedule('report', { every: '1s' }, 0))
     await world.pass(5_500)
-    expect(world.warnings).toEqual([expect.stringMatching(/previous job has not finished.*\nschedule: "report"/)])
+    expect(world.warnings).toEqual([expect.stringMatching(/previous job has not finished.*; schedule: "report"/)])
     expect(world.metric(queue, 'jobs_skipped')).toBe(4)
   })
 })

@@ -1,8 +1,8 @@
 import type { Clock } from '../time/clock.ts'
 
 /**
- * The logger interface that Mosaik writes to. Each method takes a format string with `%s`, `%d` or `%o`, followed by
- * the values. libp2p's component loggers and pino need only a small adapter.
+ * A logger, such as `endpoint.logger`. Each method takes a format string with `%s`, `%d` or `%o`, followed by the
+ * values.
  */
 export interface Logger {
   debug(...args: unknown[]): void
@@ -16,8 +16,26 @@ export interface Logger {
   forComponent?(name: string): Logger
 }
 
+/**
+ * A logger that the option `logger` accepts: `console`, pino, winston, Nest's `Logger`, or any object with these
+ * methods. Each call has one whole message, followed by the error if there is one.
+ */
+export type ApplicationLogger = Logger | (Omit<Logger, 'info'> & { log(...args: unknown[]): void })
+
+const own = new WeakSet<ApplicationLogger>()
+
+/** Marks a logger as one of Mosaik's, which get the format string and its values apart. Returns `logger`. */
+export function ownLogger(logger: Logger): Logger {
+  own.add(logger)
+  return logger
+}
+
+export function isOwnLogger(logger: ApplicationLogger): logger is Logger {
+  return own.has(logger)
+}
+
 /** A logger that discards everything. */
-export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {}, forComponent: () => silentLogger }
+export const silentLogger: Logger = ownLogger({ debug() {}, info() {}, warn() {}, error() {}, forComponent: () => silentLogger })
 
 /** Maximum number of distinct warnings that `warnOnce` remembers per logger. */
 const MAX_REMEMBERED_WARNINGS = 1_000
@@ -88,8 +106,7 @@ export function callUser(what: string, run: () => unknown): void {
 
 /** Time in milliseconds after which an operation that is still waiting logs a warning. */
 const LATE_MS = 10_000
-const NO_PEERS_WARNING =
-  'no other node of this network has been found for 10 s; all nodes need the same network name, and either the address of any node (discovery.bootstrap) or zeroConfig on all of them'
+const MAX_NAMED = 3
 
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
@@ -99,6 +116,10 @@ export interface LateWarningOptions {
    */
   readonly logger: Logger
   readonly isAlone: () => boolean
+  /** The node's bootstrap addresses. */
+  readonly bootstrap?: readonly string[] | undefined
+  /** Returns a sentence that follows the warning of a node without peers. */
+  readonly ifAlone?: () => string
   /** Returns the warning: what is being waited for and what to do. Returns undefined if the wait is over. */
   readonly what: () => string | undefined
 }
@@ -113,9 +134,18 @@ export interface LateWarningOptions {
  *
  * @category Internal
  */
-export function warnWhenLate({ clock, logger, isAlone, what }: LateWarningOptions): () => void {
+export function warnWhenLate({ clock, logger, isAlone, bootstrap = [], ifAlone, what }: LateWarningOptions): () => void {
   return clock.after(LATE_MS, () => {
     const text = what()
-    if (text !== undefined) warnOnce(logger, isAlone() ? NO_PEERS_WARNING : text)
+    if (text !== undefined) warnOnce(logger, isAlone() ? noPeersWarning(bootstrap) + (ifAlone?.() ?? '') : text)
   })
+}
+
+function noPeersWarning(bootstrap: readonly string[]): string {
+  const named = bootstrap.slice(0, MAX_NAMED).join(', ') + (bootstrap.length > MAX_NAMED ? ` and ${bootstrap.length - MAX_NAMED} more` : '')
+  const advice =
+    named === ''
+      ? 'all nodes need the same network name, and either the address of any node (discovery.bootstrap) or zeroConfig on all of them'
+      : `check that the bootstrap address ${named} is spelt correctly, and that a node with the same network name runs there`
+  return `no other node of this network has been found for 10 s; ${advice}`
 }

@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import type { Clock } from '../time/clock.ts'
-import { type Logger, silentLogger, aliasLogger } from './logger.ts'
+import { type Logger, silentLogger, aliasLogger, ownLogger } from './logger.ts'
 
 /** Summarizes the warnings or errors that were logged with the same format string. */
 export interface LoggedWarning {
@@ -50,19 +50,20 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
     kinds.set(key, kind)
     if (kinds.size > MAX_KINDS) kinds.delete(kinds.keys().next().value as string)
   }
-  const remembering = (inner: Logger, component: string | undefined): Logger => ({
-    debug: inner.debug.bind(inner),
-    info: inner.info.bind(inner),
-    warn: (...args) => {
-      remember('warning', component, args)
-      inner.warn(...args)
-    },
-    error: (...args) => {
-      remember('error', component, args)
-      inner.error(...args)
-    },
-    forComponent: (name) => remembering(inner.forComponent?.(name) ?? inner, name),
-  })
+  const remembering = (inner: Logger, component: string | undefined): Logger =>
+    ownLogger({
+      debug: inner.debug.bind(inner),
+      info: inner.info.bind(inner),
+      warn: (...args) => {
+        remember('warning', component, args)
+        inner.warn(...args)
+      },
+      error: (...args) => {
+        remember('error', component, args)
+        inner.error(...args)
+      },
+      forComponent: (name) => remembering(inner.forComponent?.(name) ?? inner, name),
+    })
   const warnings = (): LoggedWarning[] => {
     const now = clock.now()
     for (const [key, kind] of kinds) if (forgetOld(kind, now) === 0) kinds.delete(key)

@@ -1,8 +1,7 @@
 import { format } from 'node:util'
 import weald from 'weald'
-import { isError, renderError } from '../log/render-error.ts'
-import { singleLine } from '../log/single-line.ts'
-import type { Logger } from '../log/logger.ts'
+import { logLineOf } from '../log/log-line.ts'
+import { type Logger, ownLogger } from '../log/logger.ts'
 
 /**
  * The default logger. It writes each warning and error to stderr as one line, followed by the stack of an exception.
@@ -16,8 +15,6 @@ import type { Logger } from '../log/logger.ts'
  * - `DEBUG='-mosaik:*'` silences everything, even warnings and errors.
  */
 export const systemLogger: Logger = namespaceLogger('mosaik')
-
-const PLACEHOLDER = /%[%cdfijoOs]/g
 
 type Line = (...args: unknown[]) => void
 
@@ -38,13 +35,13 @@ function debugLine(namespace: string): ReturnType<typeof weald> {
 }
 
 function namespaceLogger(namespace: string): Logger {
-  return {
+  return ownLogger({
     debug: traceLine(`${namespace}:trace`),
     info: line(namespace),
     warn: warningLine(`${namespace}:warn`),
     error: warningLine(`${namespace}:error`),
     forComponent: namespaceLogger,
-  }
+  })
 }
 
 function line(namespace: string): Line {
@@ -66,22 +63,9 @@ function warningLine(namespace: string): Line {
   }
 }
 
-/**
- * Formats a warning as one line. A value for `%o` is something that was thrown, and its stack follows. Those lines are
- * indented, so that no error's text can pass for a log line.
- */
-function warningText([first, ...values]: readonly unknown[]): string {
-  if (typeof first !== 'string') return warningText(['%o', first, ...values])
-  const kinds = (first.match(PLACEHOLDER) ?? []).filter((kind) => kind !== '%%')
-  const stackLines: string[] = []
-  const shown = values.map((value, i) => {
-    if (kinds[i] !== '%o') return isError(value) ? renderError(value).message : value
-    const { message, stack } = renderError(value)
-    for (const each of stack?.split('\n') ?? []) stackLines.push(`  ${each}`)
-    return message
-  })
-  const template = first.replace(PLACEHOLDER, (kind) => (kind === '%o' ? '%s' : kind))
-  return [format(template, ...shown), ...stackLines].map(singleLine).join('\n')
+function warningText(args: readonly unknown[]): string {
+  const { message, stack } = logLineOf(args)
+  return [message, ...stack].join('\n')
 }
 
 /**

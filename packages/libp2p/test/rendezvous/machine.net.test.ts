@@ -66,7 +66,7 @@ it('warns two nodes that have the same key', async () => {
   const { id } = await start('machine', { secretKey, logger: first.logger })
   await start('machine', { secretKey, logger: second.logger })
   await eventually('both are warned', () => first.warnings.length > 0 && second.warnings.length > 0)
-  for (const { warnings } of [first, second]) expect(warnings).toEqual([expect.stringMatching(`same secret key.*${process.pid} ${id}`)])
+  for (const { warnings } of [first, second]) expect(warnings).toEqual([expect.stringMatching(`${process.pid} .*same secret key.*${id}`)])
 })
 
 function failKill(code: string): void {

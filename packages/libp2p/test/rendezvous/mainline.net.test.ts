@@ -150,7 +150,9 @@ it('warns once where nobody answers, and closes at once', async () => {
   const logger = { ...silentLogger, debug: log('debug'), warn: log('warn') }
   const node = await start(['127.0.0.1:1'], { logger: { ...logger, forComponent: () => logger } })
   await eventually('it has failed twice', () => lines.length > 1, 20_000)
-  expect(lines).toEqual(['warn', 'debug'].map((level) => `${level}: cannot look for peers over the internet, retrying: %s`))
+  expect(lines).toEqual(
+    ['warn', 'debug'].map((level) => expect.stringContaining(`${level}: cannot look for peers over the internet, retrying: `)),
+  )
   const sought = node.source.seek?.(peerIdOf(generateSecretKey()))
   const began = performance.now()
   await node.source.close()

@@ -28,9 +28,7 @@ it('two nodes with one key and different settings never bond, and each warns onc
     [0, true],
   ])
   const said = (of: Node, { group }: Node): readonly unknown[] => [
-    expect.stringContaining('different settings, so the two nodes form separate groups'),
-    of.id,
-    `group ${new Journal().name} (${shortId(group.id)})`,
+    expect.stringContaining(`${of.id} has the key of group ${new Journal().name} (${shortId(group.id)}) but different settings`),
   ]
   expect([a.warnings, b.warnings]).toEqual([[said(second, first)], [said(first, second)]])
   expect([misfits(first), misfits(second)]).toEqual(['1', '1'])

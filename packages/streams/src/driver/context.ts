@@ -65,7 +65,8 @@ export class StreamsContext extends PeerContext implements ChannelContext {
    */
   warnIfLate(what: () => string | undefined): () => void {
     const { clock, logger } = this.endpoint
-    return warnWhenLate({ clock, logger, isAlone: () => this.discovery.catalog.value.size === 0, what })
+    const { catalog, bootstrapAddresses: bootstrap } = this.discovery
+    return warnWhenLate({ clock, logger, bootstrap, isAlone: () => catalog.value.size === 0, what })
   }
 }
 

@@ -1,5 +1,6 @@
 import { abortable, componentLogger, createScope, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
 import type { Clock, Logger, Metrics, Scope, WaitOptions } from '@mosaik/core'
+import { loggerFor } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { collateralKey, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
 import type { Collateral, CollateralSource, CollateralStore, CollateralStoreOptions, Evidence } from '../types.ts'
@@ -67,7 +68,7 @@ class Store implements CollateralStore {
   #cacheWritten: Promise<void> = Promise.resolve()
 
   constructor(options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] }) {
-    this.logger = componentLogger(options.logger ?? silentLogger, 'mosaik:tee')
+    this.logger = componentLogger(loggerFor(options.logger ?? silentLogger), 'mosaik:tee')
     this.#sources = options.sources
     this.#directory = options.directory
     this.#clock = options.clock ?? systemClock

@@ -1,7 +1,7 @@
 import type { SecretKey } from '../../id/types.ts'
 import type { Endpoint } from '../../net/endpoint.ts'
 import type { NetworkSecret } from '../../net/network-secret.ts'
-import type { Logger } from '../../log/logger.ts'
+import type { ApplicationLogger } from '../../log/logger.ts'
 import type { Metrics } from '../../metrics/metrics.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
@@ -58,7 +58,7 @@ export interface SimEndpointOptions {
   readonly label?: string
   /** Whether the endpoint can reach the public DHT. Default false. */
   readonly online?: boolean
-  readonly logger?: Logger | false
+  readonly logger?: ApplicationLogger | false
   readonly metrics?: Metrics
 }
 

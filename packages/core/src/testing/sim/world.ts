@@ -2,6 +2,7 @@ import { MosaikError } from '../../check/error.ts'
 import { check } from '../../check/options.ts'
 import { uniqueId } from '../../id/unique-id.ts'
 import { secretKey } from '../../identity/secret-key.ts'
+import { loggerFor } from '../../log/application-logger.ts'
 import { silentLogger } from '../../log/logger.ts'
 import { createMetrics } from '../../metrics/registry.ts'
 import type { Endpoint } from '../../net/endpoint.ts'
@@ -103,7 +104,7 @@ class World implements SimWorld {
       secretKey: options.secretKey ?? secretKey(`${this.seed} key ${index}`),
       ...('secret' in options && { secret: options.secret }),
       online: options.online ?? false,
-      logger: options.logger || silentLogger,
+      logger: loggerFor(options.logger || silentLogger),
       metrics: options.metrics ?? createMetrics(),
       find: (at) => this.#find(at),
       rendezvous: (me) => new SimRendezvous(this.#medium, this.#hub, me),
