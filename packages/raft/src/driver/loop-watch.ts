@@ -16,6 +16,7 @@ export class LoopWatch {
   #distrust = 0
   #distrustedUntil = -Infinity
   #now = 0
+  #lastStallMs = 0
 
   get isStalling(): boolean {
     return this.#stalls.length >= STALLS.stalling
@@ -25,11 +26,20 @@ export class LoopWatch {
     return this.#stalls.length <= STALLS.calm && this.#now >= this.#distrustedUntil
   }
 
+  /** Returns the length of the last stall in ms, or 0 if it ended before `since`. */
+  stallSince(since: number): number {
+    return (this.#stalls.at(-1) ?? -Infinity) >= since ? this.#lastStallMs : 0
+  }
+
   /** Notes that a timer that was `due` has fired. Several timers may report the same stall. */
   fired(due: number, now: number): void {
     const stalls = this.#stalls
     this.#now = now
-    if (now - Math.max(due, stalls.at(-1) ?? due) >= STALL_MS) stalls.push(now)
+    const late = now - Math.max(due, stalls.at(-1) ?? due)
+    if (late >= STALL_MS) {
+      stalls.push(now)
+      this.#lastStallMs = late
+    }
     while (stalls.length > STALLS.stalling || now - (stalls[0] ?? now) > WINDOW_MS) stalls.shift()
     if (!this.isStalling) return
     if (now >= this.#distrustedUntil) this.#distrust = Math.min(Math.max(2 * this.#distrust, DISTRUST_MS.min), DISTRUST_MS.max)

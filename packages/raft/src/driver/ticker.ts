@@ -49,6 +49,8 @@ interface Interval {
    */
   readonly quiescent: readonly Set<Entry>[]
   beats: number
+  /** Monotonic time of the next beat. */
+  due: number
   cancel: () => void
 }
 
@@ -78,6 +80,7 @@ export class Ticker {
         awake: new Set(),
         quiescent: Array.from({ length: QUIESCENT_BEATS }, () => new Set<Entry>()),
         beats: 0,
+        due: 0,
         cancel: () => {},
       }
       this.#intervals.set(ms, interval)
@@ -100,6 +103,12 @@ export class Ticker {
     }
   }
 
+  /** Returns for how many ms, at least, the event loop is blocked now or was blocked in the last second. */
+  blocked(): number {
+    const now = this.#init.clock.monotonic()
+    return Math.max(this.loop.stallSince(now - 1_000), ...this.#intervals.values().map(({ due }) => now - due))
+  }
+
   /** See `TickCallback`. */
   heard(): ReadonlyMap<PeerId, number> {
     return this.#init.heard()
@@ -107,9 +116,9 @@ export class Ticker {
 
   #schedule(ms: number, interval: Interval): void {
     const { clock } = this.#init
-    const due = clock.monotonic() + ms
+    interval.due = clock.monotonic() + ms
     interval.cancel = clock.after(ms, () => {
-      this.loop.fired(due, clock.monotonic())
+      this.loop.fired(interval.due, clock.monotonic())
       this.#schedule(ms, interval)
       this.#beat(ms, interval)
     })

@@ -111,7 +111,11 @@ describe('the explanation of an unavailable group', () => {
     const leader = cluster.leader()?.name as string
     const follower = ['a', 'b', 'c'].find((name) => name !== leader) as string
     expect(say(follower)).toBe(`the leader ${leader} has not answered`)
-    expect(say(leader)).toBe('this node is the leader, but has not heard from a majority: 3 of 3 voters reachable (2 needed)')
+    expect(say(leader)).toContain('this node is the leader and has the voters that it needs')
+    const { state } = cluster.node(leader).core
+    expect(explainUnavailable({ ...state, now: state.now + 1_000 }, 0)).toBe(
+      'this node is the leader, but has not heard from a majority: 3 of 3 voters reachable (2 needed)',
+    )
     expect(explainUnavailable(undefined, 0)).toBe('the group has not started on this node')
   })
 })

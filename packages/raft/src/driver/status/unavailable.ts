@@ -4,18 +4,21 @@ import { explainRefusal } from '../../logic/level.ts'
 import { canBootstrap } from '../../logic/lineage/bootstrap.ts'
 import { formerMajority, MINORITY_WAIT_MS, recoveryQuorum, voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
 import { isGoneForGood, mayGatherQuorum, missingVoters, presentMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
-import { countMembers, standingOf, type State } from '../../logic/state.ts'
+import type { Peer } from '../../logic/peer.ts'
+import { countMembers, hasQuorumOf, isVoterPeer, standingOf, type State } from '../../logic/state.ts'
 
 const NAMED = 4
 const TAIL = 6
+/** A block of the event loop from this length on explains a late call, ms. */
+const BLOCKED_MS = 250
 const AWAITS_DISKS =
   'the group waits for its voters on disk, since members in memory do not replace them; start them again, or call recover() if they are gone for good'
 
 /**
  * Describes, for error messages, why this node cannot complete calls. `leaderless` is the time without a known leader,
- * ms.
+ * and `blocked` the time for which this process has just blocked its event loop, both in ms.
  */
-export function explainUnavailable(state: Readonly<State> | undefined, leaderless: number): string {
+export function explainUnavailable(state: Readonly<State> | undefined, leaderless: number, blocked: number = 0): string {
   if (state === undefined) return 'the group has not started on this node'
   const s = state as State
   if (s.halted !== undefined) return `this member has stopped: ${s.halted}`
@@ -26,11 +29,21 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`
   if (s.leader !== undefined && s.ended !== undefined)
     return `this Raft log (lineage) has ended in a merge, and this member has not received the state of lineage ${shortId(s.ended.to)} yet; if this lasts, check that it reaches the members of that lineage`
-  if (s.leader === s.options.me.peerId) return `this node is the leader, but has not heard from ${needed(s)}: ${reach(s)}`
+  if (s.leader !== undefined && blocked >= BLOCKED_MS)
+    return `this process has just blocked its event loop for ${seconds(blocked)} or longer; move heavy work to a thread`
+  if (s.leader === s.options.me.peerId) return explainLeader(s)
   if (s.leader !== undefined) return `the leader ${s.leader} has not answered`
   const since = `no leader for ${seconds(leaderless)}`
   if (configuration.voters.length === 0) return `${since}: this node has not received the log yet; ${connected(s)}`
   return `${since}: ${reach(s)}${prospects(s)} (lineage ${shortId(s.lineage.id)})`
+}
+
+function explainLeader(s: State): string {
+  const responds = (peer: Peer): boolean => s.now - peer.lastContactAt <= s.options.timing.heartbeatInterval
+  const voters = 1 + [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && responds(peer)).length
+  if (voters >= majorityOf(s.log.configuration) && hasQuorumOf(s, responds))
+    return 'this node is the leader and has the voters that it needs, but is behind with its calls; check its load and the disks'
+  return `this node is the leader, but has not heard from ${needed(s)}: ${reach(s)}`
 }
 
 function explainBootstrap(s: State): string {
