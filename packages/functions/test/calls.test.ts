@@ -284,6 +284,24 @@ describe('context', () => {
   )
 
   it(
+    'a trace that does not fit loses its largest field, and fails no call',
+    staged(async ({ node }) => {
+      const { functions, endpoint } = await node()
+      const echo = functions.caller(Echo)
+      const own = { tenant: 't'.repeat(5_000) }
+      functions.serve(Echo, (isOuter, { metadata }) => (isOuter === true ? echo.call(false, { metadata: own }) : metadata))
+      const inherited = { traceparent: 'p', baggage: 'b'.repeat(4_000) }
+      expect(await echo.call(true, { metadata: inherited })).toEqual({ ...own, traceparent: 'p' })
+      const { name: channel } = tracingChannel('mosaik.functions.call').start
+      const inject = ({ metadata }) => Object.assign(metadata, { baggage: 'b'.repeat(8_192), traceparent: 'q' })
+      subscribe(channel, inject)
+      onTestFinished(() => void unsubscribe(channel, inject))
+      expect(await echo.call(false)).toEqual({ traceparent: 'q' })
+      expect(endpoint.warnings()).toMatchObject([{ count: 1, text: expect.stringContaining('"baggage" of its trace is left out') }])
+    }),
+  )
+
+  it(
     'the tracing channels surround each call and each run, and a subscriber of start may add metadata',
     staged(async ({ nodes, timed }) => {
       const [server, client] = await nodes(2)

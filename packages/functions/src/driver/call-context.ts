@@ -1,12 +1,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
-import type { Clock, PeerId } from '@mosaik/core'
-import { perProcess } from '@mosaik/core/internal'
+import type { Clock, Logger, PeerId } from '@mosaik/core'
+import { perProcess, warnOnce } from '@mosaik/core/internal'
 import type { PeerView } from '@mosaik/discovery'
 import type { CallContext, CallTrace } from '../types.ts'
+import { MAX_METADATA_BYTES } from '../wire/protocol.ts'
+import { metadataBytes } from '../wire/values.ts'
 
 /** The W3C trace fields. Only these pass from a call to further calls, because other fields may hold secrets. */
 const TRACE_FIELDS = ['traceparent', 'tracestate', 'baggage']
+
+type Metadata = Readonly<Record<string, string>> | undefined
 
 export type OpenCallTrace = CallTrace & { peer?: PeerId }
 export const callChannel: TracingChannel<CallTrace, CallTrace> = tracingChannel('mosaik.functions.call')
@@ -24,11 +28,25 @@ export function currentCall(): CallContext | undefined {
 }
 
 /** Adds the trace fields of the running call, if any, to the metadata of a further call. */
-export function withTraceFields(given: Readonly<Record<string, string>> | undefined): Readonly<Record<string, string>> | undefined {
+export function withTraceFields(given: Metadata): Metadata {
   const outer = currentCall()?.metadata
   let metadata = given
   if (outer !== undefined) for (const name of TRACE_FIELDS) if (outer[name] !== undefined) metadata = { [name]: outer[name], ...metadata }
   return metadata
+}
+
+/** Leaves out the largest fields that tracing has added to the caller's `own`, until all fit. Tracing never fails a call. */
+export function withFittingTrace(own: Metadata, traced: Metadata, logger: Logger): Metadata {
+  if (traced === own || traced === undefined || metadataBytes(Object.entries(traced).flat()) <= MAX_METADATA_BYTES) return traced
+  const added = Object.entries(traced).filter(([name, value]) => value !== own?.[name])
+  const [largest] = added.sort((a, b) => metadataBytes(b) - metadataBytes(a))[0] ?? []
+  if (largest === undefined) return traced
+  warnOnce(
+    logger,
+    `a call's metadata exceeds ${MAX_METADATA_BYTES} bytes, so the field ${JSON.stringify(largest)} of its trace is left out`,
+  )
+  const { [largest]: _, ...rest } = traced
+  return withFittingTrace(own, own?.[largest] === undefined ? rest : { ...rest, [largest]: own[largest] }, logger)
 }
 
 /** If `signal` belongs to an implementation, returns the time in ms until its deadline. Otherwise returns `Infinity`. */

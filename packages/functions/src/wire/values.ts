@@ -30,8 +30,13 @@ export function decodeMetadata(bytes: Uint8Array): Record<string, string> {
   return Object.fromEntries(withinLimit(texts).flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1] as string]] : [])))
 }
 
+/** Returns the size of names and values that counts towards `MAX_METADATA_BYTES`. */
+export function metadataBytes(texts: readonly unknown[]): number {
+  return texts.reduce<number>((sum, text) => sum + (typeof text === 'string' ? Buffer.byteLength(text) : 0), 0)
+}
+
 function withinLimit(texts: readonly string[]): readonly string[] {
-  const bytes = texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0)
+  const bytes = metadataBytes(texts)
   if (bytes <= MAX_METADATA_BYTES) return texts
   throw new MosaikError(
     'ERR_TOO_LARGE',

@@ -6,7 +6,7 @@ import { CALL_NAMES, type CallSettings, callSettings } from '../../config.ts'
 import { affinityHash } from '../../logic/choice.ts'
 import type { CallerBase, FunctionCallOptions, FunctionDescription } from '../../types.ts'
 import { encodeCallValue, encodeMetadata } from '../../wire/values.ts'
-import { callChannel, inheritedTimeout, type OpenCallTrace, withTraceFields } from '../call-context.ts'
+import { callChannel, inheritedTimeout, type OpenCallTrace, withFittingTrace, withTraceFields } from '../call-context.ts'
 import { describeFunction } from '../context.ts'
 import type { CallSink, OutgoingCall } from './call.ts'
 import type { CallDispatcher } from './dispatcher.ts'
@@ -106,9 +106,9 @@ export class CallerHandle implements CallerBase {
 
   #start(
     input: Uint8Array,
-    { signal, timeout, key, peer }: CallSettings,
+    { signal, timeout, key, peer, metadata: given }: CallSettings,
     sink: CallSink,
-    metadata: CallSettings['metadata'],
+    traced: CallSettings['metadata'],
     trace: OpenCallTrace | undefined,
   ): OutgoingCall | undefined {
     const dispatcher = this.#dispatcher
@@ -118,7 +118,8 @@ export class CallerHandle implements CallerBase {
       const own = timeout ?? settings.timeout ?? (parts.isStreaming ? Infinity : patience)
       const keyHash = key === undefined ? undefined : affinityHash(key)
       const limit = Math.min(own, inheritedTimeout(signal))
-      return dispatcher.start({ input, metadata: encodeMetadata(metadata), signal, peer, keyHash, timeout: limit, trace }, sink)
+      const metadata = encodeMetadata(withFittingTrace(given, traced, dispatcher.context.logger))
+      return dispatcher.start({ input, metadata, signal, peer, keyHash, timeout: limit, trace }, sink)
     } catch (error) {
       return this.#reject(sink, error)
     }
