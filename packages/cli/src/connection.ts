@@ -65,6 +65,7 @@ export async function openConnection(
   const network = await createNetwork(options.networkId ?? randomId(), {
     logger,
     signal,
+    env: false,
     ...{ [EXPOSURE_IS_KNOWN]: true },
     ...flags,
     ...overrides,

@@ -74,10 +74,10 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
     const variables = variablesOf(program, option).flatMap(spellingsOf)
-    // An empty variable normally counts as unset. The network secret is an exception, because an unset secret would let
+    // A blank variable normally counts as unset. The network secret is an exception, because an unset secret would let
     // any node join. Keep an empty secret as the option's value, so that validation rejects it later.
-    const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
-    const filled = Array.isArray(option.defaultValue) && option.defaultValue.length === 0 ? /[^\s,]/ : /./s // a list needs an item
+    const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name]?.trim() === '') : undefined
+    const filled = Array.isArray(option.defaultValue) && option.defaultValue.length === 0 ? /[^\s,]/ : /\S/ // a list needs an item
     const variable = variables.find((name) => filled.test(env[name] ?? '')) ?? empty
     if (variable === undefined) continue
     const text = env[variable] ?? ''
@@ -110,8 +110,8 @@ export function strayVariables(program: string, known: ReadonlySet<string>, env:
 function fromText(option: Option, text: string): unknown {
   if (option.parseArg !== undefined) return option.parseArg(text, option.defaultValue as never)
   if (option.required || option.optional) return text
-  if (!['0', '1', 'true', 'false'].includes(text)) throw new InvalidArgumentError('Give true or false.')
-  const on = text === '1' || text === 'true'
+  if (!['0', '1', 'true', 'false'].includes(text.trim())) throw new InvalidArgumentError('Give true or false.')
+  const on = ['1', 'true'].includes(text.trim())
   return option.negate ? !on : on
 }
 

@@ -7,7 +7,7 @@ import type { EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
 import { ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'
-import { memoryLimits } from './memory-limit.ts'
+import { describeLimits, memoryLimits } from './memory-limit.ts'
 import { warnIfNoPeers } from './warn-no-peers.ts'
 import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
@@ -45,15 +45,16 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
   const functions = check.options('functions', options.functions)
   const completed = withGroupVariables(options, systemEnvironment())
   const groups = groupsOptions(completed)
-  const limits = memoryLimits(completed.memoryLimit, systemMemory())
+  const memory = systemMemory()
+  const limits = memoryLimits(completed.memoryLimit, memory)
   const closer = closeOnSignal === false ? undefined : new SignalCloser(closeOnSignal)
   const data = dataDir === false ? undefined : await openDataDirectory(systemDisk, check.text('dataDir', dataDir), options.secretKey)
   let endpoint: Endpoint | undefined
   try {
     endpoint = await openEndpoint(name, data === undefined ? options : { ...options, secretKey: data.secretKey }, starting.signal)
     warnUnknownOptions(endpoint.logger, NETWORK, given)
-    for (const line of ignoredVariables(env ?? systemEnvironment(), env !== undefined, Boolean(options.secret)))
-      endpoint.logger.warn('%s', line)
+    endpoint.logger.info('%s', describeLimits(limits, memory, completed.memoryLimit !== undefined))
+    for (const line of ignoredVariables(env, systemEnvironment(), options)) endpoint.logger.warn('%s', line)
     for (const line of suspectSettings(name, options, systemEnvironment())) endpoint.logger.warn('%s', line)
     if (isExposedUnawares(options)) endpoint.logger.warn(EXPOSED)
     const layers = {

@@ -1,6 +1,6 @@
 import { generateSecretKey, MosaikError, secretKey, seedOf } from '@mosaik/core'
 import type { Disk, GroupId, SecretKey } from '@mosaik/core'
-import { retryingBusyFiles } from '@mosaik/core/internal'
+import { diskTroubleOf, retryingBusyFiles } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { fileLog } from '@mosaik/raft'
 import type { LogStore } from '@mosaik/raft'
@@ -45,10 +45,12 @@ export async function openDataDirectory(disk: Disk, path: string, given: SecretK
 
 class UnusableKey extends Error {}
 
-function adviceFor(cause: Error & { readonly code?: string }): string {
+function adviceFor(cause: Error & { readonly code?: string; readonly syscall?: string }): string {
   if (cause.code === 'ERR_ACCESS_DENIED') return "; Node's permission model forbids fsync, so run without --permission or without dataDir"
-  // Deno's error names the flag that is missing.
-  return cause instanceof UnusableKey || cause.name === 'NotCapable' ? '' : '; give each process a writable directory of its own'
+  if (diskTroubleOf(cause) === 'full') return '; free space on its disk'
+  // Deno's error names the flag that is missing. No other directory on the same disk helps against a failed sync.
+  const isClear = cause instanceof UnusableKey || cause.name === 'NotCapable' || cause.syscall === 'fsync'
+  return isClear ? '' : '; give each process a writable directory of its own'
 }
 
 async function readKey(disk: Disk, directory: string): Promise<SecretKey | undefined> {

@@ -7,6 +7,7 @@ import type { Environment, NetworkOptions } from './types.ts'
 const SECRET = 'MOSAIK_NETWORK_SECRET'
 const PREVIOUS_SECRET = 'MOSAIK_PREVIOUS_NETWORK_SECRET'
 const MAX_TYPOS = 2
+const IN_MEMORY = 'this node keeps its data only in memory'
 
 /** The variables that the option `env` reads. */
 const VARIABLES: readonly string[] = [
@@ -30,16 +31,24 @@ const VARIABLES: readonly string[] = [
  * bootstrap addresses from both are combined. Throws `ERR_INVALID_OPTION` for an invalid value.
  */
 export function withEnvironment(options: NetworkOptions, env: Environment): NetworkOptions {
-  const list = (name: string): string[] => env[name]?.split(/[\s,]+/).filter((part) => part !== '') ?? []
-  const [listen, announce] = [list('MOSAIK_LISTEN'), list('MOSAIK_ANNOUNCE')]
+  const [listen, announce] = [listIn(env, 'MOSAIK_LISTEN'), listIn(env, 'MOSAIK_ANNOUNCE')]
   const fromEnvironment = {
     listen: listen.length > 0 ? listen : undefined,
     announce: announce.length > 0 ? announce : undefined,
     dataDir: env['MOSAIK_DATA_DIR'] || undefined,
     secret: options.secret ?? secretOfTexts(env[SECRET], env[PREVIOUS_SECRET]),
   }
-  const bootstrap = [options.bootstrap ?? [], list(list('MOSAIK_PEERS').length > 0 ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP')].flat()
-  return { ...withDefaults(withGroupVariables(options, env), fromEnvironment), bootstrap }
+  const peers = listIn(env, bootstrapVariable(env))
+  for (const peer of peers) check.target(bootstrapVariable(env), peer)
+  return { ...withDefaults(withGroupVariables(options, env), fromEnvironment), bootstrap: [options.bootstrap ?? [], peers].flat() }
+}
+
+function listIn(env: Environment, name: string): string[] {
+  return env[name]?.split(/[\s,]+/).filter((part) => part !== '') ?? []
+}
+
+function bootstrapVariable(env: Environment): string {
+  return listIn(env, 'MOSAIK_PEERS').length > 0 ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP'
 }
 
 /** Completes the options from the variables that apply even without the option `env`. Throws `ERR_INVALID_OPTION`. */
@@ -78,14 +87,31 @@ function membersVariable(env: Environment, name: string): number | undefined {
 }
 
 /**
- * Returns a warning for each environment variable that was probably meant for this node but has no effect. `isRead` is
- * true if the node reads environment variables, which the option `env` of `createNetwork` enables.
+ * Returns a warning for each environment variable that was probably meant for this node but has no effect. `read` holds
+ * the variables that the option `env` selects, and is undefined without that option.
  */
-export function ignoredVariables(env: Environment, isRead: boolean, hasSecret: boolean): readonly string[] {
-  if (!isRead)
-    return env[SECRET] && !hasSecret
-      ? [`${SECRET} is set but ignored, so the network is open to nodes without the secret; pass env: true to createNetwork`]
-      : []
+export function ignoredVariables(read: Environment | undefined, system: Environment, options: NetworkOptions): readonly string[] {
+  if (read === undefined) return unreadVariables(system, options)
+  const isEmpty = read['MOSAIK_DATA_DIR'] === '' && options.dataDir === undefined
+  const empty = isEmpty ? [`MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`] : []
+  return [...empty, ...misspeltVariables(read, Boolean(options.secret))]
+}
+
+/** An explicit `env: false` silences all these warnings except that of the secret. */
+function unreadVariables(env: Environment, options: NetworkOptions): readonly string[] {
+  const unread = (name: string, option: unknown, effect: string): string[] =>
+    env[name]?.trim() && option === undefined ? [`${name} is set but ignored, so ${effect}; pass env: true to createNetwork`] : []
+  const bootstrap = options.env ?? options.bootstrap ?? options.discovery?.bootstrap
+  return [
+    unread(SECRET, options.secret || undefined, 'the network is open to nodes without the secret'),
+    unread('MOSAIK_DATA_DIR', options.env ?? options.dataDir ?? options.groups?.storage, IN_MEMORY),
+    unread(bootstrapVariable(env), bootstrap, 'this node does not dial its addresses'),
+    unread('MOSAIK_LISTEN', options.env ?? options.listen, 'this node listens on free ports of every interface'),
+    unread('MOSAIK_ANNOUNCE', options.env ?? options.announce, 'peers do not learn its addresses'),
+  ].flat()
+}
+
+function misspeltVariables(env: Environment, hasSecret: boolean): readonly string[] {
   return Object.keys(env).flatMap((name) => {
     if (!/^mosai[ck]_/i.test(name) || VARIABLES.includes(name) || !env[name]) return []
     if (name === 'MOSAIK_SECRET')

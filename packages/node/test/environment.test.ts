@@ -37,6 +37,8 @@ it('treats empty variables as unset, except for the secret', () => {
   expect(() => withEnvironment({}, others)).toThrow('MOSAIK_NETWORK_SECRET')
 })
 
+const IN_MEMORY = 'this node keeps its data only in memory'
+
 it.each([
   [
     { MOSAIK_NETWORK_SECRET: 's' },
@@ -48,10 +50,36 @@ it.each([
     true,
     'MOSAIK_SECRET is set but ignored, so the network is open to nodes without the secret; did you mean MOSAIK_NETWORK_SECRET?',
   ],
+  [{ MOSAIK_DATA_DIR: '/data' }, false, `MOSAIK_DATA_DIR is set but ignored, so ${IN_MEMORY}; pass env: true to createNetwork`],
+  [{ MOSAIK_DATA_DIR: '' }, true, `MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`],
   [{ MOSAIC_DATADIR: '/data' }, true, 'the environment variable MOSAIC_DATADIR is not read; did you mean MOSAIK_DATA_DIR?'],
   [{ MOSAIK_PORT: 'tcp://10.0.0.1:80', MOSAIK_ZERO_CONFIG: 'off', ...ENV }, true, undefined],
 ])('warns of %j', (env, isRead, warning) => {
-  expect(ignoredVariables(env, isRead, false)).toEqual(warning === undefined ? [] : [warning])
+  expect(ignoredVariables(isRead ? env : undefined, env, {})).toEqual(warning === undefined ? [] : [warning])
+})
+
+it('warns of each variable that it does not read, unless the program has decided that setting', () => {
+  const env = { MOSAIK_DATA_DIR: '/data', MOSAIK_BOOTSTRAP: 'shop:4001', MOSAIK_LISTEN: '4001', MOSAIK_ANNOUNCE: '/dns/shop/tcp/1' }
+  const named = (options) => ignoredVariables(undefined, env, options).map((line) => line.split(' ')[0])
+  expect(named({})).toEqual(Object.keys(env))
+  expect(named({ env: false })).toEqual([])
+  expect(named({ dataDir: false, bootstrap: [], listen: [], announce: [] })).toEqual([])
+})
+
+it('reads a file with CRLF line ends as any other', () => {
+  const env = { MOSAIK_PEERS: '\r', MOSAIK_BOOTSTRAP: 'shop:4001\r', MOSAIK_NETWORK_SECRET: 's' }
+  expect(withEnvironment({}, { ...env, MOSAIK_PREVIOUS_NETWORK_SECRET: 'none\r' })).toEqual({
+    bootstrap: ['shop:4001'],
+    secret: ['s', false],
+  })
+  expect(withEnvironment({}, { ...env, MOSAIK_PREVIOUS_NETWORK_SECRET: '\r' }).secret).toBe('s')
+  expect(() => withEnvironment({}, { MOSAIK_NETWORK_SECRET: '\r' })).toThrow('is empty')
+})
+
+it.each(['shop-peers', 'http://shop-peers:4001/'])('tells MOSAIK_BOOTSTRAP=%s the form that works', (text) => {
+  expect(() => withEnvironment({}, { MOSAIK_BOOTSTRAP: text })).toThrow(
+    /^MOSAIK_BOOTSTRAP is .*a host with its port, like shop-peers:4001,/,
+  )
 })
 
 it('MOSAIK_COMPATIBLE_WITH completes the option groups', () => {

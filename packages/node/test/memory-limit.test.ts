@@ -10,7 +10,7 @@ import {
   defineVec,
   defineWorkQueue,
 } from '../src/index.ts'
-import { memoryLimits } from '../src/memory-limit.ts'
+import { describeLimits, memoryLimits } from '../src/memory-limit.ts'
 import { simWorld } from '../src/testing/index.ts'
 
 const text = (kB, n = 0) => String(n).padEnd(1_000 * kB, '.')
@@ -142,4 +142,11 @@ it('the limit comes from the variable or the machine, and a bad value is named',
   for (const bad of ['200', 'much', '-5MiB', '1,5GB']) expect(() => limitOf(bad)).toThrow(`MOSAIK_MEMORY_LIMIT is "${bad}"`)
   expect(memoryLimits(undefined, { total: 2 ** 29, heap: 2 ** 28 })).toEqual({ memoryLimit: 96 * 2 ** 20, heapLimit: 2 ** 27 })
   expect(memoryLimits(undefined, { total: 2 ** 27, heap: 2 ** 26 }).memoryLimit).toBe(2 ** 24)
+})
+
+it('the log states the limit and its source', () => {
+  const memory = { total: 2 ** 29, heap: 2 ** 27, source: '/sys/fs/cgroup/memory.max' }
+  expect(describeLimits(memoryLimits(undefined, memory), memory, false)).toBe(
+    'this process may use 512 MiB according to /sys/fs/cgroup/memory.max, and its collections may take 96 MiB (the default of memoryLimit), of which 64 MiB in the heap',
+  )
 })

@@ -92,7 +92,7 @@ export function readTarget(text: string): ReadAddress {
   const peer = readPeerId(text)
   if (peer !== undefined) return { address: peer }
   const [, ip6 = '', , port, suffix = ''] = DIAL_SHORTHAND.exec(text) ?? []
-  if (port === undefined) return readAddress(text)
+  if (port === undefined) return text.startsWith('/') || HOST_PORT.test(text) ? readAddress(text) : { wanted: hostAndPortLike(text) }
   if (Number(port) > MAX_PORT) return { wanted: `an address with a port from 1 to ${MAX_PORT}` }
   if (LINK_LOCAL.test(ip6)) return { wanted: NOT_LINK_LOCAL }
   if (suffix === '') return { address: text }
@@ -161,6 +161,11 @@ function normalize(text: string): ReadAddress {
   const [host] = /^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+(?=\/p2p\/|$)/.exec(address) ?? []
   if (host !== undefined) return withoutPort(host)
   return isAddress(address) ? { address } : { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
+}
+
+function hostAndPortLike(text: string): string {
+  const [, host = 'shop-peers', port = EXAMPLE_PORT] = /^(?:\w+:\/\/)?([\w.-]+)(?::(\d+))?\/?$/.exec(text) ?? []
+  return `a host with its port, like ${host}:${port}, a multiaddr or a peer id`
 }
 
 const withoutPort = (host: string): ReadAddress => ({ wanted: `an address with a port, like ${host}/udp/${EXAMPLE_PORT}/quic-v1` })

@@ -97,19 +97,20 @@ export function isSecretMismatch(error: unknown): boolean {
  * - If `previous` is empty, it is ignored.
  *
  * Throws `ERR_INVALID_OPTION` if `current` is empty or `none`, or if only `previous` is set. In these cases the secret
- * is probably missing by mistake, and starting without it would admit everyone to the network.
+ * is probably missing by mistake, and starting without it would admit everyone to the network. White space does not
+ * hide these cases, because a file with CRLF line ends adds it.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
 export function secretOfTexts(current: string | undefined, previous: string | undefined): NetworkSecret | undefined {
-  const hasPrevious = previous !== undefined && previous !== ''
+  const hasPrevious = previous !== undefined && previous.trim() !== ''
   if (current === undefined && !hasPrevious) return undefined
   if (current === undefined) throw badText('is missing, but a previous secret is set; set both, or neither')
-  if (current === '') throw badText('is empty; give it a value, or unset it to admit everyone')
-  if (current === 'none') throw badText('is "none", which is allowed only for the previous secret; unset it to admit everyone')
-  return hasPrevious ? [current, previous !== 'none' && previous] : current
+  if (current.trim() === '') throw badText('is empty; give it a value, or unset it to admit everyone')
+  if (current.trim() === 'none') throw badText('is "none", which is allowed only for the previous secret; unset it to admit everyone')
+  return hasPrevious ? [current, previous.trim() !== 'none' && previous] : current
 }
 
 function badText(problem: string): MosaikError {
