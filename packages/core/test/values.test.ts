@@ -4,6 +4,8 @@ import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
 import { caught } from './support/caught.ts'
 
+const keyed = () => new Map([['tea', 1]]).entries()
+
 /** The encodings of streams and of collections, which must accept and reject the same values. */
 const codecs: readonly (readonly [string, (value: unknown) => unknown])[] = [
   ['cbor', (value) => cbor<unknown>().decode(cbor<unknown>().encode(value))],
@@ -85,7 +87,12 @@ describe.each(codecs)('%s', (_, there) => {
     ['half floats', new Float16Array(1), 'value is a Float16Array'],
     ['a name that would not arrive', { input: JSON.parse('{"__proto__": 1}') }, 'value.input has a property __proto__'],
     ['a promise of another realm', { total: runInNewContext('Promise.resolve(5)') }, 'value.total is a Promise'],
-    ['headers', { request: { headers: new Headers({ a: 'b' }) } }, 'value.request.headers is a Headers; convert it to a Map'],
+    ['headers', { request: { headers: new Headers({ a: 'b' }) } }, 'value.request.headers is a Headers; convert it with new Map(value)'],
+    [
+      "a library's class named Map",
+      Object.assign(Object.create({ constructor: { name: 'Map' } }), { entries: keyed, [Symbol.iterator]: keyed }),
+      'value is a Map, but not the built-in one; convert it with new Map(value)',
+    ],
     ['search parameters', [new URLSearchParams('a=b')], 'value[0] is a URLSearchParams'],
     ['a form', new Map([['form', new FormData()]]), 'value.get("form") is a FormData'],
     ['a short text that was cut', { name: '😀'.slice(1) }, 'value.name has half a surrogate pair'],

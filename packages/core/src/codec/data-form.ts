@@ -49,7 +49,9 @@ export function dataForm(value: object): object {
   if (types.isNativeError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
     return refuse(value)
   if (Symbol.iterator in value)
-    return isKeyed(value) ? refuse(value, '; convert it to a Map, a plain object or an array') : elementsOf(value as Iterable<unknown>)
+    return isKeyed(value)
+      ? refuse(value, '; convert it with new Map(value), Object.fromEntries(value) or Array.from(value)')
+      : elementsOf(value as Iterable<unknown>)
   return Object.keys(value).length > 0 ? { ...value } : refuse(value)
 }
 
@@ -75,7 +77,8 @@ function elementsOf(iterable: Iterable<unknown>): unknown[] {
 function refuse(value: object, advice: string = ''): never {
   const name = (value.constructor as { name?: unknown } | undefined)?.name
   const known = typeof name === 'string' && name !== '' ? name : tagOf(value)
-  throw new NotData(`is ${/^[AEIO]/.test(known) ? 'an' : 'a'} ${known}${advice}`)
+  const namesake = /^(?:Array|Date|Map|Object|Set)$/.test(known) ? ', but not the built-in one' : ''
+  throw new NotData(`is ${/^[AEIO]/.test(known) ? 'an' : 'a'} ${known}${namesake}${advice}`)
 }
 
 function tagOf(value: object): string {

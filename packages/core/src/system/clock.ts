@@ -1,6 +1,11 @@
 import { uptime } from 'node:os'
+import { performance } from 'node:perf_hooks'
+import timers from 'node:timers'
 import { withoutContext } from '../async/context.ts'
 import type { Clock } from '../time/clock.ts'
+
+// A test's fake timers must not take a node's timers. Those would be lost with the fake clock, and never be armed again.
+const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers
 
 /** Longest delay that `setTimeout` supports. Node fires longer timers immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1

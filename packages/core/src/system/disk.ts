@@ -122,6 +122,12 @@ async function syncDirectory(path: string): Promise<void> {
   const fd = await besidePool<number>('open', path, constants.O_RDONLY)
   try {
     await besidePool('fsync', fd)
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException
+    if (code !== 'EINVAL' && code !== 'ENOTSUP') throw cause
+    const advice = "use a local disk or a block volume, instead of a network share or a virtual machine's shared folder"
+    const message = `the file system of ${path} cannot sync a directory (${code}), so a power cut could lose its files; ${advice}`
+    throw Object.assign(new Error(message, { cause }), { code, syscall: 'fsync' })
   } finally {
     await besidePool('close', fd)
   }

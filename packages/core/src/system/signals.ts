@@ -29,12 +29,15 @@ export function isRepeatedSignal(first: StopRequest, next: StopRequest): boolean
   return next.signal === first.signal && next.at - first.at < SAME_WITHIN_MS
 }
 
-/**
- * The registered shutdown tasks, each with its `onLinger`. All nodes in a process share one signal handler, and the
- * process exits after the last task.
- */
+/** The registered shutdown tasks, each with its `onLinger`. The process exits after the last task. */
 const tasks = new Map<(willExit: boolean) => Promise<void>, ((event: string) => void) | undefined>()
 let first: StopRequest | undefined
+
+/**
+ * All nodes in a process share one signal handler, that of the copy of this package that registers first. Otherwise each
+ * copy would take the other's listener for the program's own. Every release must keep this key and its signature.
+ */
+const REGISTER = Symbol.for('mosaik.onStopSignal')
 
 /**
  * Runs the shutdown function `task` at the first SIGINT, SIGTERM or SIGBREAK, or at pm2's shutdown message. Returns a
@@ -51,6 +54,11 @@ let first: StopRequest | undefined
  * @category Internal
  */
 export function onStopSignal(task: (willExit: boolean) => Promise<void>, onLinger?: (event: string) => void): () => void {
+  if (!(REGISTER in process)) Object.defineProperty(process, REGISTER, { value: register })
+  return (Reflect.get(process, REGISTER) as typeof register)(task, onLinger)
+}
+
+function register(task: (willExit: boolean) => Promise<void>, onLinger?: (event: string) => void): () => void {
   // Register `onSignal` ahead of all other listeners. It checks whether the program has its own listeners for the
   // signal. If it ran later, it would miss those added with `once`, which remove themselves when they run.
   if (tasks.size === 0 && first === undefined) {

@@ -54,7 +54,9 @@ export async function recover(
   const { segments, end, size, salt, sequence, cut } = reader
   if (state.window.before > state.boundary.index) {
     const lost = `entries up to ${state.window.before} are missing, but the log was only pruned up to ${state.boundary.index}`
-    throw corrupt(segments[0]?.path ?? directory, 0, `${lost}: an earlier segment file has been removed`)
+    // The record of the last pruning is near the end of the log, so a lost end looks like a lost beginning.
+    const cause = 'the last segment file has been cut short, as by an incomplete copy, or an earlier one has been removed'
+    throw corrupt(segments[0]?.path ?? directory, 0, `${lost}: ${cause}`)
   }
   return { segments, end, size, salt, sequence, cut }
 }
