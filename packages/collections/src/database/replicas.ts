@@ -1,8 +1,9 @@
 import { closedError, createWatch, MosaikError, type WatchSource } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import { GroupReplica } from '../driver/group-replica.ts'
+import type { MemoryBudget } from '../driver/memory-budget.ts'
 import { type Cohort, CollectionReplica, type Execution, type ReplicaInit } from '../driver/replica.ts'
-import type { CollectionCommand } from '../machines/types.ts'
+import type { CollectionCommand, CollectionMachine } from '../machines/types.ts'
 import type { DatabaseCommand } from './machine/commands.ts'
 import type { Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
@@ -19,6 +20,10 @@ export class DatabaseReplica extends GroupReplica<DatabaseState> {
   /** An empty collection takes memory too. A replica that is behind cannot tell which collections are missing. */
   override grows(command: DatabaseCommand): boolean {
     return super.grows(command) || (this.membership.isCaughtUp && createsData(command))
+  }
+
+  override collections(): Iterable<CollectionMachine<unknown>> {
+    return this.machine.state.slots.existing.values().map(({ machine }) => machine)
   }
 
   /** The database keeps the leases of all its collections, so their commands go to it. */
@@ -55,6 +60,9 @@ export class HostedReplica extends CollectionReplica<unknown> {
     this.#wakeups = wakeups
   }
 
+  get memory(): MemoryBudget {
+    return this.database.memory
+  }
   override get isDroppable(): boolean {
     return true
   }

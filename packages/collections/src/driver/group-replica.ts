@@ -35,13 +35,13 @@ export function replicaInit<State>(endpoint: Endpoint, membership: Membership, s
 
 /** The replica of a group's whole state: a standalone collection, or a database. */
 export class GroupReplica<State> extends CollectionReplica<State> {
-  readonly #memory: MemoryBudget
+  readonly memory: MemoryBudget
   /** The arguments of the writes that were called before this replica knew whether a voter is full. */
   readonly #early = new WeakSet<object>()
 
   constructor(init: ReplicaInit<State>, memory: MemoryBudget) {
     super(init)
-    this.#memory = memory
+    this.memory = memory
     this.listen(() => this.onWakeup())
     this.until(() => false).catch((error: unknown) => this.end(error as Error))
     memory.add(this)
@@ -55,9 +55,13 @@ export class GroupReplica<State> extends CollectionReplica<State> {
     return this.machine.grows(command)
   }
 
+  collections(): Iterable<CollectionMachine<unknown>> {
+    return [this.machine]
+  }
+
   assertRoom(command: CollectionCommand): void {
     if (!this.membership.isCaughtUp) this.#early.add(command.args)
-    this.#memory.assertRoom(this, command)
+    this.memory.assertRoom(this, command)
   }
 
   submit(command: CollectionCommand, options?: CallOptions): Execution {
@@ -72,7 +76,7 @@ export class GroupReplica<State> extends CollectionReplica<State> {
 
   protected override end(error: Error): void {
     this.membership.end(error)
-    this.#memory.remove(this)
+    this.memory.remove(this)
     super.end(error)
   }
 }

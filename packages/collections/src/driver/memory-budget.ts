@@ -1,6 +1,8 @@
 import { type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
 import type { Group } from '@mosaik/raft'
+import { MapEntries } from '../machines/map/entries.ts'
 import type { CollectionCommand, CollectionMachine } from '../machines/types.ts'
+import type { MapRoom } from '../types/map.ts'
 
 /** Shares of a limit. The node warns above `warn`, and warns again only after it has been below `calm`. */
 const SHARES = { calm: 0.7, warn: 0.8 }
@@ -19,6 +21,8 @@ interface Holder {
   readonly group: Pick<Group<CollectionCommand, unknown, unknown, unknown>, 'office'>
   /** Whether a command would take more memory. */
   grows(command: CollectionCommand): boolean
+  /** The machine of each collection. */
+  collections(): Iterable<CollectionMachine<unknown>>
 }
 
 /**
@@ -35,6 +39,9 @@ export class MemoryBudget {
   #isFull = false
   /** The share that has been warned of. */
   #warned = 0
+  /** The Maps that have limits, and the bytes added or freed since they were listed. A database may have 100 000 collections. */
+  #bounded: CollectionMachine<unknown>[] = []
+  #changed = Infinity
 
   constructor(limits: MemoryLimits, logger: Logger, metrics: MetricsScope, labels: Labels, onShare: (share: number) => void = () => {}) {
     this.#onShare = onShare
@@ -51,6 +58,18 @@ export class MemoryBudget {
     return this.#limits[part] === Infinity ? undefined : { used: this.#used[part], limit: this.#limits[part] }
   }
 
+  /** Returns the memory around the Map `own`. `others` counts the Maps whose `maxBytes` is at most `maxBytes`. */
+  roomOf(own: CollectionMachine<unknown>, maxBytes: number): MapRoom {
+    const limit = Math.min(this.#limits.total, this.#limits.heap)
+    if (this.#changed > limit / 64) {
+      this.#changed = 0
+      const all = [...this.#holders.keys()].flatMap((holder) => [...holder.collections()])
+      this.#bounded = all.filter((machine) => maxBytesOf(machine) < Infinity)
+    }
+    const others = this.#bounded.reduce((sum, machine) => sum + (machine !== own && maxBytesOf(machine) <= maxBytes ? machine.bytes : 0), 0)
+    return { limit, others, usedShare: this.#shareOf(this.#nearer) }
+  }
+
   add(holder: Holder): void {
     this.#holders.set(holder, { total: 0, heap: 0 })
   }
@@ -59,6 +78,7 @@ export class MemoryBudget {
   update(holder: Holder, total: number = holder.machine.bytes, heap: number = holder.machine.heapBytes): void {
     const counted = this.#holders.get(holder)
     if (counted === undefined || (counted.total === total && counted.heap === heap)) return
+    this.#changed += Math.abs(total - counted.total)
     this.#used.total += total - counted.total
     this.#used.heap += heap - counted.heap
     counted.total = total
@@ -111,6 +131,10 @@ export class MemoryBudget {
     const which = 'isDatabase' in largest.machine ? ', and its list() gives the size of each collection' : ''
     return `${taken}; remove data (${largest.publicName} has the most${which}), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
   }
+}
+
+function maxBytesOf({ state }: CollectionMachine<unknown>): number {
+  return state instanceof MapEntries ? state.limits[1] : Infinity
 }
 
 function mib(bytes: number): string {

@@ -9,6 +9,7 @@ import type { AppliedWrite, CollectionMachine, CollectionCommand, MachineObserve
 import type { Change, Committed, Displaced, Lagged, Version } from '../types/index.ts'
 import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
 import type { JoinedGroup, Membership } from './membership.ts'
+import type { MemoryBudget } from './memory-budget.ts'
 import type { ReplicaMetrics } from './metrics.ts'
 
 /** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
@@ -260,6 +261,9 @@ export abstract class CollectionReplica<State> {
   executeUntilApplied<R>(method: string, args: readonly unknown[], signal: AbortSignal): Promise<Committed<R>> {
     return this.retry(() => this.execute<R>(method, args, { signal, timeout: NO_TIMEOUT_MS }), signal)
   }
+
+  /** The memory of this node's collections. */
+  abstract readonly memory: MemoryBudget
 
   /** See `MemoryBudget.assertRoom`. */
   abstract assertRoom(command: CollectionCommand): void

@@ -15,6 +15,7 @@ import { type MapEntries, NEVER } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
 import type { CollectionCommand } from '../machines/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../types/index.ts'
+import type { MapLimiter } from '../types/map.ts'
 import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from './collection.ts'
 import {
   callOptionsOf,
@@ -226,6 +227,10 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
       }
       return this.#transact(run, undefined, this.known(TRANSACTION, options))
     })
+  }
+
+  takeLimits(): MapLimiter {
+    return this.#limits.handOver()
   }
 
   protected override beforeWrite(): void {

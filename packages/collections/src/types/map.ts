@@ -159,6 +159,31 @@ export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends M
    * then. A write that is called later may be applied before the transaction.
    */
   transaction<R>(body: (tx: MapTransaction<K, V, KeyInput, ValueInput>) => R, options?: CallOptions): Write<R>
+  /**
+   * Lets the caller set the limits while the Map is open, in place of its definition.
+   *
+   * @internal
+   */
+  takeLimits?(): MapLimiter
+}
+
+/** @internal */
+export interface MapLimiter {
+  /** The Map's `maxEntries` and `maxBytes` on this replica. */
+  current(): readonly [entries: number, bytes: number]
+  room(maxBytes: number): MapRoom
+  /** Sets the limits, and evicts the excess. Never rejects. */
+  set(limits: readonly [entries: number, bytes: number], options: CallOptions): Promise<void>
+}
+
+/** @internal */
+export interface MapRoom {
+  /** The lower of the node's limits for memory and for the heap, in bytes. */
+  readonly limit: number
+  /** Share of its limits that the node uses. */
+  readonly usedShare: number
+  /** Bytes of the node's other Maps with a `maxBytes` up to the given one. */
+  readonly others: number
 }
 
 /**

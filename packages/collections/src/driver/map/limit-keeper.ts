@@ -1,6 +1,8 @@
 import { MosaikError } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
+import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../../machines/map/entries.ts'
+import type { MapLimiter } from '../../types/map.ts'
 import { isTransient } from '../membership.ts'
 import type { CollectionReplica } from '../replica.ts'
 
@@ -19,6 +21,17 @@ export class LimitKeeper<K, V> {
   constructor(replica: CollectionReplica<MapEntries<K, V>>, given: GivenLimits) {
     this.#replica = replica
     this.#given = given
+  }
+
+  /** For a definition without limits, whose writer sets them itself. */
+  handOver(): MapLimiter {
+    const replica = this.#replica
+    this.#hasWarned = true
+    return {
+      current: () => replica.machine.state.limits,
+      room: (maxBytes) => replica.memory.roomOf(replica.machine, maxBytes),
+      set: (limits, options) => this.#set(limits, options),
+    }
   }
 
   beforeWrite(): void {
@@ -49,20 +62,24 @@ export class LimitKeeper<K, V> {
   }
 
   async #send(): Promise<void> {
-    const replica = this.#replica
     this.#isSending = true
+    await this.#set(this.#given)
+    this.#isSending = false
+    if (!this.#isDue) return
+    this.#isDue = false
+    this.beforeWrite()
+  }
+
+  async #set(limits: GivenLimits, options?: CallOptions): Promise<void> {
+    const replica = this.#replica
     try {
-      replica.assertRoom({ method: 'limit', args: this.#given })
-      do await replica.execute('limit', this.#given)
+      replica.assertRoom({ method: 'limit', args: limits })
+      do await replica.execute('limit', limits, options)
       while (replica.machine.state.excess !== undefined)
     } catch (error) {
       // The next write tries again.
       if (!isTransient(error) && !MosaikError.is(error, 'ERR_FULL') && replica.ended === undefined)
         warnOnce(replica.logger, `the limits of the Map ${replica.publicName} do not apply yet: ${(error as Error).message}`)
     }
-    this.#isSending = false
-    if (!this.#isDue) return
-    this.#isDue = false
-    this.beforeWrite()
   }
 }
