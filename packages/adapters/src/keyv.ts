@@ -1,5 +1,5 @@
 /**
- * A store for Keyv 5 and 6, and so for cache-manager and the cache of NestJS.
+ * A store for Keyv 4 to 6, and so for cache-manager and the cache of NestJS.
  *
  * ```ts
  * import { keyvStore } from '@mosaik/adapters/keyv'
@@ -14,12 +14,12 @@ import { type CacheOptions, cacheReader, openStoreMap, type StoreMap, type Store
 
 export type { CacheOptions }
 
-/** What both versions of Keyv ask of a store. Give each Keyv a store of its own, because Keyv sets its `namespace`. */
+/** What Keyv asks of a store. Give each Keyv a store of its own, because Keyv sets its `namespace`. */
 export interface KeyvStore extends EventEmitter {
   namespace?: string | undefined
   readonly opts: object
   get<Value>(key: string): Promise<Value | undefined>
-  set(key: string, value: unknown, ttlOrExpires?: number): Promise<boolean>
+  set(key: string, value: unknown, ttl?: number): Promise<boolean>
   has(key: string): Promise<boolean>
   delete(key: string): Promise<boolean>
   clear(): Promise<void>
@@ -30,28 +30,35 @@ export function keyvStore(source: StoreSource, options?: CacheOptions): KeyvStor
   return new MosaikKeyvStore(source, options)
 }
 
+const KIND = {
+  factory: 'keyvStore',
+  name: 'keyv',
+  optionNames: ['reads'],
+  instead: { namespace: 'new Keyv({ store, namespace })', connectionTimeout: 'timeout' },
+}
+
+/** It follows the contract of Keyv 5, which Keyv 6 accepts too. A `ttl` is thus relative, and independent of `Date.now`. */
 class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   namespace: string | undefined
   /** Keyv 5 offers `iterator` only for the dialects that it knows. */
   readonly opts = { dialect: 'redis', url: '' }
   readonly #opened: Promise<StoreMap<unknown>>
   readonly #read: () => Promise<StoreMap<unknown>>
-  #isKeyv6 = false
 
   constructor(source: StoreSource, options: CacheOptions | undefined) {
     super()
-    this.#opened = openStoreMap(source, { factory: 'keyvStore', name: 'keyv', optionNames: ['reads'] }, options)
+    this.#opened = openStoreMap(source, KIND, options)
     this.#read = cacheReader(this.#opened, options)
   }
 
-  /** Only Keyv 6 reads this. It then passes absolute times, and expects a result for each key of `deleteMany`. */
-  get capabilities(): object {
-    this.#isKeyv6 = true
-    return { compatible: true, store: 'keyvStorage', expires: true }
-  }
-
   async get<Value>(key: string): Promise<Value | undefined> {
-    return (await this.#read()).get(this.#prefix + key) as Value | undefined
+    try {
+      return (await this.#read()).get(this.#prefix + key) as Value | undefined
+    } catch (error) {
+      // Keyv 5 turns the rejection into a miss, and reports only the events of its store.
+      if (this.listenerCount('error') > 0) this.emit('error', error)
+      throw error
+    }
   }
 
   async getMany(keys: readonly string[]): Promise<unknown[]> {
@@ -68,14 +75,13 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
     return keys.map((key) => store.has(this.#prefix + key))
   }
 
-  async set(key: string, value: unknown, time?: number): Promise<boolean> {
-    const store = await this.#opened
-    await store.set(this.#prefix + key, value, time ? time - (this.#isKeyv6 ? store.endpoint.clock.now() : 0) : undefined)
+  async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
+    await (await this.#opened).set(this.#prefix + key, value, ttl ? Number(ttl) : undefined)
     return true
   }
 
-  setMany(entries: readonly { key: string; value: unknown; ttl?: number; expires?: number }[]): Promise<boolean[]> {
-    return writeAll(entries, ({ key, value, ttl, expires }) => this.set(key, value, this.#isKeyv6 ? expires : ttl))
+  setMany(entries: readonly { key: string; value: unknown; ttl?: number }[]): Promise<boolean[]> {
+    return writeAll(entries, ({ key, value, ttl }) => this.set(key, value, ttl))
   }
 
   async delete(key: string): Promise<boolean> {
@@ -84,7 +90,9 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
 
   async deleteMany(keys: readonly string[]): Promise<boolean | boolean[]> {
     const results = await writeAll(keys, (key) => this.delete(key))
-    return this.#isKeyv6 ? results : results.includes(true)
+    // Keyv 6 wants a result for each key, and repeats a single one. Keyv 5 wants one, and puts its namespace before the keys.
+    const isOne = new Set(results).size < 2 || keys.every((key) => key.startsWith(`${this.namespace}:`))
+    return isOne ? results.includes(true) : results
   }
 
   async clear(): Promise<void> {

@@ -9,9 +9,9 @@
  *
  * @module
  */
-import { MosaikError } from '@mosaik/core'
+import { check, MosaikError } from '@mosaik/core'
 import flexible, { type IRateLimiterStoreOptions, type RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
-import type { StoreSource } from './shared/store-map.ts'
+import { fromText, type StoreSource } from './shared/store-map.ts'
 import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'
 
 /** The library's options, and those of the store. */
@@ -21,6 +21,20 @@ export interface RateLimiterMosaikOptions extends IRateLimiterStoreOptions, Rate
 
 /** The library declares the base class of its stores, but does not export it. */
 const StoreAbstract: typeof RateLimiterStoreAbstract = Object.getPrototypeOf(flexible.RateLimiterRedis) as typeof RateLimiterStoreAbstract
+
+interface RedisOptions {
+  readonly customIncrTtlLuaScript?: string
+  readonly rejectIfRedisNotReady?: boolean
+}
+
+const KIND = {
+  factory: 'RateLimiterMosaik',
+  optionNames: [],
+  instead: {
+    customIncrTtlLuaScript: 'its rule in your program, since Mosaik runs no Lua',
+    rejectIfRedisNotReady: 'a short timeout',
+  },
+}
 
 /** Works like `RateLimiterRedis`. The constructor throws `ERR_INVALID_OPTION`. */
 export class RateLimiterMosaik extends StoreAbstract {
@@ -34,27 +48,28 @@ export class RateLimiterMosaik extends StoreAbstract {
         'ERR_INVALID_OPTION',
         'blockDuration needs to see the hit that exceeds the limit, which batch may hide; remove one of the two',
       )
-    this.#opened = openWindows('the storeClient of RateLimiterMosaik', storeClient, {
-      name,
-      timeout,
-      maxEntries,
-      maxBytes,
-      batch,
-    } as RateLimitOptions)
+    // The library reads all other options, but these two would go unnoticed.
+    const { customIncrTtlLuaScript, rejectIfRedisNotReady } = options as RedisOptions
+    const ignored = { customIncrTtlLuaScript, rejectIfRedisNotReady: rejectIfRedisNotReady || undefined }
+    this.#opened = openWindows(KIND, storeClient, { name, timeout, maxEntries, maxBytes, batch, ...ignored } as RateLimitOptions)
   }
 
   /** Unlike a penalty, points beyond the limit are not written. */
   override consume(key: string | number, points?: number, options?: object): Promise<RateLimiterRes> {
-    return super.consume(key, points, { ...options, writtenUpTo: Math.max(this.points, this.blockOnConsumed || 0) })
+    // A block must see its threshold on every replica. Before version 3, the library spelt the last option with a small m.
+    const names = ['blockOnConsumed', 'inMemoryBlockOnConsumed', 'inmemoryBlockOnConsumed']
+    const thresholds = names.map((name) => Number(Reflect.get(this, name)) || 0)
+    return super.consume(key, points, { ...options, writtenUpTo: Math.max(this.points, ...thresholds) })
   }
 
   protected async _upsert(
     key: string | number,
-    points: number,
+    given: number,
     ms: number,
     isForced: boolean,
     options?: { writtenUpTo?: number },
   ): Promise<Hits> {
+    const points = check.number('points', fromText(given))
     const windows = await this.#opened
     if (isForced) return await windows.set(`${key}`, points, ms)
     const limit = options?.writtenUpTo
@@ -62,7 +77,8 @@ export class RateLimiterMosaik extends StoreAbstract {
   }
 
   protected async _get(key: string | number): Promise<Hits | undefined> {
-    return await (await this.#opened).get(`${key}`)
+    // Old versions of the library take only null for an unknown key.
+    return (await (await this.#opened).get(`${key}`)) ?? (null as never)
   }
 
   protected async _delete(key: string | number): Promise<boolean> {

@@ -10,15 +10,33 @@
  * @module
  */
 import { EventEmitter } from 'node:events'
-import { check, type Duration } from '@mosaik/core'
-import { lasting, openStoreMap, type StoreMap, type AdapterOptions, type StoreSource } from './shared/store-map.ts'
+import type { MapTransaction } from '@mosaik/collections'
+import { check, type Duration, MosaikError } from '@mosaik/core'
+import { warnOnce } from '@mosaik/core/internal'
+import {
+  fromText,
+  lasting,
+  logIfFails,
+  openStoreMap,
+  SESSIONS,
+  type StoreMap,
+  type AdapterOptions,
+  type StoreSource,
+} from './shared/store-map.ts'
 
 export type { AdapterOptions, StoreSource }
 
 /** The default `name` is `sessions`. */
 export interface SessionStoreOptions extends AdapterOptions {
-  /** Lifetime of a session whose cookie has no expiry. Default 1 day. */
-  ttl?: Duration
+  /**
+   * Lifetime of a session whose cookie has no expiry. Default 1 day. Give it with a unit: a number counts milliseconds,
+   * unlike in connect-redis, and gets a warning. A function returns the seconds of any session, as in connect-redis.
+   */
+  ttl?: Duration | ((session: LibraryValue) => number)
+  /** Whether sessions stay until they are destroyed. Default false. */
+  disableTTL?: boolean
+  /** Whether only a change renews a session. Default false. */
+  disableTouch?: boolean
   /** Time for which express-session renews an unchanged session only once. It may then end that much early. Default 0. */
   touchAfter?: Duration
 }
@@ -27,7 +45,7 @@ export interface SessionStoreOptions extends AdapterOptions {
 type LibraryValue = any
 type Done<T = void> = (error: unknown, value?: T) => void
 
-/** The store of both libraries. A method that gets no callback reports through its promise. */
+/** The store of both libraries. A method that gets no callback reports through its promise, and logs a failure. */
 export interface SessionStore extends EventEmitter {
   get(id: string, done?: Done<LibraryValue>): Promise<LibraryValue>
   set(id: string, session: object, done?: Done): Promise<void>
@@ -40,7 +58,7 @@ export interface SessionStore extends EventEmitter {
   /** For @fastify/session. Fails with the code `ENOENT` if the session was destroyed or regenerated. */
   compareAndSet(id: string, generation: string, session: object, done?: Done): Promise<void>
   /** These three are those of express-session's `Store`. */
-  regenerate(request: LibraryValue, done: Done): void
+  regenerate(request: LibraryValue, done?: Done): void
   load(id: string, done: Done<LibraryValue>): void
   createSession(request: LibraryValue, session: object): LibraryValue
 }
@@ -48,6 +66,22 @@ export interface SessionStore extends EventEmitter {
 /** Creates a store that sees every replica's logins and logouts at once. Throws `ERR_INVALID_OPTION`. */
 export function sessionStore(source: StoreSource, options?: SessionStoreOptions): SessionStore {
   return new MosaikSessionStore(source, options)
+}
+
+const UNHEARD = 'a call of the session store without a callback'
+
+const KIND = {
+  factory: 'sessionStore',
+  name: SESSIONS,
+  isUnbounded: true,
+  optionNames: ['ttl', 'touchAfter', 'disableTTL', 'disableTouch'],
+  instead: { prefix: 'name', serializer: 'only values that JSON keeps into a session' },
+} as const
+
+function checkTtl(ttl: SessionStoreOptions['ttl']): number | ((session: object) => number) {
+  if (typeof ttl === 'string' && typeof fromText(ttl) === 'number')
+    throw new MosaikError('ERR_INVALID_OPTION', `ttl is "${ttl}", which lacks a unit; for the seconds of connect-redis, write '${ttl}s'`)
+  return typeof ttl === 'function' ? ttl : check.duration('ttl', ttl, { min: 1, default: 86_400_000 })
 }
 
 /** The prototype of express-session's `Store`. It loads on demand, because a Fastify app does not have that package. */
@@ -67,17 +101,24 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   /** express-session adds this method. */
   declare generate?: (request: unknown) => void
   readonly #opened: Promise<StoreMap<string>>
-  readonly #ttl: number
+  readonly #ttl: ReturnType<typeof checkTtl>
+  readonly #expires: boolean
+  readonly #touches: boolean
   readonly #touchAfter: number
 
   constructor(source: StoreSource, options: SessionStoreOptions | undefined) {
     super()
-    this.#ttl = check.duration('ttl', options?.ttl, { min: 1, default: 86_400_000 })
+    this.#ttl = checkTtl(options?.ttl)
+    this.#expires = !options?.disableTTL
+    this.#touches = this.#expires && !options?.disableTouch
     this.#touchAfter = check.duration('touchAfter', options?.touchAfter, { default: 0 })
-    this.#opened = openStoreMap(
-      source,
-      { factory: 'sessionStore', name: 'sessions', isUnbounded: true, optionNames: ['ttl', 'touchAfter'] },
-      options,
+    this.#opened = openStoreMap(source, KIND, options)
+    const ms = options?.ttl
+    if (typeof ms !== 'number') return
+    const text = `the ttl ${ms} of sessionStore counts milliseconds, but connect-redis counts seconds; write '${ms}s' or '${ms}ms'`
+    this.#opened.then(
+      ({ endpoint }) => warnOnce(endpoint.logger, text),
+      () => {},
     )
   }
 
@@ -89,11 +130,12 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   }
 
   set(id: string, session: object, done?: Done): Promise<void> {
-    return this.#run(done, (store) => store.set(id, JSON.stringify(session), this.#ttlOf(store, session)))
+    return this.#run(done, (store) => store.set(id, JSON.stringify(session), this.#lifetimeOf(store, session)))
   }
 
   touch(id: string, session: object, done?: Done): Promise<void> {
     return this.#run(done, async (store) => {
+      if (!this.#touches) return
       const [ttl, left = Infinity] = [this.#ttlOf(store, session), store.ttlOf(id)]
       // A session that is shorter than `touchAfter` must still be renewed.
       if (Math.abs(ttl - left) >= Math.min(this.#touchAfter, ttl / 2)) await store.expire(id, ttl)
@@ -102,14 +144,15 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
 
   compareAndSet(id: string, generation: string, session: object, done?: Done): Promise<void> {
     return this.#run(done, async (store) => {
-      const [text, ttl] = [JSON.stringify(session), this.#ttlOf(store, session)]
-      await store.map.transaction((tx) => {
-        const stored = JSON.parse(tx.get(id) ?? 'null') as { __fastifySessionMetadata?: { generation?: string } } | null
+      const [text, ttl] = [JSON.stringify(session), this.#lifetimeOf(store, session)]
+      const save = (tx: MapTransaction<string, string>, key: string): void => {
+        const stored = JSON.parse(tx.get(key) ?? 'null') as { __fastifySessionMetadata?: { generation?: string } } | null
         if (stored === null || (stored.__fastifySessionMetadata?.generation ?? id) !== generation)
           throw Object.assign(new Error('the session was destroyed or regenerated, so it is not saved'), { code: 'ENOENT' })
-        if (ttl <= 0) tx.remove(id)
-        else tx.insert(id, text, lasting(ttl))
-      }, store.call)
+        if (ttl === 0) tx.remove(key)
+        else tx.insert(key, text, lasting(ttl))
+      }
+      await store.write(id, (key) => store.map.transaction((tx) => save(tx, key), store.call))
     })
   }
 
@@ -122,20 +165,21 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   }
 
   length(done?: Done<number>): Promise<number> {
-    return this.#run(done, async (store) => (await store.current()).map.size)
+    return this.#run(done, async (store) => (await store.current()).keys().reduce((count) => count + 1, 0))
   }
 
   ids(done?: Done<string[]>): Promise<string[]> {
-    return this.#run(done, async (store) => [...(await store.current()).map.keys()])
+    return this.#run(done, async (store) => [...(await store.current()).keys()])
   }
 
   all(done?: Done<object[]>): Promise<object[]> {
     return this.#run(done, async (store) =>
-      Array.from((await store.current()).map, ([id, text]) => ({ ...(JSON.parse(text) as object), id })),
+      Array.from((await store.current()).keys(), (id) => ({ ...(JSON.parse(store.map.get(id) as string) as object), id })),
     )
   }
 
-  regenerate(request: unknown, done: Done): void {
+  regenerate(request: unknown, given?: Done): void {
+    const done: Done = given ?? ((error) => void (error && logIfFails(UNHEARD, Promise.reject(error as Error))))
     loadExpressStore().then((base) => base.regenerate.call(this, request, done), done)
   }
 
@@ -148,14 +192,24 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
     return (expressStore as SessionStore).createSession.call(this, request, session)
   }
 
-  #ttlOf({ endpoint }: StoreMap<string>, { cookie }: { cookie?: { expires?: string | number } }): number {
+  /** Returns the ms that a session has left. It has none if its end is not a time. */
+  #ttlOf({ endpoint }: StoreMap<string>, session: { cookie?: { expires?: string | number } }): number {
+    const [ttl, expires] = [this.#ttl, session.cookie?.expires]
     // oxlint-disable-next-line no-restricted-globals -- it only parses
-    return cookie?.expires ? new Date(cookie.expires).getTime() - endpoint.clock.now() : this.#ttl
+    const ms = typeof ttl === 'function' ? 1_000 * ttl(session) : expires ? new Date(expires).getTime() - endpoint.clock.now() : ttl
+    return ms > 0 ? ms : 0
+  }
+
+  #lifetimeOf(store: StoreMap<string>, session: object): number | undefined {
+    const ms = this.#ttlOf(store, session)
+    return this.#expires || ms === 0 ? ms : undefined
   }
 
   #run<T>(done: Done<T> | undefined, work: (store: StoreMap<string>) => Promise<T>): Promise<T> {
     const result = this.#opened.then(work)
-    if (done !== undefined) result.then((value) => done(null, value), done)
+    // express-session drops the promise of `destroy`.
+    if (!done) return logIfFails(UNHEARD, result)
+    result.then((value) => done(null, value), done)
     return result
   }
 }

@@ -12,7 +12,8 @@
 import { check } from '@mosaik/core'
 import { callUser } from '@mosaik/core/internal'
 import type { Driver, WatchCallback } from 'unstorage'
-import { type CacheOptions, cacheReader, openStoreMap, type StoreMap, type StoreSource, writeAll } from './shared/store-map.ts'
+import { KEEP_MARK } from './shared/store-limits.ts'
+import { type CacheOptions, cacheReader, fromText, openStoreMap, type StoreMap, type StoreSource, writeAll } from './shared/store-map.ts'
 
 /** The default `name` is `unstorage`. */
 export interface UnstorageOptions extends CacheOptions {
@@ -20,14 +21,19 @@ export interface UnstorageOptions extends CacheOptions {
   ttl?: number
 }
 
+const KIND = { factory: 'unstorageDriver', name: 'unstorage', optionNames: ['reads', 'ttl'], instead: { base: 'name' } }
+
 /** Creates a driver for a bounded cache that every replica holds. Throws `ERR_INVALID_OPTION`. */
 export function unstorageDriver(source: StoreSource, options?: UnstorageOptions): Driver {
-  const defaultTtl = check.number<number>('ttl', options?.ttl, { min: 0, default: 0 })
-  const opened = openStoreMap<unknown>(source, { factory: 'unstorageDriver', name: 'unstorage', optionNames: ['reads', 'ttl'] }, options)
+  const defaultTtl = check.number<number>('ttl', fromText(options?.ttl ?? undefined), { min: 0, default: 0 })
+  const opened = openStoreMap<unknown>(source, KIND, options)
   const read = cacheReader(opened, options)
   const watches = new Set<AbortController>()
-  const set = async (key: string, value: unknown, given?: { ttl?: number }): Promise<void> =>
-    await (await opened).set(key, value, 1_000 * (given?.ttl ?? defaultTtl) || undefined)
+  const set = async (key: string, value: unknown, given?: { ttl?: number }): Promise<void> => {
+    const seconds = fromText(given?.ttl ?? defaultTtl) || undefined
+    if (seconds !== Infinity) check.number('ttl', seconds, { default: undefined })
+    await (await opened).set(key, value, seconds && 1_000 * seconds)
+  }
   return {
     name: 'mosaik',
     options,
@@ -68,6 +74,7 @@ function itemOf(value: unknown): string | null {
 async function follow({ map }: StoreMap<unknown>, report: WatchCallback, signal: AbortSignal): Promise<void> {
   const known = new Set(map.keys())
   const changed = (key: string, exists: boolean): void => {
+    if (key === KEEP_MARK) return
     if (exists) known.add(key)
     else known.delete(key)
     callUser('a watcher of unstorage', () => report(exists ? 'update' : 'remove', key))

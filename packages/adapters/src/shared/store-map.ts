@@ -1,18 +1,23 @@
 import { type Collections, defineMap, type MapOptions, type MapWriter } from '@mosaik/collections'
 import { check, type Duration, type Endpoint, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import { callUser } from '@mosaik/core/internal'
+import { KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
 
 /** A database, `network.collections`, or a promise of either. */
 export type StoreSource = Collections | PromiseLike<Collections>
 
 /** The options that all stores have. */
 export interface AdapterOptions {
-  /** Name of the store's Map. Stores with the same name share their data, and need the same limits. */
+  /** Name of the store's Map. Stores with the same name share their data and their limits. */
   name?: string
   /** How long a call waits for a majority of the replicas. Default 1.5 s, and 5 s until they have first met. */
   timeout?: Duration
   /** Number of entries beyond which the oldest writes are evicted. Default: no limit. */
   maxEntries?: number
-  /** Memory beyond which the oldest writes are evicted. Default 32 MiB; for sessions, no limit. */
+  /**
+   * Memory beyond which the oldest writes are evicted. With `Infinity`, no store evicts from this Map. The default is at most
+   * 32 MiB, and keeps all such stores within half of the node's `memoryLimit`. Sessions have no limit by default.
+   */
   maxBytes?: number
 }
 
@@ -23,14 +28,16 @@ export interface CacheOptions extends AdapterOptions {
 }
 
 /** What distinguishes the Maps of the adapters. `optionNames` are those besides `AdapterOptions`. */
-interface StoreKind {
+export interface StoreKind {
   readonly factory: string
   readonly name: string
   readonly isUnbounded?: true
   readonly optionNames: readonly string[]
+  /** What to write in place of an option of the Redis package. */
+  readonly instead: Readonly<Record<string, string>>
 }
 
-const MAX_BYTES = 32 * 2 ** 20
+export const SESSIONS = 'sessions'
 /** A new group waits 3 s for further members. */
 const FIRST_TIMEOUT_MS = 5_000
 /** The longest `ttl` of a Map. */
@@ -38,8 +45,13 @@ const MAX_TTL_MS = 36_500 * 86_400_000
 
 /** Checks the options now, and opens the Map as soon as its source exists. */
 export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: AdapterOptions | undefined): Promise<StoreMap<V>> {
-  const { name = kind.name, timeout, maxEntries, maxBytes = kind.isUnbounded ? undefined : MAX_BYTES } = check.options('options', options)
-  const definition = defineMap<string, V>(name, undefined, { maxEntries, maxBytes } as MapOptions)
+  const { name = kind.name, timeout, maxEntries, maxBytes } = check.options('options', options)
+  defineMap(name, undefined, { maxEntries, maxBytes } as MapOptions) // checks the limits
+  const bytes = maxBytes ?? (kind.isUnbounded ? undefined : 'default')
+  const isBounded = (maxEntries ?? Infinity) < Infinity || (bytes ?? Infinity) !== Infinity
+  // The Map of the sessions needs no mark, since other stores know its name. A release can thus give sessions a limit.
+  const keeps = !isBounded && (name !== SESSIONS || (maxBytes ?? maxEntries) !== undefined)
+  const definition = defineMap<string, V>(name, undefined, keeps ? { maxEntries: Infinity, maxBytes: Infinity } : {})
   const ms = check.duration('timeout', timeout, { min: 1, default: undefined })
   const open = (collections: Collections | undefined): StoreMap<V> => {
     if (collections?.endpoint === undefined || typeof collections.writer !== 'function')
@@ -48,8 +60,14 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
         `${kind.factory} needs network.database(name), network.collections, or a promise of either`,
       )
     const names = ['name', 'timeout', 'maxEntries', 'maxBytes', ...kind.optionNames].map((each) => [each, true])
-    warnUnknownOptions(collections.endpoint.logger, optionNames(kind.factory, Object.fromEntries(names)), options)
-    return new StoreMap(collections.writer(definition), collections.endpoint, ms)
+    const { endpoint } = collections
+    const { logger } = endpoint
+    warnUnknownOptions(logger, optionNames(kind.factory, Object.fromEntries(names), kind.instead), options)
+    const map = collections.writer(definition)
+    const call = (): { timeout: number } => ({ timeout: ms ?? (map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) })
+    const isReserved = name === SESSIONS && kind.name !== SESSIONS
+    const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, isReserved, logger, call } as const
+    return new StoreMap(map, endpoint, call, isBounded ? new StoreLimits(map, bounded) : keeps ? keepEntries(map) : undefined)
   }
   // Without a promise, the Map opens before the caller can await `network.ready()`.
   const opened = isThenable(source) ? Promise.resolve(source).then(open) : Promise.resolve(open(source))
@@ -67,6 +85,22 @@ export function cacheReader<V>(opened: Promise<StoreMap<V>>, options: CacheOptio
   return reads === 'local' ? () => opened : async () => await (await opened).current()
 }
 
+/** Logs the failure of a call whose promise a library or a program may drop, which would end the process. Returns `call`. */
+export function logIfFails<T>(what: string, call: Promise<T>): Promise<T> {
+  callUser(what, () => call)
+  return call
+}
+
+/** Reads a number that is given as text, as Redis does. Returns any other value as it is. */
+export function fromText<T>(value: T): T | number {
+  return typeof value === 'string' && value.trim() !== '' && !Number.isNaN(Number(value)) ? Number(value) : value
+}
+
+/** Returns a key as the Map has it. Redis takes numbers too, and replaces half of a surrogate pair. */
+export function storedKey(key: string | number): string {
+  return String(key).toWellFormed()
+}
+
 /** Returns the option for a write that lasts `ms`, which must be positive. */
 export function lasting(ms: number | undefined): { ttl?: number } {
   return ms === undefined ? {} : { ttl: Math.min(Math.ceil(ms), MAX_TTL_MS) }
@@ -79,17 +113,25 @@ export function lasting(ms: number | undefined): { ttl?: number } {
 export class StoreMap<V> {
   readonly map: MapWriter<string, V>
   readonly endpoint: Endpoint
-  readonly #timeout: number | undefined
+  readonly #call: () => { timeout: number }
+  readonly #size: SizePolicy | undefined
 
-  constructor(map: MapWriter<string, V>, endpoint: Endpoint, timeout: number | undefined) {
+  constructor(map: MapWriter<string, V>, endpoint: Endpoint, call: () => { timeout: number }, size: SizePolicy | undefined) {
     this.map = map
     this.endpoint = endpoint
-    this.#timeout = timeout
+    this.#call = call
+    this.#size = size
   }
 
   /** The options of a call. */
   get call(): { timeout: number } {
-    return { timeout: this.#timeout ?? (this.map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) }
+    return this.#call()
+  }
+
+  /** Every write that may add an entry goes through this method. `send` gets the key as the Map has it. */
+  write<R>(key: string, send: (key: string) => Promise<R>): Promise<R> {
+    const stored = storedKey(key)
+    return this.#size === undefined ? send(stored) : this.#size.write(stored, () => send(stored))
   }
 
   async current(): Promise<this> {
@@ -98,38 +140,35 @@ export class StoreMap<V> {
   }
 
   ttlOf(key: string): number | undefined {
-    return this.map.ttlOf(key.toWellFormed())
+    return this.map.ttlOf(storedKey(key))
   }
 
   get(key: string): V | undefined {
-    return this.ttlOf(key) === 0 ? undefined : this.map.get(key.toWellFormed())
+    return this.ttlOf(key) === 0 ? undefined : this.map.get(storedKey(key))
   }
 
   has(key: string): boolean {
-    return this.ttlOf(key) !== 0 && this.map.has(key.toWellFormed())
+    return this.ttlOf(key) !== 0 && this.map.has(storedKey(key))
   }
 
   /** Decodes no value. */
   keys(prefix: string = ''): IteratorObject<string> {
-    return this.map.keys().filter((key) => key.startsWith(prefix) && this.ttlOf(key) !== 0)
+    return this.map.keys().filter((key) => key.startsWith(prefix) && key !== KEEP_MARK && this.ttlOf(key) !== 0)
   }
 
   /** A `ttl` of 0 or less removes the entry. */
   async set(key: string, value: V, ttl: number | undefined): Promise<void> {
+    const stored = typeof value === 'string' ? (value.toWellFormed() as V) : value
     if (ttl !== undefined && ttl <= 0) await this.remove(key)
-    else
-      await this.map.insert(key.toWellFormed(), typeof value === 'string' ? (value.toWellFormed() as V) : value, {
-        ...lasting(ttl),
-        ...this.call,
-      })
+    else await this.write(key, (at) => this.map.insert(at, stored, { ...lasting(ttl), ...this.call }))
   }
 
   async expire(key: string, ttl: number): Promise<void> {
-    await (ttl <= 0 ? this.remove(key) : this.map.expire(key.toWellFormed(), lasting(ttl).ttl as number, this.call))
+    await (ttl <= 0 ? this.remove(key) : this.map.expire(storedKey(key), lasting(ttl).ttl as number, this.call))
   }
 
   async remove(key: string): Promise<boolean> {
-    return (await this.map.removeMany([key.toWellFormed()], this.call)).result > 0
+    return (await this.map.removeMany([storedKey(key)], this.call)).result > 0
   }
 
   async clear(prefix: string = ''): Promise<void> {

@@ -1,6 +1,6 @@
 import { check, type Duration, MosaikError } from '@mosaik/core'
 import { warnOnce, withoutContext } from '@mosaik/core/internal'
-import { lasting, openStoreMap, type StoreMap, type AdapterOptions, type StoreSource } from './store-map.ts'
+import { lasting, openStoreMap, type StoreMap, type AdapterOptions, type StoreKind, type StoreSource, storedKey } from './store-map.ts'
 
 /** The default `name` is `rate-limits`. */
 export interface RateLimitOptions extends AdapterOptions {
@@ -35,9 +35,13 @@ const MAX_LOCAL = 65_536
 /** Number of keys at which a batch is sent early. */
 const MAX_BATCH = 1_024
 
-export function openWindows(factory: string, source: StoreSource, options: RateLimitOptions | undefined): Promise<FixedWindows> {
+export function openWindows(
+  kind: Omit<StoreKind, 'name'>,
+  source: StoreSource,
+  options: RateLimitOptions | undefined,
+): Promise<FixedWindows> {
   const batch = check.duration('batch', options?.batch, { max: '1m', default: 0 })
-  const opened = openStoreMap<number>(source, { factory, name: 'rate-limits', optionNames: ['batch'] }, options).then(
+  const opened = openStoreMap<number>(source, { ...kind, name: 'rate-limits', optionNames: ['batch', ...kind.optionNames] }, options).then(
     (store) => new FixedWindows(store, batch),
   )
   opened.catch(() => {}) // every call reports it
@@ -77,7 +81,9 @@ export class FixedWindows {
     const local = by < 0 ? this.#localOf(key) : undefined
     const unwritten = Math.min(local?.refused ?? 0, Math.abs(by))
     if (local !== undefined) local.refused -= unwritten
-    const { result } = await store.map.increment(key.toWellFormed(), by + unwritten, { ...lasting(ms > 0 ? ms : undefined), ...store.call })
+    if (typeof store.get(key) === 'string') await this.#convert(key)
+    const lifetime = lasting(ms > 0 ? ms : undefined)
+    const { result } = await store.write(key, (at) => store.map.increment(at, by + unwritten, { ...lifetime, ...store.call }))
     return { count: result, ttl: store.has(key) ? store.ttlOf(key) : 0 }
   }
 
@@ -109,6 +115,13 @@ export class FixedWindows {
   clear(prefix: string): Promise<void> {
     this.#local.clear()
     return this.store.clear(prefix)
+  }
+
+  /** Release 0.6 has stored a count as text if the program gave it so. */
+  async #convert(key: string): Promise<void> {
+    const { store } = this
+    const text = store.get(key)
+    await store.map.compareExchange(storedKey(key), text, Number(text), { ...lasting(store.ttlOf(key)), ...store.call })
   }
 
   get #now(): number {
