@@ -183,7 +183,7 @@ export default defineConfig({
   plugins: ['typescript', 'unicorn', 'oxc', 'import', 'vitest'],
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   categories: { correctness: 'error' },
-  ignorePatterns: ['**/dist/**', 'examples/{next,nest}/**'], // only the campaign installs these frameworks
+  ignorePatterns: ['**/dist/**', 'examples/{next,nest,nitro}/**'], // only the campaign installs these frameworks
   rules: rules as never,
   overrides: overrides as never,
 })

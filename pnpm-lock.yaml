@@ -339,19 +339,19 @@ importers:
   .:
     dependencies:
       express-session:
-        specifier: '*'
+        specifier: ^1.0.1
         version: 1.19.0(supports-color@10.2.2)
       graphql-subscriptions:
-        specifier: '*'
+        specifier: '>=1.1.0 <4'
         version: 3.1.0(graphql@16.11.0)
       rate-limiter-flexible:
-        specifier: '*'
+        specifier: '>=1.1.3 <12'
         version: 11.7.1
       socket.io-adapter:
-        specifier: '*'
+        specifier: ^2.5.4
         version: 2.5.9(supports-color@10.2.2)
       unstorage:
-        specifier: '*'
+        specifier: '>=0.1.0 <2 || ^2.0.0-alpha.2'
         version: 1.17.6(ioredis@5.11.1(supports-color@10.2.2))
     optionalDependencies:
       '@chainsafe/libp2p-quic-darwin-arm64':

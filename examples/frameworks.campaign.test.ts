@@ -1,5 +1,5 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { freePorts } from '../bench/src/ports.ts'
 import { createProjects } from '../tools/projects.ts'
@@ -20,10 +20,7 @@ const get = async (server, path) => await (await fetch((await server.url) + path
 
 async function install(project, examples, files, packages) {
   for (const example of examples) cpSync(join(root, example), join(project.path, ...example.split('/').slice(2)))
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(project.path, name)), { recursive: true })
-    writeFileSync(join(project.path, name), text)
-  }
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(project.path, name), text)
   await project.run('npm', 'install', '--no-audit', archive, '@types/node@24', ...packages)
 }
 
@@ -41,10 +38,9 @@ async function expectReload(project, args, file) {
 }
 
 /** Starts three replicas, of which only the first gets a request at first. */
-async function startThree(stack, path, args, variables = {}) {
+async function startThree(stack, path, args) {
   const [first, ...ports] = await freePorts(4)
   const env = (n) => ({
-    ...variables,
     PORT: `${ports[n]}`,
     MOSAIK_REPLICAS: '3',
     MOSAIK_BOOTSTRAP: `127.0.0.1:${first}`,
@@ -68,27 +64,11 @@ describe('Next.js 16', () => {
       await using visits = (await mosaik()).db.writer(defineMap<string, number>('visits'))
       return <p>{(await visits.increment('home')).result}</p>
     }`
-  const slow = `
-    import { setTimeout } from 'node:timers/promises'
-    import { connection } from 'next/server'
-    import { mosaik } from '../../mosaik'
-    export default async function Page() {
-      await connection()
-      const { network, visits } = await mosaik()
-      process.once('exit', () => console.log('peers at exit:', network.discovery.endpoint.connections.value.size))
-      console.log('request begun')
-      while (network.isReady) await setTimeout(10)
-      return <p>{(await visits.increment('slow')).result}</p>
-    }`
   beforeAll(() =>
     install(
       project,
       ['examples/next/mosaik.ts', 'examples/next/instrumentation.ts', 'examples/next/next.config.ts', 'examples/next/app/visits/route.ts'],
-      {
-        'app/page.tsx': page,
-        'app/slow/page.tsx': slow,
-        'app/layout.tsx': 'export default ({ children }: any) => <html><body>{children}</body></html>',
-      },
+      { 'app/page.tsx': page, 'app/layout.tsx': 'export default ({ children }: any) => <html><body>{children}</body></html>' },
       ['next@16', 'react@19', 'react-dom@19', '@types/react@19', 'typescript@5'],
     ),
   )
@@ -102,19 +82,6 @@ describe('Next.js 16', () => {
     const servers = await startThree(stack, image, ['server.js'])
     expect(await get(servers[0], '/')).toContain('<p>4</p>')
     expect(servers[0].output.join('\n')).not.toMatch(/QUIC/)
-  })
-
-  it.each([
-    ['next start', () => project.path, [NEXT, 'start', '--hostname', '127.0.0.1']],
-    ['a standalone server', () => join(projects.path, 'image'), ['server.js']],
-  ])('finishes a request and closes the node when %s is stopped', async (_, path, args) => {
-    await using stack = new AsyncDisposableStack()
-    const [server] = await startThree(stack, path(), args, { NEXT_MANUAL_SIG_HANDLE: 'true' })
-    const response = get(server, '/slow')
-    await expect.poll(() => server.output).toContain('request begun')
-    expect(await server.stop('SIGTERM'), server.output.join('\n')).toBe(0)
-    expect(await response).toContain('<p>1</p>')
-    expect(server.output).toContain('peers at exit: 0')
   })
 
   it('keeps its node through a hot reload', () => expectReload(project, [NEXT, 'dev', '--hostname', '127.0.0.1'], 'app/visits/route.ts'))
@@ -151,4 +118,33 @@ describe.each([
   })
 
   it('keeps its data through a restart by --watch', () => expectReload(project, [NEST, 'start', '--watch'], 'src/main.ts'))
+})
+
+describe('Nitro 2', () => {
+  const project = projects.create('nitro')
+  const files = {
+    'nitro.config.ts': `export default { compatibilityDate: '2025-01-01', prerender: { routes: ['/about'] }, handlers: [{ route: '/**', handler: './page.ts' }] }`,
+    'page.ts': 'export default defineCachedEventHandler(() => `${process.pid}`, { maxAge: 600 })',
+  }
+  beforeAll(() => install(project, ['examples/nitro/plugins/mosaik.ts'], files, ['nitropack@2']))
+
+  it('prerenders without a node, and shares its cache', async () => {
+    await project.run('env', 'MOSAIK_DATA_DIR=built', 'npx', 'nitro', 'build')
+    expect(['built', '.output/public/about'].map((path) => existsSync(join(project.path, path)))).toEqual([false, true])
+    await using stack = new AsyncDisposableStack()
+    const [first, ...ports] = await freePorts(3)
+    const env = { HOST: '127.0.0.1', MOSAIK_REPLICAS: '2', MOSAIK_BOOTSTRAP: `127.0.0.1:${first}` }
+    const servers = ports.map((port, n) => {
+      const own = { ...env, PORT: `${port}`, MOSAIK_LISTEN: `127.0.0.1:${n === 0 ? first : 0}` }
+      return stack.use(startWebProcess(project.path, ['.output/server/index.mjs'], own))
+    })
+    // Each attempt takes a new page, since both servers cache their own as long as they have not met.
+    let page = 0
+    const isShared = async (path) => {
+      const text = await get(servers[0], path)
+      await get(servers[0], path)
+      return /^\d+$/.test(text) && text === (await get(servers[1], path))
+    }
+    await expect.poll(() => isShared(`/${page++}`)).toBe(true)
+  })
 })

@@ -1,11 +1,11 @@
 import { CacheInterceptor, CacheModule } from '@nestjs/cache-manager'
-import { Controller, Get, Inject, Module, UseInterceptors } from '@nestjs/common'
+import { Controller, Get, Inject, Logger, Module, UseInterceptors } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
 import { Keyv } from 'keyv'
 import { createNetwork, defineMap, type MapWriter } from 'mosaik'
 import { keyvStore } from 'mosaik/adapters/keyv'
 
-const network = createNetwork('shop', { env: true })
+const network = createNetwork('shop', { env: true, logger: new Logger('Mosaik') })
 const db = network.then((node) => node.database('shop'))
 
 @Controller()

@@ -1,0 +1,13 @@
+import { createNetwork } from 'mosaik'
+import { unstorageDriver } from 'mosaik/adapters/unstorage'
+
+export default defineNitroPlugin((nitro) => {
+  // A build that prerenders runs the plugins too, and must not start a node.
+  if (import.meta.prerender) return
+  const network = createNetwork('shop', { env: true })
+  const storage = useStorage()
+  // In development, Nitro has mounted a directory here. With `false`, it is unmounted at once.
+  void storage.unmount('cache', false)
+  storage.mount('cache', unstorageDriver(network.then((node) => node.database('shop'))))
+  nitro.hooks.hook('close', async () => await (await network).close())
+})
