@@ -198,7 +198,7 @@ describe.each([
     for (const prepare of [
       () => pass(1),
       () => pass(12),
-      () => pass(12, () => namespaces.forEach((each) => each.serverSideEmit('tick'))),
+      () => pass(12, () => namespaces[adapters.indexOf(createPrevious)]?.serverSideEmit('tick')),
     ]) {
       await prepare()
       for (const [index, namespace] of namespaces.entries()) {
@@ -212,6 +212,17 @@ describe.each([
         for (const { heard } of clients.slice(0, 3)) expect(heard.at(-1)).toEqual(['file', Buffer.of(index), '1970-01-01T00:00:00.000Z'])
       }
     }
+  })
+
+  it('are found by a new replica as soon as it is connected', async () => {
+    const { world, join, addNode } = await start({}, adapters)
+    const clients = await Promise.all([0, 1, 2].map((index) => join(index)))
+    const node = await addNode()
+    const server = new Server({ adapter: createAdapter(node) })
+    const connected = node.streams.pubSub(Bus).peers.until(({ size }) => size === 3)
+    const ask = () => Promise.all([server.fetchSockets(), server.timeout(60_000).emitWithAck('who'), server.of('/rare').fetchSockets()])
+    const [sockets, answers, none] = await world.run(connected.then(ask))
+    expect([idsOf(sockets), answers.toSorted(), none]).toEqual([idsOfClients(clients), [0, 1, 2], []])
   })
 
   it('do not wait for an emptied namespace that emits and asks after its close', async () => {

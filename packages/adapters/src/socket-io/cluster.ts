@@ -4,6 +4,9 @@ import type { Bus } from '../shared/bus.ts'
 import { decodePayload, encodePayload, type Payload } from '../shared/payload.ts'
 import { type MessageData, type Frame, type MessageHead, type AdapterMessage, Type } from './messages.ts'
 
+/** How long requests await a newly connected node without the mark, ms. It may run release 0.6, and send heartbeats. */
+const MEETING_MS = 500
+
 /** The adapter of one namespace on this node. */
 export interface LocalAdapter {
   readonly uid: string
@@ -26,6 +29,7 @@ export interface ClusterRequest {
 }
 
 interface Pending {
+  readonly subject: string
   readonly request: ClusterRequest
   /** The node of each awaited responder. The key is an adapter's uid, or a node's id until it has named its adapters. */
   readonly awaited: Map<string, PeerId>
@@ -64,6 +68,8 @@ export class Cluster {
   /** The node of each adapter of release 0.6, by namespace and uid. */
   readonly #previous = new Map<string, Map<string, PeerId>>()
   readonly #pending = new Map<string, Pending>()
+  /** The nodes that are within `MEETING_MS`, each with the function that cancels its timer. */
+  readonly #meetings = new Map<PeerId, () => void>()
   #withdrawMark: (() => void) | undefined
   #lastNumber = 0
   #isClosed = false
@@ -117,8 +123,9 @@ export class Cluster {
   respondersFor(asker: LocalAdapter): Map<string, PeerId> {
     const responders = new Map([...(this.#previous.get(asker.subject) ?? [])].filter(([, peer]) => this.#isConnected(peer)))
     if (this.#isClosed) return responders
-    const catalog = this.#directory.catalog.value
-    for (const peer of this.#bus.pubSub.peers.value) if (catalog.get(peer)?.consumed?.has(this.#mark) === true) responders.set(peer, peer)
+    const known = new Set(responders.values())
+    for (const peer of this.#bus.pubSub.peers.value)
+      if (this.#hasMark(peer) || (this.#meetings.has(peer) && !known.has(peer))) responders.set(peer, peer)
     for (const { uid } of this.#others(asker.subject, asker.uid)) responders.set(uid, this.#bus.endpoint.id)
     return responders
   }
@@ -128,7 +135,7 @@ export class Cluster {
     const [requestId, awaited, done] = [this.nextId(), this.respondersFor(asker), Promise.withResolvers<void>()]
     request.send(requestId)
     if (awaited.size === 0) return
-    this.#pending.set(requestId, { request, awaited, done })
+    this.#pending.set(requestId, { subject: asker.subject, request, awaited, done })
     const cancel = this.#bus.endpoint.clock.after(request.timeout, () => {
       const nodes = [...new Set(awaited.values())].join(', ')
       done.reject(new MosaikError('ERR_TIMEOUT', `timeout reached: ${request.method} waited ${request.timeout} ms for ${nodes}`))
@@ -162,10 +169,11 @@ export class Cluster {
     try {
       if (message.type === Type.Failure)
         throw new MosaikError('ERR_INVALID_DATUM', `${peer} cannot send its response to ${request.method}: ${message.data.reason}`)
-      if (message.type === Type.Responders) {
-        awaited.delete(peer)
-        if (this.#isConnected(peer)) for (const responder of message.data.uids ?? []) awaited.set(responder, peer)
-      } else if (request.onResponse(message, uid)) awaited.delete(uid)
+      // Release 0.6 does not name its responders first.
+      const responders = message.data.uids ?? (awaited.has(peer) ? [uid] : [])
+      awaited.delete(peer)
+      if (this.#isConnected(peer)) for (const responder of responders) awaited.set(responder, peer)
+      if (message.type !== Type.Responders && request.onResponse(message, uid)) awaited.delete(uid)
       if (awaited.size === 0) done.resolve()
     } catch (error) {
       done.reject(error)
@@ -197,8 +205,29 @@ export class Cluster {
         if (adapters.size === 0) this.#previous.delete(subject)
       }
       this.#stopAwaiting((_, peer) => !this.#isConnected(peer))
+      for (const peer of peers.value.difference(before)) if (!this.#hasMark(peer)) this.#meet(peer)
     }
+    for (const cancel of this.#meetings.values()) cancel()
     this.#withdrawMark?.()
+  }
+
+  /** At the end of a meeting, requests await only the adapters whose heartbeats the node has sent. */
+  #meet(peer: PeerId): void {
+    const end = (): void => {
+      this.#meetings.delete(peer)
+      if (this.#hasMark(peer)) return
+      for (const { subject, awaited, done } of this.#pending.values()) {
+        if (!awaited.delete(peer)) continue
+        for (const [uid, node] of this.#previous.get(subject) ?? []) if (node === peer) awaited.set(uid, peer)
+        if (awaited.size === 0) done.resolve()
+      }
+    }
+    this.#meetings.get(peer)?.()
+    this.#meetings.set(peer, this.#bus.endpoint.clock.after(MEETING_MS, end))
+  }
+
+  #hasMark(peer: PeerId): boolean {
+    return this.#directory.catalog.value.get(peer)?.consumed?.has(this.#mark) === true
   }
 
   #stopAwaiting(isGone: (key: string, peer: PeerId) => boolean): void {
