@@ -1,5 +1,5 @@
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { freePorts } from '../bench/src/ports.ts'
 import { createProjects } from '../tools/projects.ts'
@@ -20,7 +20,10 @@ const get = async (server, path) => await (await fetch((await server.url) + path
 
 async function install(project, examples, files, packages) {
   for (const example of examples) cpSync(join(root, example), join(project.path, ...example.split('/').slice(2)))
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(project.path, name), text)
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(project.path, name)), { recursive: true })
+    writeFileSync(join(project.path, name), text)
+  }
   await project.run('npm', 'install', '--no-audit', archive, '@types/node@24', ...packages)
 }
 
@@ -38,9 +41,10 @@ async function expectReload(project, args, file) {
 }
 
 /** Starts three replicas, of which only the first gets a request at first. */
-async function startThree(stack, path, args) {
+async function startThree(stack, path, args, variables = {}) {
   const [first, ...ports] = await freePorts(4)
   const env = (n) => ({
+    ...variables,
     PORT: `${ports[n]}`,
     MOSAIK_REPLICAS: '3',
     MOSAIK_BOOTSTRAP: `127.0.0.1:${first}`,
@@ -64,11 +68,27 @@ describe('Next.js 16', () => {
       await using visits = (await mosaik()).db.writer(defineMap<string, number>('visits'))
       return <p>{(await visits.increment('home')).result}</p>
     }`
+  const slow = `
+    import { setTimeout } from 'node:timers/promises'
+    import { connection } from 'next/server'
+    import { mosaik } from '../../mosaik'
+    export default async function Page() {
+      await connection()
+      const { network, visits } = await mosaik()
+      process.once('exit', () => console.log('peers at exit:', network.discovery.endpoint.connections.value.size))
+      console.log('request begun')
+      while (network.isReady) await setTimeout(10)
+      return <p>{(await visits.increment('slow')).result}</p>
+    }`
   beforeAll(() =>
     install(
       project,
       ['examples/next/mosaik.ts', 'examples/next/instrumentation.ts', 'examples/next/next.config.ts', 'examples/next/app/visits/route.ts'],
-      { 'app/page.tsx': page, 'app/layout.tsx': 'export default ({ children }: any) => <html><body>{children}</body></html>' },
+      {
+        'app/page.tsx': page,
+        'app/slow/page.tsx': slow,
+        'app/layout.tsx': 'export default ({ children }: any) => <html><body>{children}</body></html>',
+      },
       ['next@16', 'react@19', 'react-dom@19', '@types/react@19', 'typescript@5'],
     ),
   )
@@ -82,6 +102,19 @@ describe('Next.js 16', () => {
     const servers = await startThree(stack, image, ['server.js'])
     expect(await get(servers[0], '/')).toContain('<p>4</p>')
     expect(servers[0].output.join('\n')).not.toMatch(/QUIC/)
+  })
+
+  it.each([
+    ['next start', () => project.path, [NEXT, 'start', '--hostname', '127.0.0.1']],
+    ['a standalone server', () => join(projects.path, 'image'), ['server.js']],
+  ])('finishes a request and closes the node when %s is stopped', async (_, path, args) => {
+    await using stack = new AsyncDisposableStack()
+    const [server] = await startThree(stack, path(), args, { NEXT_MANUAL_SIG_HANDLE: 'true' })
+    const response = get(server, '/slow')
+    await expect.poll(() => server.output).toContain('request begun')
+    expect(await server.stop('SIGTERM'), server.output.join('\n')).toBe(0)
+    expect(await response).toContain('<p>1</p>')
+    expect(server.output).toContain('peers at exit: 0')
   })
 
   it('keeps its node through a hot reload', () => expectReload(project, [NEXT, 'dev', '--hostname', '127.0.0.1'], 'app/visits/route.ts'))

@@ -30,7 +30,7 @@ const NAMES = optionNames<SocketIoOptions>(
   {
     key: 'name instead',
     channelPrefix: 'name instead',
-    parser: 'payloads that MessagePack can hold, which need no parser',
+    parser: 'nothing in its place, because the adapter encodes payloads itself',
   },
 )
 

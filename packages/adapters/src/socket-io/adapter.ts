@@ -94,7 +94,7 @@ export class MosaikAdapter extends Adapter implements LocalAdapter {
       if (flags.expectSingleResponse === true && hasLostReplica && clients === 0) return
       for (let i = 0; i < servers; i++) onCount(i === 0 ? clients : 0)
     }
-    const request = { method: 'emitWithAck', timeout: flags.timeout ?? 0, onResponse, onGone: () => (hasLostReplica = true) }
+    const request = { method: 'emitWithAck', timeout: Number(flags.timeout) || 0, onResponse, onGone: () => (hasLostReplica = true) }
     const asked = flags.local === true ? Promise.resolve() : this.#ask(Type.Broadcast, { packet, opts: encodeOptions(options) }, request)
     asked.then(
       () => callUser('an acknowledgement of socket.io', report),
@@ -117,7 +117,7 @@ export class MosaikAdapter extends Adapter implements LocalAdapter {
         `fetchSockets received only ${sockets.length} of a replica's ${data.total} sockets; call it again`,
       )
     }
-    const timeout = options.flags?.timeout || this.#requestsTimeout
+    const timeout = Number(options.flags?.timeout) || this.#requestsTimeout
     await this.#ask(Type.Fetch, { opts: encodeOptions(options) }, { method: 'fetchSockets', timeout, onResponse })
     return [await local, ...received.values()].flat()
   }
