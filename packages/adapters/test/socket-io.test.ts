@@ -215,7 +215,10 @@ describe.each([
   })
 
   it('are found by a new replica as soon as it is connected', async () => {
-    const { world, join, addNode } = await start({}, adapters)
+    const { world, nodes, join, addNode } = await start({}, adapters)
+    const slow = nodes[Math.max(0, adapters.indexOf(createPrevious))].streams.pubSub(Bus)
+    const publish = slow.publish.bind(slow)
+    vi.spyOn(slow, 'publish').mockImplementation((...message) => void world.clock.after(100, () => publish(...message)))
     const clients = await Promise.all([0, 1, 2].map((index) => join(index)))
     const node = await addNode()
     const server = new Server({ adapter: createAdapter(node) })
@@ -223,6 +226,7 @@ describe.each([
     const ask = () => Promise.all([server.fetchSockets(), server.timeout(60_000).emitWithAck('who'), server.of('/rare').fetchSockets()])
     const [sockets, answers, none] = await world.run(connected.then(ask))
     expect([idsOf(sockets), answers.toSorted(), none]).toEqual([idsOfClients(clients), [0, 1, 2], []])
+    slow.publish.mockRestore()
   })
 
   it('do not wait for an emptied namespace that emits and asks after its close', async () => {

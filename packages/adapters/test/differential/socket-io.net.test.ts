@@ -12,7 +12,7 @@ import { differential } from './driver.ts'
 const unless = (subject, ...values) => (isIntended('Socket.IO', subject) ? [] : values)
 const sorted = (values) => [...values].map((value) => inspect(value, { depth: 9, breakLength: Infinity })).toSorted()
 
-const NAMESPACES = ['/', '/', '/a.b', '/team-1', '/team-2']
+const NAMESPACES = ['/', '/', '/', '/', '/a.b', '/team-1', '/team-1']
 const ROOMS = ['a', 'b', 'a.b', '*', 'ü', 7, '7']
 const VALUES = [
   [0, -1.5, 2 ** 40, NaN, Infinity, '', 'ü😀', true, null, undefined, new Date(1_234), new Map([[1, 2]])],
@@ -43,9 +43,10 @@ function sideOf({ all: servers, settle }) {
     server.of(/^\/team-\d$/).on('connection', (socket) => socket.on('disconnect', () => socket.nsp.emit('left')))
   }
   const methods = {
-    async connect({ server, name }, data) {
+    async connect({ server, name }, data, rooms) {
       const [client, index] = [await connect(server, name), clients.length]
       client.socket.data = data
+      await client.socket.join(rooms)
       clients.push(Object.assign(client, { answer: (_, value) => [index, value] }))
     },
     disconnect: (_, client) => void clients[client]?.socket.disconnect(),
@@ -99,7 +100,7 @@ differential('Socket.IO', { seeds: sized(1, 200), calls: sized(200, 60) }, async
     isLocal: pick([false, false, false, ...locals]),
   })
   const argumentsOf = {
-    connect: () => (connected++, [pick(FOR_SERVERS)]),
+    connect: () => (connected++, [pick(FOR_SERVERS), [pick(ROOMS), ...some(ROOMS, 3)]]),
     disconnect: () => [client()],
     join: () => [client(), pick(ROOMS)],
     broadcast: () => [client(), pick(FOR_CLIENTS)],
@@ -107,7 +108,7 @@ differential('Socket.IO', { seeds: sized(1, 200), calls: sized(200, 60) }, async
     emitWithAck: () => [selection(unless('local.emitWithAck', true)), pick(FOR_CLIENTS)],
     socketsJoin: () => [selection(), some(ROOMS, 2)],
     socketsLeave: () => [selection(), some(ROOMS, 2)],
-    disconnectSockets: () => [{ ...selection(), to: [pick(ROOMS)] }, pick([true, false])],
+    disconnectSockets: () => [{ ...selection(), to: [pick(ROOMS)], except: some(ROOMS, 3) }, pick([true, false])],
     fetchSockets: () => [selection()],
     askSocket: () => [client(), pick(FOR_CLIENTS)],
     serverSideEmit: () => [some(FOR_SERVERS, 2)],
