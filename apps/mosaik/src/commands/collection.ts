@@ -5,6 +5,7 @@ import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import { type CollectionEntry, type CollectionKindName, keyIn, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
+import { isExpiring } from '../data/files/lifetimes.ts'
 import { displayText, parseLifetime, possibleKeys, toJson } from '../data/values.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
@@ -17,6 +18,12 @@ const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'cle
 type Action = (typeof ACTIONS)[number] | 'ttl' | 'expire'
 const MAP_ACTIONS: readonly Action[] = [...ACTIONS, 'ttl', 'expire']
 type AnyMap = MapWriter<unknown, unknown>
+
+/**
+ * Number of entries with lifetimes above which an import joins a database, which copies all of it. Each such entry is a
+ * write, and without joining, each write waits for the previous one.
+ */
+const MAX_REMOTE_WRITES = 200
 
 interface Flags extends TransferFlags {
   readonly name: string
@@ -90,7 +97,8 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
         (kind === 'map' || kind === 'set') && ['get', 'set', 'delete', 'clear', 'expire'].includes(action)
           ? (action === 'set' ? words.slice(0, 1) : words).flatMap(possibleKeys)
           : undefined
-      const handle = await openFound(client, found, { secret, signal: run.signal, isLive: action === 'watch', keys })
+      const isLive = action === 'watch' || (read?.entries.filter(isExpiring).length ?? 0) > MAX_REMOTE_WRITES
+      const handle = await openFound(client, found, { secret, signal: run.signal, isLive, keys })
       using _outages = reportLeaderless(run, client, handle)
       const open: ActionContext = {
         run,

@@ -30,4 +30,10 @@ it('the sessions of connect-redis are usable after an import, and still expire a
     expect(map.ttlOf('a')).toBeGreaterThan(600_000)
     expect(map.ttlOf('a')).toBeLessThan(902_000)
   }
+
+  // Many lifetimes would take one round trip each, unless the command joins the database.
+  writeFileSync(dump, JSON.stringify(Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`many ${i}`, dumped]))))
+  let members = 0
+  await mosaik(['map', 'sessions', 'import', dump], { onValue: () => void (members = db.group.status().members.length) })
+  expect([members, await store.length()]).toEqual([2, 301])
 })
