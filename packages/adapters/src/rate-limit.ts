@@ -139,9 +139,14 @@ export function fastifyRateLimitStore(source: StoreSource, options?: RateLimitOp
 
     incr(key: string, done: Counted, third: number, fourth?: number): void {
       const [window, max] = limitOf(this.#settings, third, fourth)
-      run(done, (windows) => {
-        const ms = windowOf(windows, 'timeWindow', window)
-        return countHit(windows, this.#prefix + key, ms, () => this.#count(windows, this.#prefix + key, ms, max))
+      run(done, async (windows) => {
+        const [at, ms] = [this.#prefix + key, windowOf(windows, 'timeWindow', window)]
+        const isRefunded = !options?.batch && windows.store.get(at) === 0
+        const hits = await countHit(windows, at, ms, () => this.#count(windows, at, ms, max))
+        if (!isRefunded || hits.count !== 1) return hits
+        // As in the plugin's Redis store, a new window begins once all hits have been refunded.
+        await windows.store.expire(at, ms)
+        return { count: 1, ttl: ms }
       })
     }
 

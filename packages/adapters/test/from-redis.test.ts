@@ -62,6 +62,17 @@ it(
 )
 
 describe('a rate limit', () => {
+  it(
+    'of Fastify begins a new window once all hits have been refunded',
+    alone(async (db, { pass }) => {
+      const store = new (fastifyRateLimitStore(db))({})
+      await incr(store, 60_000, 5).then(() => pass(5_000))
+      await new Promise((resolve) => store.decr('ip', resolve, 60_000))
+      await incr(store, 60_000, 5)
+      expect(await incr(store, 60_000, 5)).toEqual({ current: 2, ttl: expect.closeTo(60_000, -3) })
+    }),
+  )
+
   it.each([
     ['60000', [1, 2, 3, 1], []],
     ['15 minutes', [1, 2, 3, 1], [expect.stringContaining('windowMs of a rate limit is "15 minutes", so it counts as one minute')]],

@@ -1,5 +1,6 @@
 import FastifyRedisStore from '@fastify/rate-limit/store/RedisStore.js'
 import KeyvRedis from '@keyv/redis'
+import { defineMap } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { RedisStore as RedisSessions } from 'connect-redis'
 import { Redis } from 'ioredis'
@@ -46,7 +47,7 @@ let maps = 0
  * and `calls` has a function for each method that returns its arguments. A call goes to the replica `replicaOf` its arguments.
  */
 function compare(title, { calls, methods, mosaik, redis, replicaOf = (_args, random) => random.below(3) }) {
-  differential(title, { seeds: sized(1, 200), calls: sized(400, 100) }, async ({ random, server: { path }, stack }) => {
+  differential(title, { seeds: sized(1, 200), calls: sized(400, 80) }, async ({ random, server: { path }, stack }) => {
     const io = stack.adopt(new Redis({ path }), (client) => client.disconnect())
     const client = stack.adopt(await createClient({ socket: { path } }).connect(), (each) => each.destroy())
     await io.flushall()
@@ -103,8 +104,17 @@ const loosely = (random, number) => random.pick([number, number, String(number)]
   const ofSession = (random) => [...ofId(random), random.pick(['kim', 'lee']), random.pick([...HOURS, -1, null, null, 'never'])]
   compare('sessions and connect-redis', {
     // The default of one day would end together with a step of time.
-    mosaik: (db, name) => storesOf(([options]) => sessionStore(db, { name, ttl: '25h', ...options })),
-    redis: ({ client }) => storesOf(([, options]) => new RedisSessions({ client, ttl: 25 * 3_600, ...options })),
+    mosaik(db, name) {
+      const map = db.reader(defineMap(name))
+      return {
+        ...storesOf(([options]) => sessionStore(db, { name, ttl: '25h', ...options })),
+        left: (id) => map.ttlOf(`${id}`.toWellFormed()),
+      }
+    },
+    redis: ({ client }) => ({
+      ...storesOf(([, options]) => new RedisSessions({ client, ttl: 25 * 3_600, ...options })),
+      left: (id) => client.pTTL(`sess:${id}`),
+    }),
     calls: {
       set: [12, ofSession],
       touch: [8, ofSession],
@@ -126,6 +136,7 @@ const loosely = (random, number) => random.pick([number, number, String(number)]
         // Redis refuses the lifetime of a touch whose expiry is not a date.
         const expires = typeof hours === 'number' ? new Date(now() + hours * HOUR) : method === 'set' ? hours : null
         await call(method, variant, style, id, { user, cart: [1, { at: new Date(0) }], gone: undefined, cookie: { expires } })
+        return hoursOf(Math.max(0, (await stores.left(id)) ?? 0))
       }
       const shown = (session) => session && { ...session, cookie: typeof session.cookie.expires }
       return {
