@@ -76,6 +76,10 @@ function sideOf({ all: servers, settle }) {
     async (index, name, ...args) => {
       const namespace = await settle(servers[index].of(name))
       const result = await settle(method(namespace, ...args))
+      // The goodbye of one replica may overtake the command of another that disconnects a client.
+      if (isIntended('Socket.IO, GraphQL', 'messages of different replicas'))
+        for (const { socket, heard } of clients)
+          if (!socket.connected) heard.splice(0, Infinity, ...heard.filter(([event]) => event !== 'left'))
       const states = clients.map(({ socket, heard }) => `${socket.connected} ${roomsOf(socket.rooms)} ${sorted(heard.splice(0)).join()}`)
       return { result, events: sorted(events.splice(0)), clients: states }
     }
