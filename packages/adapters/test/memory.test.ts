@@ -1,5 +1,6 @@
 import { defineMap, defineWorkQueue } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { keyvStore } from '../src/keyv.ts'
 import { rateLimitStore } from '../src/rate-limit.ts'
 import { sessionStore } from '../src/session.ts'
@@ -73,20 +74,22 @@ describe('a store never evicts what another must keep', () => {
 })
 
 describe('default caches leave half of the memory', () => {
-  it.each(['in turn', 'one after another', 'all at once'])('when twelve in two processes and two databases fill %s', (order) =>
-    onService({ replicas: 2, memoryLimit: '2MiB' }, async ({ nodes }) => {
-      const dbs = nodes.flatMap((node) => [node.database('app'), node.database('other')])
-      const caches = numbers(12).map((n) => keyvStore(dbs[n % 4], { name: `cache-${n}`, timeout: '20s' }))
-      const fill = async (cache, pages) => {
-        for (const page of pages) await cache.set(`${page}`, PAGE)
-      }
-      if (order === 'all at once') await Promise.all(caches.map((cache) => fill(cache, numbers(20))))
-      else if (order === 'in turn') for (const page of numbers(12)) for (const cache of caches) await fill(cache, [page])
-      else for (const cache of caches) await fill(cache, numbers(20))
-      expect(bytesOf(dbs[0]) + bytesOf(dbs[1])).toSatisfy((bytes) => bytes > 0.8 * MIB && bytes < 1.05 * MIB)
-      await sessionStore(dbs[0]).set('kim', { cart: PAGE.repeat(10) })
-      await dbs[0].writer(defineWorkQueue('mails')).add(PAGE.repeat(10))
-    })(),
+  it.each(sized(['all at once'], ['in turn', 'one after another', 'all at once']))(
+    'when twelve in two processes and two databases fill %s',
+    (order) =>
+      onService({ replicas: 2, memoryLimit: '2MiB' }, async ({ nodes }) => {
+        const dbs = nodes.flatMap((node) => [node.database('app'), node.database('other')])
+        const caches = numbers(12).map((n) => keyvStore(dbs[n % 4], { name: `cache-${n}`, timeout: '20s' }))
+        const fill = async (cache, pages) => {
+          for (const page of pages) await cache.set(`${page}`, PAGE)
+        }
+        if (order === 'all at once') await Promise.all(caches.map((cache) => fill(cache, numbers(20))))
+        else if (order === 'in turn') for (const page of numbers(12)) for (const cache of caches) await fill(cache, [page])
+        else for (const cache of caches) await fill(cache, numbers(20))
+        expect(bytesOf(dbs[0]) + bytesOf(dbs[1])).toSatisfy((bytes) => bytes > 0.8 * MIB && bytes < 1.05 * MIB)
+        await sessionStore(dbs[0]).set('kim', { cart: PAGE.repeat(10) })
+        await dbs[0].writer(defineWorkQueue('mails')).add(PAGE.repeat(10))
+      })(),
   )
 
   it(
