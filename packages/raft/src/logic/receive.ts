@@ -188,7 +188,9 @@ function handle(s: State, peer: Peer, m: Message): void {
       return onAppendResponse(s, peer, m)
     case 'heartbeat-answer':
       onHeartbeatResponse(s, peer, m)
-      return s.log.configuration.voters.length === 1 ? reviewMembership(s, peer) : undefined
+      if (s.log.configuration.voters.length > 1 && !peer.isAwaited) return undefined
+      peer.isAwaited = false
+      return reviewMembership(s, peer)
     case 'read':
       return onReadRequest(s, peer, m)
     case 'read-answer':

@@ -85,6 +85,21 @@ it('a newcomer votes after it has stayed, one that comes back to its place at on
   expect(cluster.leader()?.core.state.log.configuration.voters.at(-1)).toMatchObject({ peerId: 'E', incarnation: '2' })
 })
 
+it('three voters do not promote a learner that has just died, so they outlive the death of one of their own', () => {
+  const timing = { newcomerDelay: 3_000 }
+  const cluster = existing('ABC', { timing })
+  for (const name of 'DE') cluster.add(name, { timing })
+  cluster.tick(2_900)
+  for (let ms = 0; ms < 300; ms += 50) {
+    for (const name of 'ABE') cluster.step(cluster.node(name), { type: 'tick', elapsed: 50 })
+    for (let round = 0; round < 10; round++) {
+      for (const packet of cluster.discard(() => true)) if (!'CD'.includes(packet.to)) cluster.deliver(packet)
+    }
+  }
+  expect(votersOf(cluster)).not.toContain('D')
+  expect(cluster.leader()?.core.state.peers.get('D')?.isAwaited).toBe(true)
+})
+
 describe('a leader that leaves alone', () => {
   const timing = { newcomerDelay: 10_000 }
 

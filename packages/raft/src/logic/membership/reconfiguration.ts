@@ -1,8 +1,9 @@
 import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
-import { type Configuration, isVoter, sameMember, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
+import { type Configuration, isVoter, majorityOf, sameMember, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
 import { byReadiness, offerLeadership, transferLeadership } from '../leader-transfer.ts'
 import type { Peer } from '../peer.ts'
+import { sendHeartbeats } from '../replication.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { hasRecentAbsence } from './absence.ts'
 import { candidateOf, isOverdue, wantedVoters } from './candidates.ts'
@@ -49,7 +50,8 @@ export function reviewMembership(s: State, responder?: Peer): void {
   const choice = wantedVoters(s)
   const next = nextConfiguration(s, choice)
   if (next === undefined) return handOverToWantedVoter(s, choice.voters)
-  if (awaitsResponse(s, next, responder)) return
+  const learner = learnerToProbe(s, next)
+  if (learner !== undefined && learner !== responder) return probeLearner(s, learner)
   appendOwn(s, { kind: 'configuration', configuration: next })
   advanceCommit(s)
 }
@@ -68,12 +70,20 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether a sole voter must postpone a promotion until the learner is the `responder`. A majority of two needs both, so
- * promoting a dead learner would stop the group.
+ * Returns the learner that `next` promotes, if it must first prove that it is alive. Adding to an odd number of voters
+ * raises the majority. So a dead learner would stop a sole voter, or three of which one has just died too.
  */
-function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
-  if (s.log.configuration.voters.length > 1 || next.voters.length === 1 || s.isQuiescent || isInTransition(s)) return false
-  return responder === undefined || !isVoter(next, responder.id)
+function learnerToProbe(s: State, next: Configuration): Peer | undefined {
+  const { configuration } = s.log
+  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isInTransition(s)) return undefined
+  return s.peers.values().find(({ id }) => isVoter(next, id) && !isVoter(configuration, id))
+}
+
+/** Has the learner's next heartbeat response trigger a review. At a sole voter, every response does. */
+function probeLearner(s: State, learner: Peer): void {
+  if (learner.isAwaited || s.log.configuration.voters.length === 1) return
+  learner.isAwaited = true
+  sendHeartbeats(s)
 }
 
 /**
