@@ -38,7 +38,7 @@ it('logs a failed refund of a rate limit instead of rejecting', async () => {
   const errors = []
   await world.node('app', { logger: { debug() {}, info() {}, warn() {}, error: (...parts) => errors.push(format(...parts)) } })
   await rateLimitStore(Promise.reject(new Error('no port'))).decrement('a')
-  expect(errors).toEqual([expect.stringMatching(/the refund of a rate limit threw: Error: no port/)])
+  expect(errors).toEqual([expect.stringMatching(/the refund of a rate limit threw: no port/)])
 })
 
 it('waits for the first leader of a node that has just started', async () => {
