@@ -80,7 +80,7 @@ describe('a node is reached', () => {
 
   it('not by an incomplete address, and the error shows the expected format', async () => {
     const dialer = await start()
-    const refused = { code: 'ERR_INVALID_OPTION', message: expect.stringMatching(/"node\.test".*\/dns\/node\.test\/udp\/4001\/quic-v1/) }
+    const refused = { code: 'ERR_INVALID_OPTION', message: expect.stringMatching(/"node\.test".*like node\.test:4001,/) }
     await expect(dialer.connect('node.test')).rejects.toMatchObject(refused)
   })
 })
