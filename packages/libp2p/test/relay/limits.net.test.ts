@@ -55,7 +55,7 @@ test('a relay refuses the slot and the connection beyond its limits, and gives t
   const { relay, holder } = await relayed({ slots: 1, connections: 1 })
   const warnings: string[] = []
   const { debug, info, error } = silentLogger
-  const logger = { debug, info, error, warn: (message: string) => void warnings.push(message) }
+  const logger = { debug, info, error, warn: (_: string, ...args: unknown[]) => void warnings.push(args.join(' ')) }
   const late = takeSlot(await start({ logger }), relay)
   await expect.poll(() => warnings.join('\n')).toContain('no free slot')
   expect(late.held.value.size).toBe(0)

@@ -1,3 +1,5 @@
+import { systemClock } from '@mosaik/core/system'
+
 /**
  * An accelerated wall clock. Waits of five minutes or more end in order, each after one real millisecond, and the date
  * jumps to their end. Dials, responses and heartbeats take real time.
@@ -37,6 +39,12 @@ export function skipLongWaits(): LongWaits {
   }
   const cancel = (handle: unknown): void => void (waits.delete(handle) || clearTimeout(handle as NodeJS.Timeout))
   Object.assign(globalThis, { setTimeout: Object.assign(later, setTimeout), clearTimeout: cancel })
+  const { after } = systemClock // It does not use the global timers.
+  systemClock.after = (ms, task) => {
+    if (ms < LONG) return after(ms, task)
+    const handle = later(task, ms)
+    return () => cancel(handle)
+  }
   globalThis.Date = class extends Date {
     constructor(...args: []) {
       super(...((args.length === 0 ? [start + passed] : args) as unknown as []))
@@ -57,6 +65,7 @@ export function skipLongWaits(): LongWaits {
       clearInterval(step)
       Object.assign(globalThis, { setTimeout, clearTimeout, Date })
       AbortSignal.timeout = timeoutOf
+      systemClock.after = after
     },
   }
 }
