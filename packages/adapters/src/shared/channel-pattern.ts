@@ -5,7 +5,7 @@ const ITEM = /\\(.)|([^\]])-(.)|([^\]])/gs
 
 /**
  * Returns a test for a pattern of Redis's `PSUBSCRIBE`, which has `*`, `?`, `[a-z]`, `[^a]` and `\`, and compares bytes.
- * It is no regular expression, because that would take very long for a pattern with many stars.
+ * It does not use a regular expression, which would take very long for a pattern with many stars.
  */
 export function channelMatcher(pattern: string): (channel: string) => boolean {
   const tokens = Array.from(bytesOf(pattern).matchAll(TOKEN), ([token]) => (token === '*' ? token : testOf(token)))
