@@ -4,15 +4,15 @@ import type { Groups } from '@mosaik/raft'
 import { NodeDatabase } from './database/database.ts'
 import { assertSameOptions } from './database/options.ts'
 import { checkName, replicaOptionsOf } from './definition.ts'
-import { machineDetailsOf } from './driver/details.ts'
-import { GroupReplica, replicaLoggerOf, replicaInit } from './driver/group-replica.ts'
-import { Housekeeper } from './driver/housekeeper.ts'
-import { driveGate } from './driver/lock-gate.ts'
-import { type JoinedGroup, Membership } from './driver/membership.ts'
-import { MemoryBudget, type MemoryLimits } from './driver/memory-budget.ts'
-import type { LocksState } from './machines/locks-state.ts'
-import type { KindMachine } from './machines/types.ts'
-import { type Attachment, OpenHandles, type HandleParts } from './open-handles.ts'
+import { machineDetailsOf } from './kinds/details.ts'
+import { GroupReplica, replicaLoggerOf, replicaInit } from './host/group-replica.ts'
+import { TickDriver } from './host/time/tick-driver.ts'
+import { driveGate } from './host/time/lock-gate.ts'
+import { type JoinedGroup, Membership } from './host/membership.ts'
+import { MemoryBudget, type MemoryLimits } from './host/memory-budget.ts'
+import type { LocksState } from './kinds/locks/state.ts'
+import type { KindMachine } from './machine/types.ts'
+import { type Attachment, OpenHandles, type HandleParts } from './host/open-handles.ts'
 import type { CollectionDescription, Collections, DatabaseDescription, OpenOptions } from './types/collections.ts'
 import type { Database, DatabaseOptions } from './types/database.ts'
 import type { Definition } from './types/definition.ts'
@@ -47,7 +47,7 @@ interface Shared {
   readonly definition: Definition<unknown, unknown>
   readonly parts: HandleParts
   readonly replica: GroupReplica<unknown>
-  readonly housekeeper: Housekeeper | undefined
+  readonly tickDriver: TickDriver | undefined
   handles: number
 }
 
@@ -129,7 +129,7 @@ class NodeCollections extends OpenHandles {
     }
     const group = this.#groups.join({ ...parts.joining, ...local, ...shown, preference, resubmit: true, machine })
     const shared = this.#share(group) ?? this.#begin(definition, parts, machine, group)
-    const { replica, housekeeper } = shared
+    const { replica, tickDriver } = shared
     shared.handles++
     const release = async (): Promise<void> => {
       if (--shared.handles > 0) return
@@ -140,9 +140,9 @@ class NodeCollections extends OpenHandles {
       replica,
       types: shared.parts.types,
       release,
-      saveTime: () => housekeeper?.saveTime(),
-      dated: () => housekeeper?.dated(),
-      now: () => housekeeper?.now ?? 0,
+      saveTime: () => tickDriver?.saveTime(),
+      dated: () => tickDriver?.dated(),
+      now: () => tickDriver?.now ?? 0,
     }
   }
 
@@ -170,10 +170,10 @@ class NodeCollections extends OpenHandles {
       replicaInit(endpoint, new Membership(group, endpoint.clock), { ...definition, kind, options, machine }),
       this.#memory,
     )
-    const housekeeper = machine.time && new Housekeeper(replica, machine.time)
+    const tickDriver = machine.time && new TickDriver(replica, machine.time)
     if (kind === 'locks') driveGate(replica as GroupReplica<LocksState>)
     parts.driver?.(replica)
-    const shared: Shared = { definition, parts, replica, housekeeper, handles: 0 }
+    const shared: Shared = { definition, parts, replica, tickDriver, handles: 0 }
     this.#shared.set(group.id, shared)
     return shared
   }

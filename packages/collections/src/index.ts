@@ -51,4 +51,4 @@ export type { KeyRange, Lifetime, MapEvent, MapOptions, MapTransaction } from '.
 // Internals that releases have exported. They keep working, but programs should not use them.
 export type { /** @deprecated */ CollectionDescription } from './types/collections.ts'
 export type { /** @deprecated */ CollectionDetails } from './types/index.ts'
-export type { /** @deprecated */ DisplacedSummary, /** @deprecated */ DisplacedText } from './driver/displaced-values.ts'
+export type { /** @deprecated */ DisplacedSummary, /** @deprecated */ DisplacedText } from './host/displaced-values.ts'

@@ -4,7 +4,7 @@ import type { CanonicalValue } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { bytesOfKeyText, keyText } from '../src/logic/keys/key-text.ts'
 import { priorityText } from '../src/logic/keys/order.ts'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../src/machines/index.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../src/kinds/machines.ts'
 import { id, Replica } from './machines/kit.ts'
 import { Stamped } from './machines/stamped.ts'
 

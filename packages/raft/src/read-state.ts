@@ -21,7 +21,7 @@ export interface ReadStateOptions extends WaitOptions {
    * copy may lack acknowledged commands. Default false, which makes the read linearizable.
    */
   stale?: boolean
-  /** @internal Copies the response of `GroupOffice.onQuestion` instead of the state. */
+  /** @internal Copies the response of `GroupLeadership.onQuestion` instead of the state. */
   question?: Uint8Array
   /** Called with the number of items received so far and the total number of items. */
   onProgress?: (received: number, count: number) => void

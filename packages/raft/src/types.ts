@@ -5,7 +5,7 @@ import type { GroupKey } from './group-key.ts'
 import type { Standing } from './logic/effects.ts'
 import type { Preference } from './logic/options.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
-import type { GroupOffice } from './office.ts'
+import type { GroupLeadership } from './leadership.ts'
 import type { LogStore } from './storage/types.ts'
 
 export type { Bond } from './bond/types.ts'
@@ -351,7 +351,7 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   /** @internal */
   readonly isHandingOver: boolean
   /** @internal */
-  readonly office: GroupOffice<Command>
+  readonly leadership: GroupLeadership<Command>
   readonly committed: Watch<Index>
   /** Term and index of the last entry applied on this node. */
   readonly position: Watch<Cursor>

@@ -1,14 +1,14 @@
 import { check, explained, closedError, showAs, uniqueId, waitNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions, Groups, SnapshotItem } from '@mosaik/raft'
 import { checkName, partsOf, storeIdOf } from '../definition.ts'
-import { machineDetailsOf } from '../driver/details.ts'
-import { replicaInit } from '../driver/group-replica.ts'
-import { Housekeeper } from '../driver/housekeeper.ts'
-import { driveGate } from '../driver/lock-gate.ts'
-import { Membership } from '../driver/membership.ts'
-import type { MemoryBudget } from '../driver/memory-budget.ts'
-import { groupView, ofWrite } from '../handles/collection.ts'
-import { type Attachment, OpenHandles, type HandleParts } from '../open-handles.ts'
+import { machineDetailsOf } from '../kinds/details.ts'
+import { replicaInit } from '../host/group-replica.ts'
+import { TickDriver } from '../host/time/tick-driver.ts'
+import { driveGate } from '../host/time/lock-gate.ts'
+import { Membership } from '../host/membership.ts'
+import type { MemoryBudget } from '../host/memory-budget.ts'
+import { groupView, ofWrite } from '../host/handle.ts'
+import { type Attachment, OpenHandles, type HandleParts } from '../host/open-handles.ts'
 import type { CollectionDescription, DatabaseDescription, OpenOptions } from '../types/collections.ts'
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
 import type { Definition } from '../types/definition.ts'
@@ -17,8 +17,8 @@ import { Hosting } from './hosting.ts'
 import { DatabaseMachine } from './machine/machine.ts'
 import { addressText, type CollectionAddress, identityOf, type Slot } from './machine/slots.ts'
 import { addressOfDefinition, checkNameInDatabase, DATABASE, databaseIdOf, joinOptionsOf } from './options.ts'
-import { LeaseKeeper } from '../driver/lease-keeper.ts'
-import { namesakeWarner } from './namesakes.ts'
+import { LeaseKeeper } from '../host/time/lease-keeper.ts'
+import { namesakeWarner } from './standalone-warning.ts'
 import { answerQuestion } from './questions.ts'
 import { DatabaseReplica } from './replicas.ts'
 import { DatabaseTransactions } from './transaction.ts'
@@ -58,7 +58,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   /** The options that decide who may see the data. */
   readonly #guards: CollectionOptions
   readonly #replica: DatabaseReplica
-  readonly #housekeeper: Housekeeper
+  readonly #tickDriver: TickDriver
   readonly #hosting: Hosting
   readonly #transactions: DatabaseTransactions
   readonly #warnOfNamesake: ReturnType<typeof namesakeWarner>
@@ -83,12 +83,12 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#onClosed = onClosed
     const subject = { id: databaseIdOf(name), name, kind: 'database', options: this.#guards, machine } as const
     const replica = (this.#replica = new DatabaseReplica(replicaInit(endpoint, new Membership(group, endpoint.clock), subject), memory))
-    this.#housekeeper = new Housekeeper(replica, machine.time, machine.state.agenda)
+    this.#tickDriver = new TickDriver(replica, machine.time, machine.state.agenda)
     driveGate(replica)
-    group.office.onQuestion = (question) => answerQuestion(replica, this.#hosting, question)
+    group.leadership.onQuestion = (question) => answerQuestion(replica, this.#hosting, question)
     this.#warnOfNamesake = namesakeWarner(groups, replica, options)
     this.#hosting = new Hosting(endpoint, replica, this.#guards)
-    this.#transactions = new DatabaseTransactions(replica, this.#housekeeper)
+    this.#transactions = new DatabaseTransactions(replica, this.#tickDriver)
   }
 
   get version(): Version {
@@ -167,7 +167,7 @@ export class NodeDatabase extends OpenHandles implements Database {
 
   override finish(timeout: number): Promise<void> | undefined {
     const finished = super.finish(timeout)
-    return this.#housekeeper.saveTime()?.then(() => finished) ?? finished
+    return this.#tickDriver.saveTime()?.then(() => finished) ?? finished
   }
 
   /** Leaves the group at once, so that the database can be opened again while this object still closes. */
@@ -177,7 +177,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   protected async end(): Promise<void> {
-    await this.#housekeeper.saveTime()
+    await this.#tickDriver.saveTime()
     await this.#replica.close()
     this.#onClosed()
   }
@@ -192,8 +192,8 @@ export class NodeDatabase extends OpenHandles implements Database {
       types: (hosted.parts ?? parts).types,
       release: () => Promise.resolve(this.#hosting.release(hosted)),
       saveTime: () => undefined,
-      now: () => this.#housekeeper.now,
-      dated: () => (slot.machine.time?.isTimed === true ? this.#housekeeper.dated() : undefined),
+      now: () => this.#tickDriver.now,
+      dated: () => (slot.machine.time?.isTimed === true ? this.#tickDriver.dated() : undefined),
     }
   }
 

@@ -12,11 +12,11 @@ import {
 } from '@mosaik/core'
 import { type CallOptions, type Groups, type GroupStateCopy, readGroupState, type ReadStateOptions, type SnapshotItem } from '@mosaik/raft'
 import { storeIdOf } from '../definition.ts'
-import { MemoryBudget } from '../driver/memory-budget.ts'
+import { MemoryBudget } from '../host/memory-budget.ts'
 import { latin1 } from '../logic/keys/latin1.ts'
 import { LENGTHS_BYTES } from '../logic/structures/key-tree.ts'
-import { FULL } from '../machines/jobs/queue.ts'
-import type { Attachment } from '../open-handles.ts'
+import { FULL } from '../kinds/work-queue/machine/queue.ts'
+import type { Attachment } from '../host/open-handles.ts'
 import type { Database } from '../types/database.ts'
 import { NodeDatabase } from './database.ts'
 import type { DatabaseCommand } from './machine/commands.ts'
@@ -122,7 +122,7 @@ export class RemoteDatabase {
       position: createWatch({ term: 0, index }),
       members: createWatch([]),
       bonds: createWatch([]),
-      office: { send: () => {} },
+      leadership: { send: () => {} },
       when: { online: done, offline: () => new Promise(() => {}) },
       events: () => [],
       status: () => ({ members: [] }),

@@ -1,20 +1,20 @@
 import { closedError, createWatch, MosaikError, type WatchSource } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import { GroupReplica } from '../driver/group-replica.ts'
-import type { MemoryBudget } from '../driver/memory-budget.ts'
-import { type Cohort, CollectionReplica, type Execution, type ReplicaInit } from '../driver/replica.ts'
-import type { CollectionCommand, CollectionMachine } from '../machines/types.ts'
+import { GroupReplica } from '../host/group-replica.ts'
+import type { MemoryBudget } from '../host/memory-budget.ts'
+import { type RenewalBatch, CollectionReplica, type Execution, type ReplicaInit } from '../host/replica.ts'
+import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { DatabaseCommand } from './machine/commands.ts'
 import type { Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
 
 /** This node's replica of a whole database. */
 export class DatabaseReplica extends GroupReplica<DatabaseState> {
-  readonly #cohorts = new Map<number, Cohort>()
+  readonly #renewalBatches = new Map<number, RenewalBatch>()
 
-  override cohortOf(timeout: number): Cohort {
-    if (!this.#cohorts.has(timeout)) this.#cohorts.set(timeout, new Set())
-    return this.#cohorts.get(timeout) as Cohort
+  override renewalBatchOf(timeout: number): RenewalBatch {
+    if (!this.#renewalBatches.has(timeout)) this.#renewalBatches.set(timeout, new Set())
+    return this.#renewalBatches.get(timeout) as RenewalBatch
   }
 
   /** An empty collection takes memory too. A replica that is behind cannot tell which collections are missing. */
@@ -87,8 +87,8 @@ export class HostedReplica extends CollectionReplica<unknown> {
     return this.slot.changedAt
   }
 
-  override cohortOf(timeout: number): Cohort {
-    return this.database.cohortOf(timeout)
+  override renewalBatchOf(timeout: number): RenewalBatch {
+    return this.database.renewalBatchOf(timeout)
   }
 
   addressed({ method, args, sent, encoded }: CollectionCommand): DatabaseCommand {

@@ -1,14 +1,14 @@
 import { callSite, check, MosaikError, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { Housekeeper } from '../driver/housekeeper.ts'
-import { HandlerJob, type JobAttempt, reportedResult } from '../driver/jobs/attempt.ts'
-import { GrantedLock } from '../driver/lock-requests.ts'
-import type { CollectionReplica } from '../driver/replica.ts'
-import { Attempt, type Drafts, type TransactionPart } from '../driver/transaction-attempt.ts'
-import { Transactions } from '../driver/transactions.ts'
-import { attachInput, CollectionHandle } from '../handles/collection.ts'
-import { TRANSACTION } from '../handles/map-options.ts'
-import { attemptEnded } from '../machines/jobs/commands.ts'
+import type { TickDriver } from '../host/time/tick-driver.ts'
+import { HandlerJob, type JobAttempt, reportedResult } from '../kinds/work-queue/driver/attempt.ts'
+import { GrantedLock } from '../kinds/locks/requests.ts'
+import type { CollectionReplica } from '../host/replica.ts'
+import { Attempt, type Drafts, type TransactionPart } from '../host/transaction-attempt.ts'
+import { Transactions } from '../host/transactions.ts'
+import { attachInput, CollectionHandle } from '../host/handle.ts'
+import { TRANSACTION } from '../kinds/map/options.ts'
+import { attemptEnded } from '../kinds/work-queue/machine/commands.ts'
 import type { Transaction } from '../types/database.ts'
 import type { Write } from '../types/index.ts'
 import { type DatabaseReplica, HostedReplica } from './replicas.ts'
@@ -18,12 +18,12 @@ const TIMEOUT = { default: 15_000 } as const
 /** Runs the transactions of one database on this node. */
 export class DatabaseTransactions {
   readonly #database: DatabaseReplica
-  readonly #housekeeper: Housekeeper
+  readonly #tickDriver: TickDriver
   readonly #runner: Transactions
 
-  constructor(database: DatabaseReplica, housekeeper: Housekeeper) {
+  constructor(database: DatabaseReplica, tickDriver: TickDriver) {
     this.#database = database
-    this.#housekeeper = housekeeper
+    this.#tickDriver = tickDriver
     this.#runner = new Transactions(database, 'database')
   }
 
@@ -59,8 +59,8 @@ export class DatabaseTransactions {
 
   /** Commits after the writes that these Maps hold back, since they were called first. */
   #commitBehind(maps: Attempt<unknown>['maps'], parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
-    const index = maps.findIndex(({ contention }) => contention.rightOfWay.isHolding)
-    const holding = index < 0 ? undefined : maps[index]?.contention.rightOfWay
+    const index = maps.findIndex(({ contention }) => contention.starvationGuard.isHolding)
+    const holding = index < 0 ? undefined : maps[index]?.contention.starvationGuard
     return holding?.defer(limits, (left) => this.#commitBehind(maps.slice(index + 1), parts, left)) ?? this.#commit(parts, limits)
   }
 
@@ -73,7 +73,7 @@ export class DatabaseTransactions {
       throw error === limits.signal?.reason ? error : attachInput(error, undefined)
     })
     const committed = database.committed<boolean>(command.method, index, reply)
-    const dated = this.#housekeeper.dated()
+    const dated = this.#tickDriver.dated()
     if (dated !== undefined) await dated
     return committed
   }

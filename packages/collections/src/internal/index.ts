@@ -10,4 +10,4 @@
 export { holdDatabase, storedCollection } from '../database/database.ts'
 export { databaseKeyOf } from '../database/options.ts'
 export { type CopiedCollection, RemoteDatabase } from '../database/remote.ts'
-export { CHARGED_BYTES } from '../logic/map/bounds.ts'
+export { CHARGED_BYTES } from '../kinds/map/logic/bounds.ts'

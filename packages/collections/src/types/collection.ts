@@ -48,7 +48,16 @@ export type Write<R> = Promise<Committed<R>>
  */
 export type CollectionGroup = Omit<
   Group<unknown, unknown, unknown, unknown>,
-  'execute' | 'executeMany' | 'feed' | 'feedMany' | 'query' | 'office' | 'quorum' | 'isHandingOver' | 'close' | typeof Symbol.asyncDispose
+  | 'execute'
+  | 'executeMany'
+  | 'feed'
+  | 'feedMany'
+  | 'query'
+  | 'leadership'
+  | 'quorum'
+  | 'isHandingOver'
+  | 'close'
+  | typeof Symbol.asyncDispose
 >
 
 /**

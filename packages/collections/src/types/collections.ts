@@ -1,8 +1,8 @@
 import type { Duration, Endpoint, GroupId, StoreId } from '@mosaik/core'
 import type { JoinOptions, LogStore, Preference, ReplicaOptions } from '@mosaik/raft'
 import type { Definition } from './definition.ts'
-import type { DisplacedSummary } from '../driver/displaced-values.ts'
-import type { CollectionKind } from '../machines/types.ts'
+import type { DisplacedSummary } from '../host/displaced-values.ts'
+import type { CollectionKind } from '../machine/types.ts'
 import type { CollectionDetails, Version, WorkQueueOptions } from './index.ts'
 
 /** Options for opening a collection that concern only this node. */

@@ -3,10 +3,10 @@ import type { CallOptions, SyncOptions } from '@mosaik/raft'
 import type { CollectionGroup, CollectionOptions, Version, Write } from './collection.ts'
 import type { CollectionDescription, Collections, OpenOptions } from './collections.ts'
 import type { Definition } from './definition.ts'
-import type { HeldLock } from './locks.ts'
-import type { Lifetime, MapReader, MapTransaction, MapWriter } from './map.ts'
-import type { TopicWriter } from './topic.ts'
-import type { AddOptions, RunningJob, WorkQueueWriter } from './work-queue.ts'
+import type { HeldLock } from '../kinds/locks/types.ts'
+import type { Lifetime, MapReader, MapTransaction, MapWriter } from '../kinds/map/types.ts'
+import type { TopicWriter } from '../kinds/topic/types.ts'
+import type { AddOptions, RunningJob, WorkQueueWriter } from '../kinds/work-queue/types.ts'
 
 /**
  * The options of a database. Only its name, `secret` and `requireTicket` are part of its id, so a rolling release may

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { JobState } from './work-queue.ts'
+import type { JobState } from '../kinds/work-queue/types.ts'
 
 /**
  * What operators see of Locks, a WorkQueue or a Topic. Only the field of the collection's kind is present.

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest'
 import { addressed } from '../../src/database/machine/commands.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
 import { addressText, identityOf, MAX_COLLECTIONS } from '../../src/database/machine/slots.ts'
-import { RemovalLog, Renewals } from '../../src/logic/map/renewals.ts'
-import { packInto } from '../../src/machines/sections.ts'
+import { RemovalLog, Renewals } from '../../src/kinds/map/logic/renewals.ts'
+import { packInto } from '../../src/machine/sections.ts'
 
 const commandTo = (name, kind, ...command) => addressed(addressText({ name, kind }), canonical(command))
 

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { sleep } from '@mosaik/core'
 import { describe, expect, it, vi } from 'vitest'
-import type { TopicWriterHandle } from '../../src/handles/topic.ts'
+import type { TopicWriterHandle } from '../../src/kinds/topic/handles.ts'
 import type { TopicReader } from '../../src/index.ts'
 import { append, collect, members, metric, ordersOf } from './topic-kit.ts'
 import { CollectionWorld, outcome } from './world.ts'

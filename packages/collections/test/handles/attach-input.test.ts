@@ -1,7 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import type { ErrorCode } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { attachInput } from '../../src/handles/collection.ts'
+import { attachInput } from '../../src/host/handle.ts'
 
 const codes: readonly ErrorCode[] = ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_CLOSED', 'ERR_TOO_LARGE', 'ERR_GROUP_FAILED']
 

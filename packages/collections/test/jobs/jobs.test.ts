@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineWorkQueue, type JobChange } from '../../src/index.ts'
-import { backoffAfter, NO_RETENTION, queueSettings, retentionAfter } from '../../src/logic/jobs/settings.ts'
+import { backoffAfter, NO_RETENTION, queueSettings, retentionAfter } from '../../src/kinds/work-queue/logic/settings.ts'
 import { errorOf, outcome } from '../group/world.ts'
 import { fail, idsOf, Manual, QueueWorld } from './kit.ts'
 

@@ -2,7 +2,7 @@ import { fileLog, type SnapshotItem } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import type { OpenOptions } from '../../src/index.ts'
-import { workQueueMachine } from '../../src/machines/jobs/machine.ts'
+import { workQueueMachine } from '../../src/kinds/work-queue/machine/machine.ts'
 import { id, Replica } from '../machines/kit.ts'
 import { fail, idsOf, Manual, type Queue, QueueWorld } from './kit.ts'
 

@@ -1,8 +1,8 @@
 import { canonical } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { workQueueMachine } from '../../src/machines/jobs/machine.ts'
-import type { WorkQueueState } from '../../src/machines/jobs/state.ts'
+import { workQueueMachine } from '../../src/kinds/work-queue/machine/machine.ts'
+import type { WorkQueueState } from '../../src/kinds/work-queue/machine/state.ts'
 import { hexOf, id, Replica } from '../machines/kit.ts'
 import { Stamped } from '../machines/stamped.ts'
 

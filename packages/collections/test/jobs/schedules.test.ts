@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { nextTime, scheduleTimes } from '../../src/driver/jobs/cron.ts'
+import { nextTime, scheduleTimes } from '../../src/kinds/work-queue/driver/cron.ts'
 import { errorOf } from '../group/world.ts'
 import { fail, idsOf, Manual, type Queue, QueueWorld } from './kit.ts'
 

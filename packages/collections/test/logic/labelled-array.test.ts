@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { LabelledArray } from '../../src/logic/structures/labelled-array.ts'
+import { LabelledArray } from '../../src/kinds/work-queue/logic/labelled-array.ts'
 
 type Model = Map<number, { readonly position: number; readonly label: number }>
 

@@ -1,6 +1,6 @@
 import { uniqueId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { LineageGraph } from '../../src/logic/lineage-graph.ts'
+import { LineageGraph } from '../../src/host/logic/lineage-graph.ts'
 
 const [A, B, C, D] = ['a', 'b', 'c', 'd'].map((name) => uniqueId(name)) as [
   ReturnType<typeof uniqueId>,

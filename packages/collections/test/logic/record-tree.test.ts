@@ -1,6 +1,6 @@
 import { canonical, seededPrng } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { RecordTree } from '../../src/logic/structures/record-tree.ts'
+import { RecordTree } from '../../src/kinds/map/logic/record-tree.ts'
 import { StoredBytes } from '../../src/logic/values/stored.ts'
 
 function stored(value) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { detached, storedElementOf, storedOf } from '../../src/logic/values/stored.ts'
-import { replyCodec, replyText } from '../../src/machines/reply.ts'
+import { replyCodec, replyText } from '../../src/machine/reply.ts'
 
 const stored = (value) => storedOf(storedElementOf(undefined), value, {})
 

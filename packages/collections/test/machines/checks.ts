@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import type { CellState, MapState, PriorityQueueState, SetState, VecState } from '../../src/machines/index.ts'
+import type { CellState, MapState, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
 import { textOf } from './kit.ts'
 
 /** Keys that all differ by value, except `{ a, b }` and `{ b, a }`. */

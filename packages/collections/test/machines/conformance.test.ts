@@ -2,8 +2,8 @@ import { uniqueId } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
 import { stateMachineSuite } from '@mosaik/raft/testing'
 import { describe, it } from 'vitest'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
-import type { CollectionMachine, CollectionCommand } from '../../src/machines/index.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
+import type { CollectionMachine, CollectionCommand } from '../../src/kinds/machines.ts'
 import { revealing } from './kit.ts'
 
 type Draw<T> = (prng: Prng) => T

@@ -4,8 +4,8 @@ import type { CanonicalValue, Codec } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
-import type { CollectionMachine } from '../../src/machines/index.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
+import type { CollectionMachine } from '../../src/kinds/machines.ts'
 import { hexOf, id, Replica } from './kit.ts'
 
 const machines: Readonly<Record<string, () => CollectionMachine<unknown>>> = {

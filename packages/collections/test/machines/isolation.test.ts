@@ -1,7 +1,7 @@
 import type { Codec } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
-import type { CellState, CollectionMachine, MapState, PriorityQueueState, SetState, VecState } from '../../src/machines/index.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
+import type { CellState, CollectionMachine, MapState, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
 import { hexOf, id, Replica, textOf } from './kit.ts'
 
 /** Returns a value with every kind of container. */

@@ -1,7 +1,7 @@
 import { datumCodec, uniqueId } from '@mosaik/core'
 import type { ApplyContext, SnapshotItem } from '@mosaik/raft'
-import { outcomeOf } from '../../src/machines/index.ts'
-import type { AppliedWrite, CollectionMachine, CollectionCommand, WriteOutcome, CollectionReply } from '../../src/machines/index.ts'
+import { outcomeOf } from '../../src/kinds/machines.ts'
+import type { AppliedWrite, CollectionMachine, CollectionCommand, WriteOutcome, CollectionReply } from '../../src/kinds/machines.ts'
 
 export const id = uniqueId('machines')
 

@@ -2,8 +2,8 @@ import { canonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
-import type { CollectionMachine } from '../../src/machines/index.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
+import type { CollectionMachine } from '../../src/kinds/machines.ts'
 import { hexOf, id, Replica } from './kit.ts'
 
 /** A machine without and with types, some writes, and the misfits that they cause, in the order of their reports. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { cellMachine, mapMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
-import type { CollectionMachine } from '../../src/machines/index.ts'
+import { cellMachine, mapMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
+import type { CollectionMachine } from '../../src/kinds/machines.ts'
 import { id, Replica } from './kit.ts'
 
 const filled = <State>(machine: CollectionMachine<State>, method: string, values: readonly unknown[]): Replica<State> => {

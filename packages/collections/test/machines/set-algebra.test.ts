@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { setMachine } from '../../src/machines/index.ts'
-import type { SetState } from '../../src/machines/index.ts'
+import { setMachine } from '../../src/kinds/machines.ts'
+import type { SetState } from '../../src/kinds/machines.ts'
 import { id, Replica, textOf } from './kit.ts'
 
 // Each call creates a new object, so elements are equal only by value.

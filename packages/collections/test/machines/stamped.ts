@@ -1,6 +1,6 @@
 import type { ApplyContext, Coverage, PreparedMerge, Steps } from '@mosaik/raft'
 import type { Displaced } from '../../src/index.ts'
-import type { CollectionMachine } from '../../src/machines/index.ts'
+import type { CollectionMachine } from '../../src/kinds/machines.ts'
 import { hexOf, Replica } from './kit.ts'
 
 /** A coverage without a size limit. Stamps are written as `session:number`. */

@@ -3,7 +3,7 @@ import type { SnapshotItem } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { StampTable } from '../../src/logic/stamps/stamp-table.ts'
-import { mapMachine, type MapState, priorityQueueMachine, vecMachine, type VecState } from '../../src/machines/index.ts'
+import { mapMachine, type MapState, priorityQueueMachine, vecMachine, type VecState } from '../../src/kinds/machines.ts'
 import { hexOf, id } from './kit.ts'
 import { finish, SetCoverage, Stamped } from './stamped.ts'
 

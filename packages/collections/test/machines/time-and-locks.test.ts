@@ -2,8 +2,8 @@ import { peerIdOf, secretKey } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../src/logic/keys/key-text.ts'
-import type { LocksState } from '../../src/machines/locks-state.ts'
-import { locksMachine } from '../../src/machines/locks.ts'
+import type { LocksState } from '../../src/kinds/locks/state.ts'
+import { locksMachine } from '../../src/kinds/locks/machine.ts'
 import { hexOf, id, Replica } from './kit.ts'
 
 const PEER = peerIdOf(secretKey('holder'))

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { keyText } from '../../src/logic/keys/key-text.ts'
-import { EntryLog } from '../../src/logic/structures/entry-log.ts'
-import { entrySource } from '../../src/machines/topic/snapshot.ts'
+import { EntryLog } from '../../src/kinds/topic/logic/entry-log.ts'
+import { entrySource } from '../../src/kinds/topic/snapshot.ts'
 
 it.each([
   [70, 100],

@@ -1,8 +1,8 @@
 import { canonical } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { NEVER } from '../../src/machines/map/entries.ts'
-import { mapMachine } from '../../src/machines/index.ts'
+import { NEVER } from '../../src/kinds/map/machine/entries.ts'
+import { mapMachine } from '../../src/kinds/machines.ts'
 import { hexOf, id } from '../machines/kit.ts'
 import { Stamped } from '../machines/stamped.ts'
 

@@ -148,7 +148,7 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
     const { lineage, position } = member.view
     const { index } = position.value
-    const source = question === undefined ? host.source() : await member.office.onQuestion?.(question)
+    const source = question === undefined ? host.source() : await member.leadership.onQuestion?.(question)
     if (source === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'this group answers no questions')
     return [{ lineage, index, count: source.count }, source]
   }

@@ -9,7 +9,7 @@ import type { Holdings } from '../logic/lineage/state.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { State } from '../logic/state.ts'
-import type { GroupOffice, NodeMemory } from '../office.ts'
+import type { GroupLeadership, NodeMemory } from '../leadership.ts'
 import type { GroupSettings } from '../options.ts'
 import type { LogStore } from '../storage/types.ts'
 import type { GroupTransition } from '../types.ts'
@@ -130,7 +130,7 @@ export interface Incarnation {
  * `SnapshotContext` does.
  */
 export interface DriverContext {
-  readonly office: GroupOffice<unknown>
+  readonly leadership: GroupLeadership<unknown>
   readonly env: MemberEnvironment
   readonly view: MemberView
   readonly gate: Gate

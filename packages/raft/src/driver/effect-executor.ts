@@ -16,11 +16,11 @@ import { lineageEvent, TransitionReporter } from './lineage/events.ts'
 import type { LineageMigration } from './lineage/migration.ts'
 import type { Resubmission } from './lineage/resubmission.ts'
 import type { GracefulShutdown } from './shutdown.ts'
-import type { MemberOffice } from './office.ts'
+import type { MemberLeadership } from './leadership.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
 
 interface ExecutorContext extends DriverContext {
-  readonly office: MemberOffice
+  readonly leadership: MemberLeadership
   readonly calls: PendingProposals
   readonly reads: PendingReads
   readonly applier: Applier
@@ -137,7 +137,7 @@ export class EffectExecutor {
     const { env, view, calls, reads, resubmission, contributor } = this.#context
     env.metrics.leaderChanged(leader)
     if (leader === undefined) reads.restart()
-    this.#context.office.leaderChanged(leader)
+    this.#context.leadership.leaderChanged(leader)
     view.leaderChanged(leader)
     this.#context.incarnation?.runner.withdraw()
     for (const waiting of [calls, resubmission, reads]) waiting.leaderChanged(leader !== undefined)

@@ -24,7 +24,7 @@ import type { DriverContext, Incarnation } from './context.ts'
 import type { EffectExecutor } from './effect-executor.ts'
 import type { Contributor } from './lineage/contributor.ts'
 import { LogWriter } from './log-writer.ts'
-import { type MemberOffice, NOTE_FRAME } from './office.ts'
+import { type MemberLeadership, NOTE_FRAME } from './leadership.ts'
 import { ProcessWatch } from './process-watch.ts'
 import { Runner } from './runner.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
@@ -57,7 +57,7 @@ const SMALL_BYTES = 32 * 1024
 
 interface IncarnationContext extends DriverContext {
   readonly executor: EffectExecutor
-  readonly office: MemberOffice
+  readonly leadership: MemberLeadership
   readonly calls: PendingProposals
   readonly contributor: Contributor
   readonly snapshots: SnapshotManager
@@ -398,7 +398,7 @@ class RunningIncarnation implements Incarnation {
   #receive(from: PeerId, bytes: Uint8Array): void {
     const context = this.#context
     if (isSnapshotFrame(bytes)) return context.snapshots.receive(from, bytes)
-    if (bytes[0] === NOTE_FRAME && context.office.onNote !== undefined) return context.office.onNote(from, bytes.subarray(1))
+    if (bytes[0] === NOTE_FRAME && context.leadership.onNote !== undefined) return context.leadership.onNote(from, bytes.subarray(1))
     const message = readMessage(bytes, this.#slabs)
     if (message?.type === 'departure' || message?.type === 'absences') this.#passNow()
     this.runner.submit(message === undefined ? { type: 'unknown-message' } : { type: 'message', from, message })

@@ -18,7 +18,7 @@ import { isInTransition, reviewMembership } from './membership/reconfiguration.t
 import type { CoreOptions } from './options.ts'
 import { EffectCollector } from './effect-collector.ts'
 import { onBondDown, onBondUp, onPeerGone, onPeerStatus, prefer, setMemoryUse } from './peer-events.ts'
-import { onOffice, propose } from './proposals.ts'
+import { onLeadership, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
@@ -119,8 +119,8 @@ function dispatch(s: State, event: Event): void {
       return void (s.holdings = event.holdings)
     case 'upgrade':
       return requestUpgrade(s, event)
-    case 'office':
-      return onOffice(s, event)
+    case 'leadership':
+      return onLeadership(s, event)
     case 'recover':
       return recoverNow(s)
     case 'read':

@@ -69,8 +69,8 @@ export type Event =
    * ways: it can merge its state into that lineage, or resubmit the commands in its log.
    */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
-  /** As the leader of `term`, append `entries`, and set whether proposals and reads must wait. See `GroupOffice`. */
-  | { readonly type: 'office'; readonly term: number; readonly isClosed: boolean; readonly entries: readonly EntryData[] }
+  /** As the leader of `term`, append `entries`, and set whether proposals and reads must wait. See `GroupLeadership`. */
+  | { readonly type: 'leadership'; readonly term: number; readonly isClosed: boolean; readonly entries: readonly EntryData[] }
   /** Ask the leader for an `upgrade` entry. An `upgrade-refused` effect follows if an older member prevents it. */
   | ({ readonly type: 'upgrade' } & Upgrade)
   /** An operator declares that the missing voters will not return, even those with a log on disk. */

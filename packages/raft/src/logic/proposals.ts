@@ -102,7 +102,7 @@ export function propose(s: State, proposals: readonly Proposal[]): void {
   advanceCommit(s)
 }
 
-export function onOffice(s: State, { term, isClosed, entries }: Event & { type: 'office' }): void {
+export function onLeadership(s: State, { term, isClosed, entries }: Event & { type: 'leadership' }): void {
   if (s.leading === undefined || s.term !== term) return
   s.leading.isClosed = isClosed
   if (s.leading.transfer !== undefined || s.log.yieldIndex !== undefined) return

@@ -12,7 +12,7 @@ import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShap
  */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024
-/** Like a read of `STEER_PROTOCOL`, but a second message has a question for `GroupOffice.onQuestion`. */
+/** Like a read of `STEER_PROTOCOL`, but a second message has a question for `GroupLeadership.onQuestion`. */
 export const ASK_PROTOCOL = '/mosaik/ask/1.0'
 /** A question may hold a command, so it has a link's highest limit. */
 export const MAX_QUESTION_BYTES: number = 16 * 1024 * 1024

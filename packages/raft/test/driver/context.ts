@@ -13,7 +13,7 @@ export function stubContext<Context extends DriverContext = DriverContext>(
   const common = {
     env: { logger: silentLogger, metrics, groupId, ...env },
     view: new MemberView(env.clock),
-    office: {},
+    leadership: {},
     wake: () => {},
     readiness: { phase: 'ready' },
   }

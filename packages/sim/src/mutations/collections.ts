@@ -4,7 +4,7 @@ import type { Fault } from './mutation.ts'
 export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'ineffective-write-not-reported',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: "this.#changes.publish(() => ({ type: 'write',",
     replacement: "if (write().result === false) return\n    this.#changes.publish(() => ({ type: 'write',",
     invariant: 'changes-tell-all',
@@ -12,7 +12,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'map-insert-returns-new-value',
-    file: 'collections/src/machines/map/methods.ts',
+    file: 'collections/src/kinds/map/machine/commands.ts',
     find: 'entries.put(text(k), v, true, NEVER)',
     replacement: '(entries.put(text(k), v, true, NEVER), v)',
     invariant: 'as-a-plain-one',
@@ -20,7 +20,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'map-compares-by-identity',
-    file: 'collections/src/machines/map/methods.ts',
+    file: 'collections/src/kinds/map/machine/commands.ts',
     find: '!isSameStored(entries.tree.get(at), expected)',
     replacement: 'entries.tree.get(at) !== expected',
     invariant: 'as-a-plain-one',
@@ -28,7 +28,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cell-compares-by-identity',
-    file: 'collections/src/machines/cell-and-once.ts',
+    file: 'collections/src/kinds/cell/machine.ts',
     find: 'sameElement(element, value, expected)',
     replacement: 'value === expected',
     invariant: 'as-a-plain-one',
@@ -36,7 +36,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cell-exchange-does-not-clear',
-    file: 'collections/src/machines/cell-and-once.ts',
+    file: 'collections/src/kinds/cell/machine.ts',
     find: 'write(state, stamper, next, false)',
     replacement: 'if (next !== undefined) write(state, stamper, next, false)',
     invariant: 'as-a-plain-one',
@@ -44,7 +44,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'pop-max-takes-first-of-equals',
-    file: 'collections/src/machines/priority-queue.ts',
+    file: 'collections/src/kinds/priority-queue/machine.ts',
     find: 'pop(state.trees.highest())',
     replacement: 'pop([...state.trees.byOrder.values()].find(({ priority }) => priority === state.trees.highest().priority))',
     invariant: 'as-a-plain-one',
@@ -52,7 +52,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'full-queue-evicts-highest',
-    file: 'collections/src/machines/priority-queue.ts',
+    file: 'collections/src/kinds/priority-queue/machine.ts',
     find: 'capacity ? state.trees.lowest()',
     replacement: 'capacity ? state.trees.highest()',
     invariant: 'as-a-plain-one',
@@ -60,7 +60,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'remove-range-includes-end',
-    file: 'collections/src/machines/priority-queue.ts',
+    file: 'collections/src/kinds/priority-queue/machine.ts',
     find: 'toInclusive ? afterPriority(to) : priorityText(to)',
     replacement: 'afterPriority(to)',
     invariant: 'as-a-plain-one',
@@ -68,7 +68,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'removed-entry-keeps-priority',
-    file: 'collections/src/machines/priority-queue.ts',
+    file: 'collections/src/kinds/priority-queue/machine.ts',
     find: 'if (slot !== undefined) this.byOrder.delete(slot.order)',
     replacement: '',
     invariant: 'as-a-plain-one',
@@ -76,7 +76,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'map-extend-keeps-first-duplicate',
-    file: 'collections/src/machines/map/methods.ts',
+    file: 'collections/src/kinds/map/machine/commands.ts',
     find: 'let i = 0; i < texts.length; i++',
     replacement: 'let i = texts.length - 1; i >= 0; i--',
     invariant: 'as-a-plain-one',
@@ -84,7 +84,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'remove-many-counts-arguments',
-    file: 'collections/src/machines/map/methods.ts',
+    file: 'collections/src/kinds/map/machine/commands.ts',
     find: 'return size - entries.size',
     replacement: 'return texts.length',
     invariant: 'as-a-plain-one',
@@ -92,7 +92,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'set-extend-counts-duplicates',
-    file: 'collections/src/machines/set.ts',
+    file: 'collections/src/kinds/set/machine.ts',
     find: 'return changed(() => texts.forEach((at) => stamper.set(state.tree, at, undefined)))',
     replacement: 'texts.forEach((at) => stamper.set(state.tree, at, undefined))\n      return values.length',
     invariant: 'as-a-plain-one',
@@ -100,7 +100,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'vec-inserts-one-too-far',
-    file: 'collections/src/machines/vec.ts',
+    file: 'collections/src/kinds/vec/machine.ts',
     find: 'insert(index, value, stamper.stamp(false))\n      state.valueBytes',
     replacement: 'insert(Math.min(index + 1, state.length), value, stamper.stamp(false))\n      state.valueBytes',
     invariant: 'as-a-plain-one',
@@ -116,7 +116,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'once-overwritten',
-    file: 'collections/src/machines/cell-and-once.ts',
+    file: 'collections/src/kinds/cell/machine.ts',
     find: 'if (state.value !== undefined) return stamper.refuse()',
     replacement: 'if (state.value !== undefined) return ((state.value = value), false)',
     invariant: 'as-a-plain-one',
@@ -124,7 +124,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'once-reports-every-write-as-first',
-    file: 'collections/src/machines/cell-and-once.ts',
+    file: 'collections/src/kinds/cell/machine.ts',
     find: 'if (state.value !== undefined) return stamper.refuse()',
     replacement: 'if (state.value !== undefined) return true',
     invariant: 'as-a-plain-one',
@@ -140,7 +140,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'vec-snapshot-drops-item',
-    file: 'collections/src/machines/vec.ts',
+    file: 'collections/src/kinds/vec/machine.ts',
     find: 'sourceOf(state.sequence, element)',
     replacement: 'sourceOf(state.length > 0 ? state.sequence.remove(state.length - 1) : state.sequence, element)',
     invariant: 'same-version-same-state',
@@ -148,7 +148,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'snapshot-keeps-old-entries',
-    file: 'collections/src/machines/map.ts',
+    file: 'collections/src/kinds/map/machine/machine.ts',
     find: 'state.tree = tree\n',
     replacement: 'for (const [text, each] of tree.entries()) state.tree.set(text, each, tree.stampOf(text))\n',
     invariant: 'same-version-same-state',
@@ -172,7 +172,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'version-is-commit-index',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: 'Math.min(position.value.index, ',
     replacement: 'Math.min(this.group.committed.value, ',
     invariant: 'same-version-same-state',
@@ -180,7 +180,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'reset-not-reported',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: "this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))",
     replacement: '',
     invariant: 'changes-tell-all',
@@ -188,7 +188,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'change-has-previous-version',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: 'const lineage = this.group.lineage ?? NO_LINEAGE\n',
     replacement: 'const lineage = this.group.lineage ?? NO_LINEAGE\n    index = this.version.index\n',
     invariant: 'changes-tell-all',
@@ -196,7 +196,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'backlog-of-one-change',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: 'backlog: BACKLOG',
     replacement: 'backlog: 1',
     invariant: 'changes-tell-all',
@@ -204,7 +204,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'write-resolves-on-append',
-    file: 'collections/src/handles/collection.ts',
+    file: 'collections/src/host/handle.ts',
     find: 'await this.submit(command, options)',
     replacement: '{ index: await replica.group.feed({ method, args }, options), reply: { result: undefined } }',
     invariant: 'own-writes-are-readable',
@@ -212,7 +212,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'write-returns-previous-version',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: '?? NO_LINEAGE, index }',
     replacement: '?? NO_LINEAGE, index: index - 1 }',
     invariant: 'own-writes-are-readable',
@@ -220,7 +220,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'write-returns-lineage-of-call',
-    file: 'collections/src/handles/collection.ts',
+    file: 'collections/src/host/handle.ts',
     find: 'const { index, reply } = await this.submit(command, options)',
     replacement:
       'const { lineage } = this.version\n      const { index, reply } = await this.submit(command, options)\n      return { ...replica.committed<R>(method, index, reply), version: { lineage, index } }',
@@ -229,7 +229,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'result-read-before-sending',
-    file: 'collections/src/handles/collection.ts',
+    file: 'collections/src/host/handle.ts',
     find: 'const { index, reply } = await this.submit(command, options)',
     replacement:
       "const before = this.state.value\n      const { index, reply } = await this.submit(command, options)\n      const done = replica.committed<R>(method, index, reply)\n      if (method === 'write' && typeof done.result !== 'boolean') return { ...done, result: before }",
@@ -238,7 +238,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'swap-sends-first-index-twice',
-    file: 'collections/src/handles/vec.ts',
+    file: 'collections/src/kinds/vec/handles.ts',
     find: "'swap', [i, j],",
     replacement: "'swap', [i, i],",
     invariant: 'applied-as-written',
@@ -246,7 +246,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'version-reached-in-any-lineage',
-    file: 'collections/src/logic/lineage-graph.ts',
+    file: 'collections/src/host/logic/lineage-graph.ts',
     find: 'this.#shared(wanted.lineage, here.lineage)',
     replacement: 'Infinity',
     invariant: 'versions-are-reached',
@@ -254,7 +254,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'online-before-caught-up',
-    file: 'collections/src/driver/replica.ts',
+    file: 'collections/src/host/replica.ts',
     find: 'this.membership.isCaughtUp && this.group.isOnline',
     replacement: 'this.group.isOnline',
     invariant: 'online-is-current',

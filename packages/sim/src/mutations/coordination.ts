@@ -4,7 +4,7 @@ import type { Fault } from './mutation.ts'
 export const MAP_FAULTS: readonly Fault[] = [
   {
     name: 'transaction-checks-one-read',
-    file: 'collections/src/machines/map/methods.ts',
+    file: 'collections/src/kinds/map/machine/commands.ts',
     find: 'return reads.find(',
     replacement: 'return reads.slice(0, 1).find(',
     invariant: 'transactions-are-atomic',
@@ -12,7 +12,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'read-only-transaction-is-local',
-    file: 'collections/src/driver/transactions.ts',
+    file: 'collections/src/host/transactions.ts',
     find: 'if (!progress.isConfirmed) {',
     replacement: 'if (!progress.isConfirmed && attempt.hasWrites) {',
     invariant: 'reads-are-current',
@@ -20,7 +20,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'merge-drops-increments',
-    file: 'collections/src/machines/merge/map.ts',
+    file: 'collections/src/kinds/map/machine/merge.ts',
     find: '(this.tree.get(text) as number) + gain',
     replacement: '(this.tree.get(text) as number) + 0 * gain',
     invariant: 'increments-add-up',
@@ -28,7 +28,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'transaction-wins-a-merge',
-    file: 'collections/src/machines/map/methods.ts',
+    file: 'collections/src/kinds/map/machine/commands.ts',
     find: 'else entries.put(text, value, false, ending)',
     replacement: 'else entries.put(text, value, true, ending)',
     invariant: 'conflicts-are-reported',
@@ -36,7 +36,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'merge-forgets-ttl',
-    file: 'collections/src/machines/merge/map.ts',
+    file: 'collections/src/kinds/map/machine/merge.ts',
     find: 'else timers.set(text, ttl)',
     replacement: 'else timers.clear(text)',
     invariant: 'at-most-1s-late',
@@ -44,7 +44,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'timer-fires-early',
-    file: 'collections/src/machines/time/timers.ts',
+    file: 'collections/src/machine/time/timers.ts',
     find: 'due: now + timer.ms + 1',
     replacement: 'due: now + timer.ms - 200',
     invariant: 'never-early',
@@ -52,7 +52,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'leased-entries-stay-lost',
-    file: 'collections/src/driver/map/leased-entries.ts',
+    file: 'collections/src/kinds/map/driver/leased-entries.ts',
     find: 'if (this.#lost.size > 0) this.#reinsertSoon()',
     replacement: 'this.#lost.clear()',
     invariant: 'owners-keep-entries',
@@ -60,7 +60,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'watch-misses-a-merge',
-    file: 'collections/src/machines/merge/map.ts',
+    file: 'collections/src/kinds/map/machine/merge.ts',
     find: 'if (this.#changed.length > 0) this.#entries.history.replace(this.#changed)',
     replacement: '',
     invariant: 'watches-tell-all',
@@ -72,7 +72,7 @@ export const MAP_FAULTS: readonly Fault[] = [
 export const LOCKS_FAULTS: readonly Fault[] = [
   {
     name: 'lease-renewed-too-rarely',
-    file: 'collections/src/driver/lease-keeper.ts',
+    file: 'collections/src/host/time/lease-keeper.ts',
     find: 'const RENEW_AT = 1 / 4',
     replacement: 'const RENEW_AT = 9 / 10',
     invariant: 'leases-last',
@@ -80,7 +80,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'lease-expires-late',
-    file: 'collections/src/driver/lease-expiry.ts',
+    file: 'collections/src/host/time/lease-expiry.ts',
     find: 'this.#replica.clock.monotonic() + lease.timeout',
     replacement: 'this.#replica.clock.monotonic() + 3 * lease.timeout',
     invariant: 'leases-end',
@@ -88,7 +88,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'token-follows-the-clock',
-    file: 'collections/src/machines/locks.ts',
+    file: 'collections/src/kinds/locks/machine.ts',
     find: 'Math.max(this.#lastToken + 1, (this.#shared?.token ?? 0) + 1, Math.min(wall, MAX_WALL) * TOKENS_PER_MS)',
     replacement: 'Math.min(wall, MAX_WALL) * TOKENS_PER_MS',
     invariant: 'tokens-grow',
@@ -96,7 +96,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'shared-request-overtakes',
-    file: 'collections/src/logic/structures/lock-table.ts',
+    file: 'collections/src/kinds/locks/logic/lock-table.ts',
     find: '((queue.waiters?.size ?? 0) > 0 || !admits(queue, mode))',
     replacement: '!admits(queue, mode)',
     invariant: 'grants-keep-order',
@@ -104,7 +104,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'outdated-holder-keeps-lock',
-    file: 'collections/src/machines/locks-state.ts',
+    file: 'collections/src/kinds/locks/state.ts',
     find: 'grant.token < token && !grant.isOutdated',
     replacement: 'grant.token < 0',
     invariant: 'merges-fence',
@@ -112,7 +112,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'quorum-does-not-wait',
-    file: 'collections/src/driver/lock-gate.ts',
+    file: 'collections/src/host/time/lock-gate.ts',
     find: 'this.#steadySince + MAX_LOCK_LEASE_MS',
     replacement: 'this.#steadySince + 10_000',
     invariant: 'quorum-waits',
@@ -120,7 +120,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'disks-wait-like-memory',
-    file: 'collections/src/driver/lock-gate.ts',
+    file: 'collections/src/host/time/lock-gate.ts',
     find: 'return isOnDisks && ',
     replacement: 'return false && ',
     invariant: 'free-locks-are-granted',
@@ -132,7 +132,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
 export const JOBS_FAULTS: readonly Fault[] = [
   {
     name: 'lost-worker-keeps-its-jobs',
-    file: 'collections/src/machines/jobs/queue.ts',
+    file: 'collections/src/kinds/work-queue/machine/queue.ts',
     find: 'if (worker.lease !== lease) continue',
     replacement: 'if (lease) continue',
     invariant: 'leases-end',
@@ -140,7 +140,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'handed-back-attempt-counts',
-    file: 'collections/src/machines/jobs/queue.ts',
+    file: 'collections/src/kinds/work-queue/machine/queue.ts',
     find: 'this.#dismiss(id, handedBack)',
     replacement: 'this.#dismiss(id, (job) => afterFailure(job, WORKER_LOST, undefined, 0, this.wall))',
     invariant: 'attempts-count',
@@ -148,7 +148,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'closing-worker-keeps-a-job',
-    file: 'collections/src/driver/jobs/worker.ts',
+    file: 'collections/src/kinds/work-queue/driver/worker.ts',
     find: "registration.giveBack(job, 'closing')",
     replacement: 'return',
     invariant: 'leases-end',
@@ -156,7 +156,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'blocking-job-moves-on',
-    file: 'collections/src/logic/jobs/assignment.ts',
+    file: 'collections/src/kinds/work-queue/logic/assignment.ts',
     find: '!withheld.includes(job.lostBy)',
     replacement: 'true',
     invariant: 'one-job-one-replica',
@@ -164,7 +164,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'delay-is-halved',
-    file: 'collections/src/machines/jobs/queue.ts',
+    file: 'collections/src/kinds/work-queue/machine/queue.ts',
     find: 'this.time.timers.set(keyText(id), after.delay)',
     replacement: 'this.time.timers.set(keyText(id), after.delay / 2)',
     invariant: 'never-early',
@@ -172,7 +172,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'id-is-added-twice',
-    file: 'collections/src/machines/jobs/queue.ts',
+    file: 'collections/src/kinds/work-queue/machine/queue.ts',
     find: 'if (this.job(id) !== undefined) return false',
     replacement: "if (this.job(id)?.state === 'completed') this.remove(id)\n    if (this.job(id) !== undefined) return false",
     invariant: 'completed-once',
@@ -184,7 +184,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
 export const TOPIC_FAULTS: readonly Fault[] = [
   {
     name: 'merge-appends-nothing',
-    file: 'collections/src/machines/merge/topic.ts',
+    file: 'collections/src/kinds/topic/merge.ts',
     find: 'commit: () => void Object.assign(state, { log, retention })',
     replacement: 'commit: () => {}',
     invariant: 'appends-stay',
@@ -192,7 +192,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   },
   {
     name: 'append-ignores-its-id',
-    file: 'collections/src/machines/topic/machine.ts',
+    file: 'collections/src/kinds/topic/machine.ts',
     find: 'key === undefined ? undefined : log.positionOf(key)',
     replacement: 'undefined as number | undefined',
     invariant: 'one-log',
@@ -200,7 +200,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   },
   {
     name: 'two-consumers-claim-a-cursor',
-    file: 'collections/src/machines/topic/state.ts',
+    file: 'collections/src/kinds/topic/state.ts',
     find: 'owner !== undefined && this.time.leases.has(owner.lease) ? owner : undefined',
     replacement: 'owner !== undefined && this.time.leases.has(owner.lease) && this.log.end % 16 > 0 ? owner : undefined',
     invariant: 'repeats-have-reasons',
@@ -208,7 +208,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   },
   {
     name: 'failed-entry-is-skipped',
-    file: 'collections/src/driver/topic-consumer.ts',
+    file: 'collections/src/kinds/topic/consumer.ts',
     find: 'const isFinal = ++turn.failures >= attempts',
     replacement: 'const isFinal = true',
     invariant: 'consumers-skip-nothing',
@@ -216,7 +216,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cursor-is-stored-late',
-    file: 'collections/src/driver/topic-consumer.ts',
+    file: 'collections/src/kinds/topic/consumer.ts',
     find: 'const STORE_AFTER_MS = 250',
     replacement: 'const STORE_AFTER_MS = 2_500',
     invariant: 'cursors-advance',
@@ -224,7 +224,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-does-not-store',
-    file: 'collections/src/driver/topic-consumer.ts',
+    file: 'collections/src/kinds/topic/consumer.ts',
     find: 'await this.#store(lease, this.#turn, true)',
     replacement: 'await this.#store(lease, undefined, true)',
     invariant: 'repeats-have-reasons',
@@ -232,7 +232,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   },
   {
     name: 'retention-keeps-one-too-few',
-    file: 'collections/src/machines/topic/state.ts',
+    file: 'collections/src/kinds/topic/state.ts',
     find: 'log.size > limits[0]',
     replacement: 'log.size >= limits[0]',
     invariant: 'retention-holds',

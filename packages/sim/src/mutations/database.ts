@@ -12,7 +12,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'full-queue-tears-a-transaction',
-    file: 'collections/src/machines/jobs/commands.ts',
+    file: 'collections/src/kinds/work-queue/machine/commands.ts',
     find: 'if (uncompleted++ >= capacity)',
     replacement: 'if (false)',
     invariant: 'all-or-nothing',
@@ -20,7 +20,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'stale-attempt-commits',
-    file: 'collections/src/machines/jobs/commands.ts',
+    file: 'collections/src/kinds/work-queue/machine/commands.ts',
     find: 'if (job?.worker !== worker || job.serial !== serial)',
     replacement: 'if (false)',
     invariant: 'exactly-once',
@@ -28,7 +28,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'lost-lock-commits',
-    file: 'collections/src/machines/locks.ts',
+    file: 'collections/src/kinds/locks/machine.ts',
     find: 'return isHeld ? {}',
     replacement: 'return true ? {}',
     invariant: 'holders-are-current',

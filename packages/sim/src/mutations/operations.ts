@@ -26,7 +26,7 @@ const NO_COVERAGE: SourceEdit = {
 export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'merge-keeps-removed-entries',
-    file: 'collections/src/machines/merge/by-key.ts',
+    file: 'collections/src/machine/merge/by-key.ts',
     find: 'if (this.#merge.keepsLone(stamp)) return',
     replacement: 'if (stamp !== undefined) return',
     invariant: 'nothing-returns',
@@ -34,7 +34,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'displaced-value-not-reported',
-    file: 'collections/src/machines/merge/by-key.ts',
+    file: 'collections/src/machine/merge/by-key.ts',
     find: 'if (isAdopted && isConflict) this.#displace(',
     replacement: 'if (false) this.#displace(',
     invariant: 'nothing-lost',
@@ -237,7 +237,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'merge-puts-new-elements-first',
-    file: 'collections/src/machines/merge/vec.ts',
+    file: 'collections/src/kinds/vec/merge.ts',
     find: 'this.#runs.push({ before: this.#ours.length, length:',
     replacement: 'this.#runs.push({ before: 0, length: this.#placed.length - this.#inRuns }, { before: this.#ours.length, length: 0 &&',
     invariant: 'pushes-keep-order',

@@ -1,6 +1,6 @@
 import { numberText } from '../../logic/keys/order.ts'
 import { createKeyTree } from '../../logic/structures/key-tree.ts'
-import { TICK_LIMIT, type Timekeeper, type TimeView } from '../../machines/time/timekeeper.ts'
+import { TICK_LIMIT, type Timekeeper, type TimeView } from '../../machine/time/timekeeper.ts'
 import type { Slot } from './slots.ts'
 
 /** Maximum number of collections in which one tick starts timers, and in which it fires them. */

@@ -2,11 +2,11 @@ import { canonical, decodeCanonical, type StoreId } from '@mosaik/core'
 import { unknownFeature } from '../../logic/invalid.ts'
 import { bytesOfLatin1, latin1 } from '../../logic/keys/latin1.ts'
 import { LateType } from '../../logic/values/element.ts'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../machines/index.ts'
-import { workQueueMachine } from '../../machines/jobs/machine.ts'
-import { locksMachine } from '../../machines/locks.ts'
-import { topicMachine } from '../../machines/topic/machine.ts'
-import type { CollectionKind, KindMachine, MachineOptions, Refusal, SharedState } from '../../machines/types.ts'
+import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../kinds/machines.ts'
+import { workQueueMachine } from '../../kinds/work-queue/machine/machine.ts'
+import { locksMachine } from '../../kinds/locks/machine.ts'
+import { topicMachine } from '../../kinds/topic/machine.ts'
+import type { CollectionKind, KindMachine, MachineOptions, Refusal, SharedState } from '../../machine/types.ts'
 
 export const MAX_COLLECTIONS = 100_000
 const RECENT = 1_024

@@ -3,7 +3,7 @@ import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raf
 import { unknownFeature } from '../../logic/invalid.ts'
 import { bytesOfLatin1, latin1 } from '../../logic/keys/latin1.ts'
 import { LENGTHS_BYTES, NO_BYTES, type PackResult } from '../../logic/structures/key-tree.ts'
-import { packInto, receiverWithSections, type Section, sourceWithSections, valueSection } from '../../machines/sections.ts'
+import { packInto, receiverWithSections, type Section, sourceWithSections, valueSection } from '../../machine/sections.ts'
 import type { Slot } from './slots.ts'
 import type { DatabaseState } from './state.ts'
 

@@ -518,7 +518,7 @@ export class PendingProposals {
 
   #checkFirst(call: AnyCall): void {
     try {
-      for (const command of call.commands) this.#context.office.onFirstSend?.(command)
+      for (const command of call.commands) this.#context.leadership.onFirstSend?.(command)
     } catch (error) {
       this.#forget(call.data.number)
       this.#reject(call, error)

@@ -1,0 +1,64 @@
+import { Alarm } from '@mosaik/core/internal'
+import type { Groups } from '@mosaik/raft'
+import { groupKeyOf, storeIdOf } from '../definition.ts'
+import { machineName } from '../machine/machine.ts'
+import type { DatabaseOptions } from '../types/database.ts'
+import type { CollectionAddress } from './machine/slots.ts'
+import type { DatabaseReplica, HostedReplica } from './replicas.ts'
+
+/** Number of a database's collections for which a node looks. Each look costs a few hashes. */
+const MAX_CHECKED = 256
+/** Time that the collections of a peer take to appear, ms. */
+const APPEAR_MS = 3_000
+
+type Opened = CollectionAddress & { readonly publicName: string }
+
+/** Returns a function that warns once for each collection of a database that also exists as a standalone one. */
+export function namesakeWarner(
+  groups: Groups,
+  database: DatabaseReplica,
+  { secret, consensus, sync, requireTicket }: DatabaseOptions,
+): (replica: HostedReplica) => void {
+  // A command's copy of a database has no groups to look at.
+  if (groups.traceOf === undefined) return () => {}
+  const { clock, logger, signal } = database
+  const known = new Set<string>()
+  const unwarned = new Set<Opened>()
+  const check = (opened: Opened): void => {
+    const { name, version, kind, capacity, publicName } = opened
+    const id = storeIdOf(name, version)
+    const plain = { key: groupKeyOf(id, undefined), machine: { name: machineName(kind, id, capacity?.toString()) } }
+    // The standalone collection probably had the database's options, or none.
+    const trace =
+      groups.traceOf?.(plain) ??
+      groups.traceOf?.({ ...plain, key: groupKeyOf(id, secret), consensus, sync, validators: [requireTicket ?? []].flat() })
+    if (trace === undefined || !unwarned.delete(opened)) return
+    if (trace === 'peer')
+      return logger.warn(
+        'collection %s: it is opened in a database, but a peer has a standalone collection of that name, which shares no data and no locks with it; move the data with `mosaik backup` and `mosaik restore --database`',
+        publicName,
+      )
+    logger.warn(
+      "collection %s: it is opened in a database, but this node's data directory has a standalone collection of that name, which a backup saves only while a program has it open; move the data with `mosaik restore --database` from a backup of the earlier release, and remove the directory once you no longer need to roll back\ndirectory: groups/%s",
+      publicName,
+      trace,
+    )
+  }
+  let lastDue = 0
+  const alarm = new Alarm(clock, signal, () => {
+    unwarned.forEach(check)
+    if (clock.monotonic() < lastDue) alarm.ringBy(lastDue)
+  })
+  const checkSoon = (): void => alarm.ringBy((lastDue = clock.monotonic() + APPEAR_MS))
+  // A peer that connects later may run an earlier release of the service.
+  database.follow(database.connections, () => unwarned.size > 0 && checkSoon())
+  return ({ slot: { identity, name, version, kind, capacity }, publicName }) => {
+    if (known.size >= MAX_CHECKED || known.has(identity)) return
+    const opened = { name, version, kind, capacity, publicName }
+    known.add(identity)
+    unwarned.add(opened)
+    // The database may never come online if the peers still use standalone collections, and a peer may have just connected.
+    if (database.isOnline) check(opened)
+    checkSoon()
+  }
+}

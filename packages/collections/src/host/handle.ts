@@ -1,0 +1,449 @@
+import {
+  callSite,
+  type CallSite,
+  check,
+  closedError,
+  createClosing,
+  type ErrorDetail,
+  explained,
+  located,
+  MosaikError,
+  mustAwait,
+  showAs,
+  type StoreId,
+  waitNames,
+  type WaitOptions,
+  warnUnknownOptions,
+} from '@mosaik/core'
+import { allPending } from '@mosaik/core/internal'
+import type { CallOptions, Group } from '@mosaik/raft'
+import { LeaseKeeper } from './time/lease-keeper.ts'
+import type { CollectionReplica, Execution } from './replica.ts'
+import type { Drafts } from './transaction-attempt.ts'
+import type { CollectionCommand } from '../machine/types.ts'
+import type { Change, Collection, CollectionConditions, CollectionGroup, Committed, Lagged, Version } from '../types/index.ts'
+import { missingWriteHint, watchMissingWrites } from './method-hints.ts'
+
+export const ofWrite: <T>(promise: Promise<T>) => Promise<T> = mustAwait('a write to a collection', ['version', 'result'])
+/** How long `close` waits for the handlers of work loops, ms. */
+export const WORK_LOOP_CLOSE_MS = 4_000
+
+/** Connects one handle to the replica that it shares with other handles. */
+export interface HandleContext<State> {
+  readonly id: StoreId
+  /** The collection's name, for error messages. */
+  readonly name: string
+  readonly replica: CollectionReplica<State>
+  readonly isWriter: boolean
+  /** The option `leaseTimeout`, ms. */
+  readonly leaseTimeout: number
+  /** Returns the time that `close` gives running handlers, ms. While the node closes, that is the rest of its timeout. */
+  drainTimeout(): number
+  /** Calls `TickDriver.saveTime`, if the collection has timers. */
+  saveTime(): Promise<void> | undefined
+  /** Calls `TickDriver.dated`, if the collection has timers. */
+  dated(): Promise<void> | undefined
+  /** Returns `TickDriver.now`, if the collection has timers. */
+  now(): number
+  /**
+   * Callbacks that the handle calls at most once each. It calls `release` when it closes, to stop using the shared
+   * replica. It calls `readAfterClose` to log a warning if it is read after it has closed.
+   */
+  release(): Promise<void>
+  readAfterClose(): void
+}
+
+/**
+ * The base class of all reader and writer handles.
+ *
+ * A subclass implements each write method by calling `send` or `sendAll`. It passes the command, and also the input
+ * that the application gave to the write method. If the write fails, that input is attached to the error.
+ */
+export abstract class CollectionHandle<State extends { snapshot(): S }, S, C extends Change> implements Collection<S, C> {
+  readonly id: StoreId
+  readonly group: CollectionGroup
+  readonly when: CollectionConditions
+  readonly #context: HandleContext<State>
+  readonly #closed = new AbortController()
+  readonly #readers = new Set<ChangeReader>()
+  readonly #closing = createClosing()
+  #leases: LeaseKeeper | undefined
+  #isWindingDown = false
+  /** The end of the lease, once it has begun. `done` is undefined if there was nothing to wait for. */
+  #finishing: { done?: Promise<void> | undefined } | undefined
+  #isClosed = false
+  #isReadAfterClose = false
+  #hasMissedWrite = false
+
+  static {
+    watchMissingWrites<object>(this.prototype, (handle, method) => {
+      if (!(#context in handle) || handle.#hasMissedWrite) return
+      handle.#hasMissedWrite = true
+      const { replica, isWriter } = handle.#context
+      replica.logger.warn('the collection %s has no %s(); %s', replica.publicName, method, missingWriteHint(handle, isWriter))
+    })
+  }
+
+  /** See `Collections.windDown`. */
+  static windDown(handle: CollectionHandle<never, never, never>, timeout: number): void {
+    handle.#isWindingDown = true
+    handle.windDown(timeout)
+  }
+
+  /** See `Collections.drain`. */
+  static drain(handle: CollectionHandle<never, never, never>, timeout: number): Promise<void> | undefined {
+    return handle.#drain(timeout)
+  }
+
+  /** Ends the handle's lease. */
+  static finish(handle: CollectionHandle<never, never, never>): Promise<void> | undefined {
+    return handle.#finish()
+  }
+
+  /** Returns the replica of a handle. Throws if the handle has closed. Undefined for anything but a handle. */
+  static replicaOf(handle: unknown): CollectionReplica<unknown> | undefined {
+    if (!(handle instanceof CollectionHandle)) return undefined
+    handle.#assertOpen()
+    return handle.#context.replica
+  }
+
+  /** Returns what `tx.in(handle)` does. */
+  static viewOf(handle: CollectionHandle<never, never, never>, drafts: Drafts): object | undefined {
+    return handle.transactional(drafts)
+  }
+
+  constructor(context: HandleContext<State>) {
+    this.id = context.id
+    this.#context = context
+    this.group = groupView(context.replica.group)
+    this.when = this.#conditions(context.replica)
+  }
+
+  get version(): Version {
+    return this.#context.replica.version
+  }
+  get isOnline(): boolean {
+    return !this.#closing.hasBegun && this.#context.replica.isOnline
+  }
+
+  snapshot(): S {
+    return this.state.snapshot()
+  }
+
+  toJSON(): unknown {
+    const now = this.snapshot() as { readonly toJSON?: () => unknown } | null | undefined
+    return now?.toJSON?.() ?? now
+  }
+
+  changes(options: WaitOptions = {}): AsyncIterable<C> {
+    const reader = new ChangeReader(this.#context.replica.changes(options), () => this.#readers.delete(reader))
+    this.#readers.add(reader)
+    if (this.#isClosed) void reader.return()
+    return reader as AsyncIterable<Change> as AsyncIterable<C>
+  }
+
+  close(): Promise<void> {
+    const end = (): Promise<void> => this.#finish()?.then(() => this.#end()) ?? this.#end()
+    return this.#closing.run(() => this.#drain(this.#context.drainTimeout())?.then(end) ?? end())
+  }
+
+  #drain(timeout: number): Promise<void> | undefined {
+    this.#isWindingDown = true
+    return this.#finishing === undefined ? this.drain(timeout) : undefined
+  }
+
+  #finish(): Promise<void> | undefined {
+    if (this.#finishing !== undefined) return this.#finishing.done
+    this.#finishing = {}
+    return (this.#finishing.done = allPending([this.#leases?.close(this.#closedError()), this.#context.saveTime()]))
+  }
+
+  #end(): Promise<void> {
+    this.#isClosed = true
+    this.#closed.abort(this.#closedError())
+    for (const reader of [...this.#readers]) void reader.return()
+    return this.#context.release()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** Called when the node begins to stop, while its other work may still depend on this handle's work loops. */
+  protected windDown(timeout: number): void {
+    void this.drain(timeout)
+  }
+
+  /**
+   * Called when the handle or its network closes, while writes and the lease still work. A kind with work loops closes
+   * them here, with `timeout` in ms; of several calls, the earliest deadline applies. Returns undefined if there is
+   * nothing to wait for. Must not reject.
+   */
+  protected drain(_timeout: number): Promise<void> | undefined {
+    return undefined
+  }
+
+  /** Returns the methods that a transaction has for this handle, if it has any. */
+  protected transactional(_drafts: Drafts): object | undefined {
+    return undefined
+  }
+
+  /** Whether the handle holds or waits for anything under this lease. If not, the lease is revoked instead of renewed. */
+  protected needsLease(_id: string): boolean {
+    return false
+  }
+
+  /** The keeper of this handle's lease. */
+  protected get leases(): LeaseKeeper {
+    if (this.#leases !== undefined) return this.#leases
+    this.assertLeasable()
+    return (this.#leases = new LeaseKeeper(this.replica, this.#context.leaseTimeout, (id) => this.needsLease(id)))
+  }
+
+  protected get replica(): CollectionReplica<State> {
+    return this.#context.replica
+  }
+
+  protected get now(): number {
+    return this.#context.now()
+  }
+
+  /** Aborts with `ERR_CLOSED` when this handle has closed. */
+  protected get closed(): AbortSignal {
+    return this.#closed.signal
+  }
+
+  /** Throws if the handle or its node has begun to close, so that no new work loop starts. */
+  protected assertActive(): void {
+    this.#assertOpen()
+    if (this.#isWindingDown) throw this.#closedError()
+  }
+
+  /** Throws if the handle has given up its lease for good, or its replica has ended. */
+  protected assertLeasable(): void {
+    this.#assertOpen()
+    if (this.#finishing !== undefined) throw this.#closedError()
+  }
+
+  protected get state(): State {
+    if (this.#isClosed && !this.#isReadAfterClose) {
+      this.#isReadAfterClose = true
+      this.#context.readAfterClose()
+    }
+    return this.#context.replica.state
+  }
+
+  /** Sends one write. If it fails, the error's `datum` property holds `given`, the caller's original input. */
+  protected send<R>(method: string, args: readonly unknown[], given: unknown, options?: CallOptions): Promise<Committed<R>> {
+    return ofWrite(this.#send<R>(method, args, given, callSite(this.send), options))
+  }
+
+  /** Called before a write is checked against the memory limit. */
+  protected beforeWrite(): void {}
+
+  /** Passes the command of a write to the group. */
+  protected submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    return this.#context.replica.submit(command, options)
+  }
+
+  async #send<R>(method: string, args: readonly unknown[], given: unknown, site?: CallSite, options?: CallOptions): Promise<Committed<R>> {
+    const { replica } = this.#context
+    try {
+      this.#assertOpen()
+      this.beforeWrite()
+      const command = { method, args }
+      replica.assertRoom(command)
+      const { index, reply } = await this.submit(command, options)
+      const committed = replica.committed<R>(method, index, reply)
+      const dated = this.#context.dated()
+      if (dated !== undefined) await dated
+      return committed
+    } catch (error) {
+      throw located(attachInput(MosaikError.is(error, 'ERR_CLOSED') ? this.#closedError() : error, given), site)
+    }
+  }
+
+  /**
+   * Sends a list of items as one write. An empty list is not sent; the callback `nothing` then supplies the write's
+   * result.
+   */
+  protected sendAll<R>(method: string, items: Iterable<unknown>, nothing: () => R, options?: CallOptions): Promise<Committed<R>> {
+    return ofWrite(this.#sendAll(method, items, nothing, options))
+  }
+
+  async #sendAll<R>(method: string, items: Iterable<unknown>, nothing: () => R, options?: CallOptions): Promise<Committed<R>> {
+    const list = [...items]
+    if (list.length > 0) return this.send<R>(method, [list], list, options)
+    options?.signal?.throwIfAborted()
+    this.#assertOpen()
+    return { version: this.version, result: nothing() }
+  }
+
+  /**
+   * Waits until `holds` returns true. `holds` is called after every change of the replica. Rejects when this handle is
+   * closed. `what` names the awaited condition in error messages.
+   */
+  protected until(what: string, holds: () => boolean, options: WaitOptions = {}): Promise<void> {
+    return this.#explained(what, this.#context.replica.until(holds, this.#bounded(options)), options)
+  }
+
+  #explained(what: string, wait: Promise<void>, { signal }: WaitOptions): Promise<void> {
+    const { group } = this.#context.replica
+    return explained(wait, signal, () => `waited for ${what}; ${group.status().missing ?? `the leader ${group.leader} is known`}`)
+  }
+
+  #conditions(replica: CollectionReplica<State>): CollectionConditions {
+    return {
+      online: (wait) => this.until('the collection to be current', () => replica.isOnline, wait),
+      offline: (wait) => this.until('the collection to be offline', () => !replica.isOnline, wait),
+      current: async (options) => {
+        this.#assertOpen()
+        await replica.group.query(null, { ...check.options('options', options), consistency: 'strong' })
+        this.#assertOpen()
+      },
+      updated: (wait) => {
+        const before = replica.version
+        const hasChanged = (): boolean => {
+          void replica.state // throws if the collection has another kind
+          return replica.version.index !== before.index || replica.version.lineage !== before.lineage
+        }
+        return this.until('a change', hasChanged, wait)
+      },
+      reaches: async (given, wait = {}) => {
+        const version = checkVersion(given instanceof Promise ? await given : given)
+        await this.#explained(`version ${version.index}`, replica.membership.reaches(version, this.#bounded(wait)), wait)
+      },
+    }
+  }
+
+  #bounded(wait: WaitOptions): { readonly signal: AbortSignal } {
+    warnUnknownOptions(this.#context.replica.logger, waitNames, wait)
+    const { signal } = wait
+    return { signal: signal === undefined ? this.#closed.signal : AbortSignal.any([signal, this.#closed.signal]) }
+  }
+
+  #assertOpen(): void {
+    const { ended } = this.#context.replica
+    if (ended !== undefined) throw ended
+    if (this.#isClosed) throw this.#closedError()
+  }
+
+  #closedError(): MosaikError {
+    return closedError(`the collection ${this.#context.name}`)
+  }
+}
+
+showAs(CollectionHandle, (handle) => {
+  try {
+    return handle.snapshot()
+  } catch (error) {
+    if (MosaikError.is(error, 'ERR_MACHINE_MISMATCH')) return error.message
+    throw error
+  }
+})
+
+export function checkVersion(given: Version | Committed<unknown>, name: string = 'version'): Version {
+  const version = typeof given === 'object' && given !== null && 'version' in given ? given.version : given
+  const { lineage, index } = check.options(name, version)
+  return {
+    lineage: check.text<string>(`${name}.lineage`, lineage) as Version['lineage'],
+    index: check.integer(`${name}.index`, index, { min: 0 }),
+  }
+}
+
+interface ChangeSource {
+  readonly changes: AsyncIterableIterator<(() => Change) | Lagged>
+  readonly left: () => void
+}
+
+/**
+ * An iterator over a handle's changes. It ends when the handle closes, even if other handles keep the replica running.
+ */
+class ChangeReader implements AsyncIterableIterator<Change> {
+  readonly #source: ChangeSource
+  readonly #onLeft: () => void
+  #hasLeft = false
+
+  constructor(source: ChangeSource, onLeft: () => void) {
+    this.#source = source
+    this.#onLeft = onLeft
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  async next(): Promise<IteratorResult<Change, undefined>> {
+    try {
+      const step = await this.#source.changes.next()
+      if (step.done !== true) return { done: false, value: typeof step.value === 'function' ? step.value() : step.value }
+      this.#leave()
+      return { done: true, value: undefined }
+    } catch (error) {
+      this.#leave()
+      throw error
+    }
+  }
+
+  async return(): Promise<IteratorResult<Change, undefined>> {
+    this.#leave()
+    await this.#source.changes.return?.()
+    return { done: true, value: undefined }
+  }
+
+  #leave(): void {
+    if (this.#hasLeft) return
+    this.#hasLeft = true
+    this.#source.left()
+    this.#onLeft()
+  }
+}
+
+/** Returns a view of a group without the methods that execute commands, query it or close it. */
+export function groupView<Command, Query, Result, Reply>(group: Group<Command, Query, Result, Reply>): CollectionGroup {
+  return {
+    get id() {
+      return group.id
+    },
+    get lineage() {
+      return group.lineage
+    },
+    get leader() {
+      return group.leader
+    },
+    get isLeader() {
+      return group.isLeader
+    },
+    get isOnline() {
+      return group.isOnline
+    },
+    get term() {
+      return group.term
+    },
+    get level() {
+      return group.level
+    },
+    committed: group.committed,
+    position: group.position,
+    members: group.members,
+    bonds: group.bonds,
+    when: group.when,
+    status: () => group.status(),
+    transferLeadership: (peer) => group.transferLeadership(peer),
+    recover: () => group.recover(),
+    events: (options) => group.events(options),
+  }
+}
+
+/**
+ * Returns a copy of a `MosaikError` with the input of the failed write (`given`) attached as `datum` and `value`. Other
+ * errors, such as an abort signal's reason, are returned unchanged.
+ */
+export function attachInput(error: unknown, given: unknown): unknown {
+  if (!MosaikError.is(error)) return error
+  const detail: ErrorDetail = {
+    ...('cause' in error && { cause: error.cause }),
+    ...(given !== undefined && { datum: given, value: given }),
+  }
+  return new MosaikError(error.code as `ERR_${string}`, error.message, detail)
+}

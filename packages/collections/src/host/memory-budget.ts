@@ -1,0 +1,142 @@
+import { type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
+import type { Group } from '@mosaik/raft'
+import { MapEntries } from '../kinds/map/machine/entries.ts'
+import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
+import type { MapRoom } from '../kinds/map/types.ts'
+
+/** Shares of a limit. The node warns above `warn`, and warns again only after it has been below `calm`. */
+const SHARES = { calm: 0.7, warn: 0.8 }
+
+/** Limits for the sum of a node's collections, in bytes. */
+export interface MemoryLimits {
+  /** The option `memoryLimit`. */
+  readonly total: number
+  /** The limit for the part that is in the JavaScript heap. */
+  readonly heap: number
+}
+
+interface Holder {
+  readonly publicName: string
+  readonly machine: CollectionMachine<unknown>
+  readonly group: Pick<Group<CollectionCommand, unknown, unknown, unknown>, 'leadership'>
+  /** Whether a command would take more memory. */
+  grows(command: CollectionCommand): boolean
+  /** The machine of each collection. */
+  collections(): Iterable<CollectionMachine<unknown>>
+}
+
+/**
+ * Adds up the memory of a node's collections. A full node tells its groups, and each member then refuses its own callers'
+ * writes. Applying a write never depends on memory, because members must agree on its outcome.
+ */
+export class MemoryBudget {
+  readonly #limits: MemoryLimits
+  readonly #logger: Logger
+  readonly #share: Gauge
+  readonly #onShare: (share: number) => void
+  readonly #used = { total: 0, heap: 0 }
+  readonly #holders = new Map<Holder, { total: number; heap: number }>()
+  #isFull = false
+  /** The share that has been warned of. */
+  #warned = 0
+  /** The Maps that have limits, and the bytes added or freed since they were listed. A database may have 100 000 collections. */
+  #bounded: CollectionMachine<unknown>[] = []
+  #changed = Infinity
+
+  constructor(limits: MemoryLimits, logger: Logger, metrics: MetricsScope, labels: Labels, onShare: (share: number) => void = () => {}) {
+    this.#onShare = onShare
+    onShare(0)
+    this.#limits = limits
+    this.#logger = logger
+    this.#share = metrics.gauge('mosaik.collections.memory.used_ratio', labels)
+    metrics.gauge('mosaik.collections.memory.limit_bytes', labels).set(limits.total === Infinity ? 0 : limits.total)
+  }
+
+  /** The nearer limit and the bytes that count towards it. Undefined without a limit. */
+  get usage(): { readonly used: number; readonly limit: number } | undefined {
+    const part = this.#nearer
+    return this.#limits[part] === Infinity ? undefined : { used: this.#used[part], limit: this.#limits[part] }
+  }
+
+  /** Returns the memory around the Map `own`. `others` counts the Maps whose `maxBytes` is at most `maxBytes`. */
+  roomOf(own: CollectionMachine<unknown>, maxBytes: number): MapRoom {
+    const limit = Math.min(this.#limits.total, this.#limits.heap)
+    if (this.#changed > limit / 64) {
+      this.#changed = 0
+      const all = [...this.#holders.keys()].flatMap((holder) => [...holder.collections()])
+      this.#bounded = all.filter((machine) => maxBytesOf(machine) < Infinity)
+    }
+    const others = this.#bounded.reduce((sum, machine) => sum + (machine !== own && maxBytesOf(machine) <= maxBytes ? machine.bytes : 0), 0)
+    return { limit, others, usedShare: this.#shareOf(this.#nearer) }
+  }
+
+  add(holder: Holder): void {
+    this.#holders.set(holder, { total: 0, heap: 0 })
+  }
+
+  /** Called when a collection may have changed. */
+  update(holder: Holder, total: number = holder.machine.bytes, heap: number = holder.machine.heapBytes): void {
+    const counted = this.#holders.get(holder)
+    if (counted === undefined || (counted.total === total && counted.heap === heap)) return
+    this.#changed += Math.abs(total - counted.total)
+    this.#used.total += total - counted.total
+    this.#used.heap += heap - counted.heap
+    counted.total = total
+    counted.heap = heap
+    this.#review()
+  }
+
+  remove(holder: Holder): void {
+    this.update(holder, 0, 0)
+    this.#holders.delete(holder)
+  }
+
+  /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
+  assertRoom(holder: Holder, command: CollectionCommand): void {
+    const voter = holder.group.leadership.fullVoter
+    if ((!this.#isFull && voter === undefined) || !holder.grows(command)) return
+    const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
+    throw new MosaikError(
+      'ERR_FULL',
+      `the ${'isDatabase' in holder.machine ? 'database' : 'collection'} ${holder.publicName} cannot grow: ${cause}`,
+    )
+  }
+
+  #review(): void {
+    const share = Math.max(this.#shareOf('total'), this.#shareOf('heap'))
+    const isFull = share >= 1
+    this.#share.set(share)
+    this.#isFull = isFull
+    this.#onShare(share)
+    if (share < SHARES.calm) this.#warned = 0
+    const reached = isFull ? 1 : SHARES.warn
+    if (share < reached || reached <= this.#warned) return
+    this.#warned = reached
+    this.#logger.warn('writes that add data %s with ERR_FULL: %s', isFull ? 'now reject' : 'will soon reject', this.#describe())
+  }
+
+  get #nearer(): keyof MemoryLimits {
+    return this.#shareOf('heap') > this.#shareOf('total') ? 'heap' : 'total'
+  }
+
+  #shareOf(part: keyof MemoryLimits): number {
+    return this.#used[part] / this.#limits[part]
+  }
+
+  #describe(): string {
+    const part = this.#nearer
+    const [largest] = [...this.#holders].reduce((a, b) => (b[1][part] > a[1][part] ? b : a))
+    const limit = part === 'heap' ? 'their share of the heap' : 'memoryLimit'
+    const taken = `this node's collections take ${mib(this.#used[part])}, and ${limit} is ${mib(this.#limits[part])}`
+    const which = 'isDatabase' in largest.machine ? ', and its list() gives the size of each collection' : ''
+    return `${taken}; remove data (${largest.publicName} has the most${which}), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
+  }
+}
+
+function maxBytesOf({ state }: CollectionMachine<unknown>): number {
+  return state instanceof MapEntries ? state.limits[1] : Infinity
+}
+
+function mib(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
+}

@@ -1,0 +1,112 @@
+import { metricsScope, shortId } from '@mosaik/core'
+import type { Counter, Gauge, GroupId, Labels, Metrics, MetricsScope, NetworkId, StoreId } from '@mosaik/core'
+import type { CollectionKind } from '../machine/types.ts'
+
+const PREFIX = 'mosaik.collections'
+
+/**
+ * The word that stands for each kind of collection in the metric `mosaik.collections.<word>.size`. See
+ * docs/reference/metrics.md.
+ */
+const NAMES: Record<ReplicaMetricsInit['kind'], string> = {
+  database: 'database',
+  map: 'map',
+  vec: 'vec',
+  set: 'set',
+  cell: 'cell',
+  once: 'once',
+  'priority-queue': 'depq',
+  locks: 'locks',
+  'work-queue': 'jobs',
+  topic: 'topic',
+}
+
+export interface ReplicaMetricsInit {
+  readonly metrics: Metrics
+  readonly network: NetworkId
+  readonly group: GroupId
+  readonly store: StoreId
+  /** The collection's name. For a collection that has a secret, the short form of its group id is used instead. */
+  readonly name: string
+  readonly kind: CollectionKind | 'database'
+}
+
+/** The metrics of one replica. */
+export class ReplicaMetrics {
+  readonly #given: Metrics
+  readonly #metrics: MetricsScope
+  readonly #scopes = new Set<MetricsScope>()
+  readonly #labels: Labels
+  readonly #size: Gauge
+  readonly #bytes: Gauge
+  readonly #syncs: Counter
+  readonly #misfits: Counter
+  readonly #displaced: Counter
+  readonly #cancels: (() => void)[] = []
+
+  constructor({ metrics: given, network, group, store, name, kind }: ReplicaMetricsInit) {
+    const metrics = metricsScope(given)
+    this.#given = given
+    this.#metrics = metrics
+    const labels = { network: shortId(network), group: shortId(group), store: shortId(store) }
+    this.#labels = labels
+    metrics.gauge(`${PREFIX}.info`, { ...labels, name, kind }).set(1)
+    this.#size = metrics.gauge(`${PREFIX}.${NAMES[kind]}.size`, labels)
+    this.#bytes = metrics.gauge(`${PREFIX}.${kind === 'database' ? 'database.' : ''}bytes`, labels)
+    this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
+    this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)
+    this.#displaced = metrics.counter(`${PREFIX}.displaced`, labels)
+  }
+
+  /** Returns the gauge `mosaik.collections.<name>`, with the collection's labels and `labels`. It ends with the replica. */
+  gauge(name: string, labels?: Labels): Gauge {
+    return this.#metrics.gauge(`${PREFIX}.${name}`, { ...this.#labels, ...labels })
+  }
+
+  /** Like `gauge`, for a counter. */
+  counter(name: string, labels?: Labels): Counter {
+    return this.#metrics.counter(`${PREFIX}.${name}`, { ...this.#labels, ...labels })
+  }
+
+  /** Like `gauge`, for a series that may end before the replica does. `close` removes it. */
+  closableGauge(name: string, labels: Labels): { readonly gauge: Gauge; close(): void } {
+    const scope = metricsScope(this.#given)
+    this.#scopes.add(scope)
+    const close = (): void => void (this.#scopes.delete(scope) && scope.close())
+    return { gauge: scope.gauge(`${PREFIX}.${name}`, { ...this.#labels, ...labels }), close }
+  }
+
+  /** Returns a function that makes `update` run before the metrics are next read, or at once if the registry cannot wait. */
+  lazily(update: () => void): () => void {
+    let cancel: (() => void) | undefined
+    this.#cancels.push(() => cancel?.())
+    return () => {
+      cancel = this.#given.beforeText?.(update)
+      if (cancel === undefined) update()
+    }
+  }
+
+  size(items: number, bytes: number): void {
+    this.#bytes.set(bytes)
+    this.#size.set(items)
+  }
+
+  syncStarted(): void {
+    this.#syncs.add()
+  }
+
+  misfit(): void {
+    this.#misfits.add()
+  }
+
+  displaced(count: number): void {
+    this.#displaced.add(count)
+  }
+
+  close(): void {
+    for (const cancel of this.#cancels) cancel()
+    this.size(0, 0)
+    this.#metrics.close()
+    for (const scope of this.#scopes) scope.close()
+  }
+}

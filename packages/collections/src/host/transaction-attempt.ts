@@ -1,0 +1,123 @@
+import { MosaikError } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { MapEntries } from '../kinds/map/machine/entries.ts'
+import type { CollectionCommand, KindMachine } from '../machine/types.ts'
+import type { Write } from '../types/index.ts'
+import type { Contention } from '../kinds/map/driver/contention.ts'
+import { MapDraft, type Turn } from '../kinds/map/driver/draft.ts'
+import type { CollectionReplica } from './replica.ts'
+
+const MAX_MAPS = 512
+/** Time after which a waiting transaction runs again, because the commands of queues and topics carry the time, ms. */
+const MAX_AGE_MS = 50
+
+/** One command of a transaction. */
+export interface TransactionPart {
+  readonly replica: CollectionReplica<unknown>
+  readonly command: CollectionCommand
+}
+
+/** Collects what the body of a transaction does. The methods throw once the body has returned. */
+export interface Drafts {
+  ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
+  /** Adds a command of another kind than a Map. With `isFirst`, it precedes the others. Throws `ERR_INVALID_DATUM`. */
+  add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst?: boolean): void
+}
+
+/** One run of a transaction's body against this node's replicas. It changes nothing. */
+export class Attempt<R> implements Drafts {
+  readonly maps: MapDraft<unknown, unknown>[] = []
+  readonly #parts: TransactionPart[] = []
+  readonly #outcome: { readonly result: R } | { readonly error: unknown }
+  /** Monotonic time at which the body ended, if it has added parts. */
+  readonly #endedAt: number | undefined
+  #isOver = false
+
+  /** Runs `body`. Throws `ERR_INVALID_OPTION` if it is asynchronous. */
+  constructor(body: (drafts: Drafts) => R) {
+    try {
+      this.#outcome = { result: body(this) }
+    } catch (error) {
+      this.#outcome = { error }
+    }
+    this.#isOver = true
+    this.#endedAt = this.#parts[0]?.replica.clock.monotonic()
+    if ('result' in this.#outcome && isPromise(this.#outcome.result)) {
+      this.#outcome.result.then(undefined, () => {}) // the body fails when it uses `tx` again, but the caller already has an error
+      throw notSynchronous('has returned a promise')
+    }
+  }
+
+  /** False if the body has thrown. */
+  get hasWrites(): boolean {
+    return (
+      'result' in this.#outcome && (this.#parts.length > 0 || this.maps.some(({ writes, increments }) => writes.size + increments.size > 0))
+    )
+  }
+
+  get isValid(): boolean {
+    return this.maps.every(({ isValid }) => isValid)
+  }
+
+  isOutdatedAt(now: number): boolean {
+    return this.#endedAt !== undefined && now > this.#endedAt + MAX_AGE_MS
+  }
+
+  /** Returns what the body has returned, or throws what it has thrown. */
+  result(): R {
+    if ('error' in this.#outcome) throw this.#outcome.error
+    return this.#outcome.result
+  }
+
+  ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
+    this.#assertRunning()
+    const maps = this.maps as unknown as MapDraft<K, V>[]
+    let draft = maps.findLast((each) => each.replica === replica)
+    if (draft === undefined) {
+      if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
+      maps.push((draft = new MapDraft(replica, contention)))
+    }
+    if (draft.mismatch !== undefined) throw draft.mismatch
+    return draft
+  }
+
+  add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
+    this.#assertRunning()
+    // The body may still modify its objects.
+    const part = {
+      replica,
+      command: { method: command.method, args: [], encoded: (replica.machine as KindMachine<unknown>).commands.encode(command) },
+    }
+    if (isFirst) this.#parts.unshift(part)
+    else this.#parts.push(part)
+  }
+
+  /** Passes all commands to `commit`. */
+  send(turn: Turn, options: CallOptions, commit: (parts: readonly TransactionPart[]) => Write<boolean>): Write<boolean> {
+    const parts = [...this.#parts]
+    const from = (index: number): Write<boolean> => {
+      const map = this.maps[index]
+      if (map === undefined) return commit(parts)
+      return map.send(turn, options, (commands) => {
+        for (const command of commands) parts.push({ replica: map.replica, command })
+        return from(index + 1)
+      })
+    }
+    return from(0)
+  }
+
+  #assertRunning(): void {
+    if (this.#isOver) throw notSynchronous('has used `tx` after it returned')
+  }
+}
+
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as PromiseLike<unknown> | null | undefined)?.then === 'function'
+}
+
+function notSynchronous(what: string): MosaikError {
+  return new MosaikError(
+    'ERR_INVALID_OPTION',
+    `the function of a transaction or update ${what}; it must be synchronous, so await what it needs before the call`,
+  )
+}

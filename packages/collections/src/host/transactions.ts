@@ -1,0 +1,191 @@
+import { abortable, type CallSite, located, MosaikError } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { Committed } from '../types/index.ts'
+import type { Delay } from '../kinds/map/driver/fair-queues.ts'
+import type { CollectionReplica } from './replica.ts'
+import type { Attempt, TransactionPart } from './transaction-attempt.ts'
+
+/** Maximum number of unfinished transactions on one replica. Further ones are refused. */
+const MAX_PENDING = 65_536
+/**
+ * Nodes that conflict on a key take turns. The others skip this node after 4 times its last commit latency, within the
+ * two bounds below.
+ */
+const PATIENCE_FACTOR = 4
+const MIN_PATIENCE_MS = 25
+const MAX_PATIENCE_MS = 2_000
+/** Number of conflicts after which each further one doubles that time. */
+const PATIENT_AFTER = 3
+/** Number of conflicts after which a transaction pauses before each retry. It may miss its turn then, but no longer floods the log. */
+const FREE_RETRIES = 16
+const PAUSE_MS = 100
+const NODE_CHARACTERS = 8
+
+/** One call of `transaction`. */
+export interface TransactionCall<R> {
+  readonly timeout: number
+  readonly signal: AbortSignal | undefined
+  readonly site: CallSite | undefined
+  /** Runs the body. Throws if the handle is closed. */
+  attempt(): Attempt<R>
+  /** Sends the commands as one entry. The result is false if a value that was read has changed. */
+  commit(parts: readonly TransactionPart[], options: CallOptions, isRetry: boolean): Promise<Committed<boolean>>
+}
+
+/** Runs the transactions of a Map or a database, and keeps them from conflicting where that can be foreseen. */
+export class Transactions {
+  /** Whether a body is running. */
+  isInBody = false
+  readonly #replica: CollectionReplica<unknown>
+  readonly #title: string
+  readonly #node: string
+  #patience = MIN_PATIENCE_MS
+  #pending = 0
+
+  constructor(replica: CollectionReplica<unknown>, noun: 'collection' | 'database') {
+    this.#replica = replica
+    this.#title = `the ${noun} ${replica.name}`
+    this.#node = replica.peer.slice(-NODE_CHARACTERS)
+  }
+
+  async run<R>(call: TransactionCall<R>): Promise<Committed<R>> {
+    if (this.#pending >= MAX_PENDING)
+      throw new MosaikError('ERR_OFFLINE', `${MAX_PENDING} transactions are already pending; await some of them before starting more`)
+    const progress: Progress = { deadline: this.#now() + call.timeout, conflicts: 0, isConfirmed: false, hasWaited: false, arrival: 0 }
+    this.#pending++
+    try {
+      for (let attempt = this.#attempt(call); ;) {
+        if (attempt.hasWrites) {
+          const next = await this.#write(call, attempt, progress)
+          if ('version' in next) return next
+          attempt = next
+        }
+        if (!progress.isConfirmed) {
+          await this.#replica.group.query(null, this.#limits(call, progress))
+          progress.isConfirmed = true
+          if (!attempt.isValid) attempt = this.#attempt(call)
+        }
+        if (!attempt.hasWrites) return { version: this.#replica.version, result: attempt.result() }
+      }
+    } catch (error) {
+      throw located(error, call.site)
+    } finally {
+      this.#pending--
+    }
+  }
+
+  #attempt<R>(call: TransactionCall<R>): Attempt<R> {
+    this.isInBody = true
+    try {
+      return call.attempt()
+    } finally {
+      this.isInBody = false
+    }
+  }
+
+  /** Retries until the transaction has committed, or until a run of its body writes nothing. Returns that run then. */
+  async #write<R>(call: TransactionCall<R>, first: Attempt<R>, progress: Progress): Promise<Committed<R> | Attempt<R>> {
+    let attempt = first
+    const places = attempt.maps.map((map) => map.enqueue())
+    try {
+      for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
+      progress.arrival = this.#replica.group.position.value.index
+      for (;;) {
+        if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call)
+        if (!attempt.hasWrites) return attempt
+        const delay = this.#delay(attempt, progress)
+        if (delay !== undefined) {
+          await this.#wait(delay, call, progress)
+          continue
+        }
+        const { version, result: isCommitted } = await this.#commit(call, attempt, progress)
+        if (isCommitted) return { version, result: attempt.result() }
+        for (const { contention, reads } of attempt.maps) if (reads.size > 0) contention.conflicts.add()
+        // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.
+        Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: version.index })
+        attempt = this.#attempt(call)
+        if (!attempt.hasWrites) return attempt
+        this.#assertTimeLeft(call, progress)
+        // This run may read other keys and other Maps.
+        for (const { contention, reads } of attempt.maps) {
+          const place = places.find(({ owner }) => owner === contention.queues)
+          if (place === undefined) places.push(contention.queues.enter(reads.keys(), []))
+          else place.addReads(reads.keys())
+        }
+        if (progress.conflicts > FREE_RETRIES) await this.#wait({ ms: PAUSE_MS }, call, progress)
+      }
+    } finally {
+      for (const place of places) place.leave()
+    }
+  }
+
+  #delay<R>({ maps }: Attempt<R>, { arrival }: Progress): Delay | undefined {
+    for (const draft of maps) {
+      const delay = draft.contention.fairQueues.delay(this.#node, arrival, draft, this.#now())
+      if (delay !== undefined) return delay
+    }
+    return undefined
+  }
+
+  async #commit<R>(call: TransactionCall<R>, attempt: Attempt<R>, progress: Progress): Promise<Committed<boolean>> {
+    const began = this.#now()
+    const limits = this.#limits(call, progress)
+    // Further conflicts show that the others have not waited long enough, for example because the body is slow.
+    const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - PATIENT_AFTER))
+    // The time for which a commit is held back must not lengthen the next hold.
+    const isHeld = progress.conflicts === 0 && attempt.maps.some(({ contention }) => contention.starvationGuard.isHolding)
+    const outcome = await attempt.send([this.#node, patience], limits, (parts) => call.commit(parts, limits, progress.conflicts > 0))
+    if (!isHeld) this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
+    return outcome
+  }
+
+  /**
+   * Returns the limits of the next request. After a wait, the request gets enough time to finish even if that passes the
+   * deadline, because a request that times out leaves the caller with an unknown outcome.
+   */
+  #limits<R>({ signal }: TransactionCall<R>, { deadline, hasWaited }: Progress): CallOptions {
+    return { timeout: Math.max(deadline - this.#now(), hasWaited ? this.#patience : 0), ...(signal !== undefined && { signal }) }
+  }
+
+  async #wait<R>({ ms, event }: Delay, call: TransactionCall<R>, progress: Progress): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<unknown>()
+    const left = progress.deadline - this.#now()
+    // A timer may fire slightly early, so the deadline counts as passed when its timer fires.
+    const cancel = this.#replica.clock.after(Math.ceil(Math.max(0, Math.min(ms, left))), () => resolve(ms >= left))
+    void event?.then(() => resolve(false))
+    try {
+      if ((await abortable(promise, call.signal)) === true) progress.deadline = -Infinity
+    } finally {
+      cancel()
+    }
+    Object.assign(progress, { isConfirmed: false, hasWaited: true })
+    this.#assertTimeLeft(call, progress)
+  }
+
+  #assertTimeLeft<R>({ timeout }: TransactionCall<R>, { deadline, conflicts }: Progress): void {
+    if (this.#now() < deadline) return
+    const { group } = this.#replica
+    if (!group.isOnline)
+      throw new MosaikError('ERR_OFFLINE', `the transaction has written nothing: ${group.status().missing ?? 'no leader is known'}`)
+    throw new MosaikError(
+      'ERR_CONFLICT',
+      `a transaction on ${this.#title} has written nothing, because other writes to its keys came first for ${timeout} ms (${conflicts} failed attempts); raise its timeout, spread the writes over more keys, or let all of them use increment()`,
+    )
+  }
+
+  #now(): number {
+    return this.#replica.clock.monotonic()
+  }
+}
+
+interface Progress {
+  /** Monotonic time at which the call gives up. */
+  deadline: number
+  conflicts: number
+  /** Whether the replica is known to include every write that was acknowledged before the call. */
+  isConfirmed: boolean
+  /** Whether the call has lost time to other writes. */
+  hasWaited: boolean
+  /** Log index at which the call was ready to be sent, or had its latest conflict. */
+  arrival: number
+}

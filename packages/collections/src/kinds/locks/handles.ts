@@ -1,0 +1,84 @@
+import { check, createWatch, lazyWatch, mustAwait, optionNames, warnUnknownOptions, type Watch, type WatchSource } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
+import { LockRequests } from './requests.ts'
+import { holderOf } from './logic/lock-table.ts'
+import type { LocksState } from './state.ts'
+import { MAX_LOCK_NAME } from './machine.ts'
+import type { Change } from '../../types/collection.ts'
+import type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from './types.ts'
+import { CollectionHandle } from '../../host/handle.ts'
+
+type Holders = readonly LockHolder[]
+
+const MODES = ['exclusive', 'shared'] as const
+const ACQUIRE = optionNames<AcquireOptions>('acquire and tryAcquire', { mode: true, signal: true, timeout: true })
+const ofAcquire = mustAwait('acquiring a lock', ['token', 'signal', 'release'])
+
+export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<string, Holders>, Change> implements LocksReader {
+  /** Changes whenever the replica does, and closes with this handle. */
+  #wakeups: WatchSource<number> | undefined
+
+  holders(name: string): Watch<Holders> {
+    check.text('name', name, { max: MAX_LOCK_NAME })
+    let last: Holders = []
+    return lazyWatch(
+      withoutContext(() => this.#follow()),
+      () => {
+        const holders = this.state.table.holdersOf(name)
+        if (holders.length !== last.length || holders.some(({ grant }, i) => grant?.token !== last[i]?.token)) last = holders.map(holderOf)
+        return last
+      },
+    )
+  }
+
+  #follow(): Watch<number> {
+    if (this.#wakeups !== undefined) return this.#wakeups
+    const wakeups = (this.#wakeups = createWatch(0))
+    const ended = new AbortController()
+    const wake = (): void => {
+      if (this.closed.aborted) return
+      const { mismatch } = this.replica
+      if (mismatch === undefined) return wakeups.set(wakeups.value + 1)
+      wakeups.close(mismatch)
+      this.#wakeups = undefined
+      ended.abort()
+    }
+    this.replica.listen(wake, ended.signal)
+    this.until('the collection to close', () => ended.signal.aborted).catch((error: unknown) => {
+      wakeups.close(error as Error)
+      ended.abort()
+    })
+    return wakeups
+  }
+}
+
+export class LocksWriterHandle extends LocksReaderHandle implements LocksWriter {
+  #requests: LockRequests | undefined
+
+  acquire(name: string, options?: AcquireOptions): Promise<HeldLock> {
+    return ofAcquire(this.#acquire(name, options, true) as Promise<HeldLock>)
+  }
+
+  tryAcquire(name: string, options?: AcquireOptions): Promise<HeldLock | undefined> {
+    return ofAcquire(this.#acquire(name, options, false))
+  }
+
+  protected override needsLease(): boolean {
+    return this.#requests?.needsLease === true
+  }
+
+  async #acquire(name: string, options: AcquireOptions | undefined, mayWait: boolean): Promise<HeldLock | undefined> {
+    const { mode, timeout, signal } = check.options('options', options)
+    warnUnknownOptions(this.replica.logger, ACQUIRE, options)
+    const asked = {
+      name: check.text<string>('name', name, { max: MAX_LOCK_NAME }),
+      mode: check.oneOf<LockHolder['mode'], 'exclusive'>('mode', mode, MODES, { default: 'exclusive' }),
+      timeout: check.duration('timeout', timeout, { default: undefined }),
+      mayWait,
+      signal,
+    }
+    this.assertLeasable()
+    this.#requests ??= new LockRequests(this.replica, this.leases, this.closed)
+    return await this.#requests.acquire(asked)
+  }
+}

@@ -1,0 +1,39 @@
+import type { Counter } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { Contender, MapEntries } from '../machine/entries.ts'
+import type { CollectionCommand } from '../../../machine/types.ts'
+import type { CollectionReplica, Execution } from '../../../host/replica.ts'
+import { KeyQueues } from './key-queues.ts'
+import { StarvationGuard } from './starvation-guard.ts'
+import { FairQueues } from './fair-queues.ts'
+
+/** What one replica of a Map knows about the transactions that compete for its keys. */
+export class Contention<K, V> {
+  readonly starvationGuard: StarvationGuard<K, V>
+  readonly conflicts: Counter
+  readonly queues: KeyQueues = new KeyQueues()
+  readonly fairQueues: FairQueues = new FairQueues()
+  /** The options of the commits that follow a conflict. */
+  readonly retries: WeakSet<CallOptions> = new WeakSet()
+  readonly #replica: CollectionReplica<MapEntries<K, V>>
+
+  constructor(replica: CollectionReplica<MapEntries<K, V>>) {
+    this.#replica = replica
+    this.conflicts = replica.metrics.counter('map.conflicts')
+    this.starvationGuard = new StarvationGuard(replica)
+  }
+
+  /** Records a transaction of any node that was applied at the log index `index`. */
+  applied(contender: Contender, isCommitted: boolean, index: number): void {
+    const now = this.#replica.clock.monotonic()
+    this.fairQueues.applied(contender, isCommitted, index, now)
+    this.starvationGuard.applied(contender, isCommitted, now)
+  }
+
+  /** Sends any write of a handle. A repeated transaction passes the writes that are held back, since they were called after it. */
+  execute(command: CollectionCommand, options: CallOptions | undefined, isInBody: boolean): Execution {
+    const isRetry = options !== undefined && this.retries.has(options)
+    if (isInBody) this.starvationGuard.release() // a write that a body makes precedes that body's commit
+    return isRetry || isInBody ? this.#replica.submit(command, options) : this.starvationGuard.execute(command, options)
+  }
+}

@@ -1,0 +1,149 @@
+import { MosaikError } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import { invalidDatum } from '../../../logic/invalid.ts'
+import { findKeyText, keyOfText, keyText } from '../../../logic/keys/key-text.ts'
+import { isSameStored, type Stored, storedOf } from '../../../logic/values/stored.ts'
+import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../machine/arguments.ts'
+import { type EntryEnding, type MapEntries, incremented } from '../machine/entries.ts'
+import type { CollectionCommand } from '../../../machine/types.ts'
+import type { Write } from '../../../types/index.ts'
+import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Contention } from './contention.ts'
+import type { Place } from './key-queues.ts'
+
+/** The value is nested three levels deep in its command, which may have 31. */
+const LIMITS = { depth: 28 }
+
+export interface CheckedLifetime {
+  /** In ms, or 0 for none. */
+  readonly ttl: number
+  readonly lease: boolean
+}
+
+export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: string | null): EntryEnding {
+  return [ttl, isLeased ? lease : null]
+}
+
+/** A handle through which a transaction writes. Its lease holds the leased entries that are written through it. */
+export interface DraftWriter {
+  withLease(options: CallOptions, send: (lease: string | null) => Write<boolean>): Write<boolean>
+  sent(commit: Write<boolean>, isRemoved: (text: string) => boolean): void
+}
+
+/** See `Contender`. */
+export type Turn = readonly [node: string, patience: number]
+
+/** What one run of a transaction's body has read from a Map's replica, and wants to write. Keys are results of `keyText`. */
+export class MapDraft<K, V> {
+  readonly replica: CollectionReplica<MapEntries<K, V>>
+  readonly contention: Contention<K, V>
+  /** What the body has seen instead of a Map. */
+  readonly mismatch: Error | undefined
+  readonly reads: Map<string, Stored<V> | undefined> = new Map()
+  /** The `lifetime` is null if the entry keeps the one that it has. */
+  readonly writes: Map<string, { readonly value: Stored<V> | undefined; readonly lifetime: CheckedLifetime | null }> = new Map()
+  /** The increments of keys that are not in `writes`. */
+  readonly increments: Map<string, { readonly by: number; readonly lifetime: CheckedLifetime }> = new Map()
+  /** The handles through which the body has written, the one whose write follows, and the one whose lease it needs. */
+  readonly #writers: DraftWriter[] = []
+  #current: DraftWriter | undefined
+  #leasing: DraftWriter | undefined
+  readonly #entries: MapEntries<K, V>
+  readonly #keys = { has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#entries.tree.has(text) }
+
+  constructor(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>) {
+    this.replica = replica
+    this.contention = contention
+    this.#entries = replica.machine.state
+    this.mismatch = replica.mismatch
+  }
+
+  /** Whether the replica still has the values that the body has read. */
+  get isValid(): boolean {
+    if ((this.mismatch === undefined) !== (this.replica.mismatch === undefined)) return false
+    return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
+  }
+
+  /** Takes a place among this node's transactions. An increment queues like a read, unless the body has also read its key. */
+  enqueue(): Place {
+    if (this.increments.size === 0) return this.contention.queues.enter(this.reads.keys(), this.writes.keys())
+    const [reads, writes] = [[...this.reads.keys()], [...this.writes.keys()]]
+    for (const text of this.increments.keys()) (this.reads.has(text) ? writes : reads).push(text)
+    return this.contention.queues.enter(reads, writes)
+  }
+
+  /** Names the handle of the next write. */
+  use(writer: DraftWriter): void {
+    this.#current = writer
+    if (!this.#writers.includes(writer)) this.#writers.push(writer)
+  }
+
+  get(key: K): V | undefined {
+    const { key: element, value, tree } = this.#entries
+    const text = findKeyText(element, key, this.#keys)
+    if (text === undefined) return undefined
+    const own = this.writes.get(text)
+    const stored = own === undefined ? tree.get(text) : own.value
+    if (own === undefined) this.reads.set(text, stored)
+    const added = this.increments.get(text)
+    if (added !== undefined) return value.copy(incremented(stored, added.by) as V)
+    return stored === undefined ? undefined : value.copy(stored)
+  }
+
+  insert(key: K, given: V, lifetime: CheckedLifetime | null): void {
+    const { keyToPut, value: element } = this.#entries
+    if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; use remove() to delete an entry', given)
+    const text = keyText(keyToPut.accept(key))
+    if (lifetime?.lease === true) this.#takeLease()
+    // Encoding refuses what cannot be stored, and detaches the value from an object that the body may still modify.
+    this.writes.set(text, { value: storedOf(element, given, LIMITS), lifetime })
+    this.increments.delete(text)
+  }
+
+  remove(key: K): void {
+    const text = keyText(this.#entries.keyToFind.accept(key))
+    this.increments.delete(text)
+    if (this.reads.has(text) && this.reads.get(text) === undefined) this.writes.delete(text)
+    else this.writes.set(text, { value: undefined, lifetime: null })
+  }
+
+  /** Only a new entry gets the `lifetime`. */
+  increment(key: K, by: number, lifetime: CheckedLifetime): void {
+    const text = keyText(this.#entries.keyToPut.accept(key))
+    addendArgument(this.#entries.value.typing).accept(by)
+    if (lifetime.lease) this.#takeLease()
+    const [own, added] = [this.writes.get(text), this.increments.get(text)]
+    if (own === undefined) this.increments.set(text, { by: incremented(added?.by, by), lifetime: added?.lifetime ?? lifetime })
+    else this.writes.set(text, { value: incremented(own.value, by) as V, lifetime: own.value === undefined ? lifetime : own.lifetime })
+  }
+
+  /** Passes the draft's commands to `commit`, under the writer's lease if they need one. */
+  send(turn: Turn, options: CallOptions, commit: (commands: CollectionCommand[]) => Write<boolean>): Write<boolean> {
+    const { writes, increments } = this
+    const send = (lease: string | null): Write<boolean> => {
+      const committed = commit(this.#commands(turn, lease))
+      for (const writer of this.#writers) writer.sent(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
+      return committed
+    }
+    const isLeased = this.#leasing && [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
+    return isLeased === true ? (this.#leasing as DraftWriter).withLease(options, send) : send(null)
+  }
+
+  #takeLease(): void {
+    if ((this.#leasing ??= this.#current) === this.#current) return
+    const message = `the transaction writes leased entries through two handles of ${this.replica.name}; use one, or two transactions`
+    throw new MosaikError('ERR_INVALID_OPTION', message)
+  }
+
+  #commands([node, patience]: Turn, lease: string | null): CollectionCommand[] {
+    const reads: KeyRead[] = []
+    const writes: KeyWrite<V>[] = []
+    for (const [text, value] of this.reads)
+      reads.push({ text, digest: valueDigestOf(this.#entries.value, value), isWanted: this.contention.queues.isWanted(text) })
+    for (const [text, { value, lifetime }] of this.writes) writes.push({ text, value, ending: lifetime && endingOf(lifetime, lease) })
+    const commands: CollectionCommand[] = [{ method: 'transaction', args: [reads, writes, node, patience] }]
+    for (const [text, { by, lifetime }] of this.increments)
+      commands.push({ method: 'increment', args: [], sent: ['increment', keyOfText(text), by, endingOf(lifetime, lease)] })
+    return commands
+  }
+}

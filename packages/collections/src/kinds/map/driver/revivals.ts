@@ -1,0 +1,67 @@
+import { MosaikError, sleep } from '@mosaik/core'
+import { renderError } from '@mosaik/core/internal'
+import { NO_BYTES } from '../../../logic/structures/key-tree.ts'
+import { valueDigestOf } from '../machine/arguments.ts'
+import type { MapEntries } from '../machine/entries.ts'
+import { ANNOUNCER } from '../machine/commands.ts'
+import type { CollectionReplica } from '../../../host/replica.ts'
+
+// A merge keeps an entry that one side has removed and the other has renewed, and all releases must merge alike. The
+// members therefore remove such an entry directly afterwards. Those of the first side announce their removals, and
+// those of the second side know which of these entries were only renewed.
+
+/** Size from which an announcement takes no further key. A key counts as its length plus 32. */
+const BATCH_SIZE = 64 * 1024
+
+/** Sends the Map's command `transaction` with these arguments. */
+type Transact = (args: readonly unknown[]) => Promise<unknown>
+
+/** Makes a member take part in this. `replica` is the Map's own or its database's; the first call decides. */
+export function undoRevivals<K, V>(replica: CollectionReplica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
+  state.onRemovalsUndone ??= (texts) => announceRemovals(replica, transact, texts)
+  state.onAnnounced ??= (keys) => removeRevived(replica, state, transact, keys)
+}
+
+function announceRemovals(replica: CollectionReplica<unknown>, transact: Transact, texts: readonly string[]): void {
+  afterApplying(replica, async () => {
+    if (replica.group.level === 0) return // no side has used `expire`
+    for (let next = 0; next < texts.length;) {
+      const reads: unknown[] = []
+      for (let size = 0; size < BATCH_SIZE && next < texts.length;) {
+        const text = texts[next++] as string
+        reads.push({ text, digest: NO_BYTES, isWanted: false })
+        size += text.length + 32
+      }
+      await replica.retry(() => transact([reads, [], ANNOUNCER, 0]), replica.signal)
+    }
+  })
+}
+
+function removeRevived<K, V>(
+  replica: CollectionReplica<unknown>,
+  state: MapEntries<K, V>,
+  transact: Transact,
+  announced: readonly { readonly text: string }[],
+): void {
+  const remove = async (text: string): Promise<void> => {
+    if (!state.isRevived(text)) return
+    const read = { text, digest: valueDigestOf(state.value, state.tree.get(text)), isWanted: false }
+    await transact([[read], [{ text, value: undefined, ending: null }], '~', 0])
+  }
+  afterApplying(replica, () => Promise.all(announced.map(({ text }) => replica.retry(() => remove(text), replica.signal))))
+}
+
+function afterApplying(replica: CollectionReplica<unknown>, send: () => Promise<unknown>): void {
+  // A member that replays its log must first see whether later entries have settled the matter.
+  sleep(replica.clock, 0, { signal: replica.signal })
+    .then(() => replica.until(() => replica.isOnline))
+    .then(send)
+    .catch((error: unknown) => {
+      if (replica.signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) return
+      replica.logger.warn(
+        'collection %s: entries that one side of a merge had removed may be back, because the other side renewed them; remove them again\n%s',
+        replica.publicName,
+        renderError(error).message,
+      )
+    })
+}

@@ -1,0 +1,317 @@
+import { callSite, check, type Duration, MosaikError, type OptionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { Execution } from '../../host/replica.ts'
+import { LeasedEntries } from './driver/leased-entries.ts'
+import { type GivenLimits, LimitKeeper } from './driver/limit-keeper.ts'
+import { driversOf } from './driver/driver.ts'
+import type { TransactionCall } from '../../host/transactions.ts'
+import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from './logic/key-range.ts'
+import { findKeyText, keyOfText } from '../../logic/keys/key-text.ts'
+import type { Stored } from '../../logic/values/stored.ts'
+import { Attempt, type Drafts, isPromise } from '../../host/transaction-attempt.ts'
+import { type DraftWriter, endingOf, type MapDraft } from './driver/draft.ts'
+import type { TransactionMap } from '../../types/database.ts'
+import { type MapEntries, NEVER } from './machine/entries.ts'
+import { within } from './machine/tree-map.ts'
+import type { CollectionCommand } from '../../machine/types.ts'
+import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../../types/index.ts'
+import type { MapLimiter } from './types.ts'
+import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from '../../host/handle.ts'
+import {
+  callOptionsOf,
+  checkLifetime,
+  checkRemovedRange,
+  checkTtl,
+  hasLifetime,
+  LIFETIME,
+  RANGE,
+  TRANSACTION,
+  WATCH,
+  WRITE,
+} from './options.ts'
+import { MapWatcher } from './watch.ts'
+
+const TIMEOUT = { default: '15s' } as const
+
+type WriteOptions = CallOptions & Lifetime
+
+export class MapReaderHandle<K, V>
+  extends CollectionHandle<MapEntries<K, V>, ReadonlyMap<K, V>, MapChange<K, V>>
+  implements MapReader<K, V>
+{
+  get size(): number {
+    return this.state.size
+  }
+  get(key: K): V | undefined {
+    return this.state.get(key)
+  }
+  has(key: K): boolean {
+    return this.state.has(key)
+  }
+  keys(): MapIterator<K> {
+    return this.state.keys()
+  }
+  values(): MapIterator<V> {
+    return this.state.values()
+  }
+  entries(): MapIterator<[K, V]> {
+    return this.state.entries()
+  }
+  [Symbol.iterator](): MapIterator<[K, V]> {
+    return this.state.entries()
+  }
+  forEach(each: (value: V, key: K, map: ReadonlyMap<K, V>) => void, thisArg?: unknown): void {
+    for (const [key, value] of this.state.entries()) each.call(thisArg, value, key, this)
+  }
+
+  ttlOf(key: K): number | undefined {
+    const { key: element, tree, time } = this.state
+    const text = findKeyText(element, key, tree)
+    const timer = text === undefined ? undefined : time.timers.get(text)
+    return timer && Math.max(0, Math.min(timer.ms, Math.ceil((timer.due ?? Infinity) - this.now)))
+  }
+
+  range(range?: KeyRange<K> & { reverse?: boolean; limit?: number }): Iterable<[K, V]> {
+    const given = this.known(RANGE, check.options('range', range))
+    const { key, value, tree } = this.state
+    const interval = this.ordered(intervalOf(given))
+    const isReverse = check.boolean('reverse', given.reverse, { default: false })
+    const limit = given.limit === Infinity ? Infinity : check.integer('limit', given.limit, { min: 0, default: Infinity })
+    const now = tree.clone()
+    const copied = ([text, stored]: [string, Stored<V>]): [K, V] => [key.valueOf(keyOfText(text)), value.copy(stored)]
+    return { [Symbol.iterator]: () => within(now, interval, isReverse).take(limit).map(copied) }
+  }
+
+  watch(options?: KeyRange<K> & { since?: Version } & WaitOptions): AsyncIterable<MapEvent<K, V>> {
+    const given = this.known(WATCH, check.options('options', options))
+    const interval = intervalOf(given)
+    void this.replica.state // throws if the collection has another kind
+    return new MapWatcher({
+      replica: this.replica,
+      interval: interval === ALL_KEYS ? interval : this.ordered(interval),
+      since: given.since === undefined ? undefined : checkVersion(given.since, 'since'),
+      hasEvicted: (given.since as MapEvent<K, V>['version'] | undefined)?.hasEvicted === true,
+      signal: given.signal,
+      closed: this.closed,
+    })
+  }
+
+  protected override transactional(drafts: Drafts): TransactionMap<K, V> {
+    const lifetimeOf = (given: Lifetime | undefined) => checkLifetime(this.known(LIFETIME, given))
+    return {
+      get: (key) => drafts.ofMap(this.replica, driversOf(this.replica).contention).get(key),
+      insert: (key, value, lifetime) => this.writable(drafts).insert(key, value, lifetimeOf(lifetime)),
+      remove: (key) => this.writable(drafts).remove(key),
+      increment: (key, by, lifetime) => this.writable(drafts).increment(key, by === undefined ? 1 : by, lifetimeOf(lifetime)),
+    }
+  }
+
+  protected writable(_drafts: Drafts): MapDraft<K, V> {
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `a transaction cannot write through a reader of ${this.replica.name}; open it with writer()`,
+    )
+  }
+
+  /** Returns `options`, after a warning for each name that `names` lacks. */
+  protected known<O>(names: OptionNames, options: O): O {
+    warnUnknownOptions(this.replica.logger, names, options)
+    return options
+  }
+
+  /** Returns `interval`. Throws `ERR_INVALID_OPTION` if the keys have no order. */
+  protected ordered(interval: KeyInterval): KeyInterval {
+    if (!this.replica.machine.state.key.typing.hasCodec) return interval
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `the keys of the collection ${this.replica.name} have a codec, so they have no order; ranges need keys that are plain text or numbers`,
+    )
+  }
+}
+
+export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapWriter<K, V> {
+  /** Undefined until the handle first writes a leased entry. */
+  #leased: LeasedEntries<K, V> | undefined
+  readonly #drivers = driversOf(this.replica)
+  readonly #writer: DraftWriter = {
+    withLease: (options, send) => this.#withLease(true, options, send),
+    sent: (commit, isRemoved) => {
+      this.#leased?.removing(commit, () => isRemoved, true)
+      this.#limits.afterWrite(commit)
+    },
+  }
+  readonly #limits: LimitKeeper<K, V>
+
+  constructor(context: HandleContext<MapEntries<K, V>>, limits: GivenLimits) {
+    super(context)
+    this.#limits = new LimitKeeper(context.replica, limits)
+  }
+
+  insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
+    const entry = [key, value]
+    return hasLifetime(options) ? this.#sendEnding('insert', entry, entry, options) : this.send('insert', entry, entry, options)
+  }
+  extend(entries: Iterable<readonly [K, V]>, options?: WriteOptions): Write<number> {
+    if (!hasLifetime(options)) return this.sendAll('extend', entries, () => 0, options)
+    return rejecting(undefined, () => {
+      const list = [...entries]
+      if (list.length > 0) return this.#sendEnding('extend', [list], list, options)
+      checkLifetime(options)
+      return this.sendAll('extend', list, () => 0, callOptionsOf(options))
+    })
+  }
+  remove(key: K, options?: CallOptions): Write<V | undefined> {
+    const removal = this.send<V | undefined>('remove', [key], key, options)
+    this.#leased?.removing(removal, () => this.#matcher([key]))
+    return removal
+  }
+  removeMany(keys: Iterable<K>, options?: CallOptions): Write<number> {
+    return rejecting(undefined, () => {
+      const list = [...keys]
+      const removal = this.sendAll('removeMany', list, () => 0, options)
+      this.#leased?.removing(removal, () => this.#matcher(list))
+      return removal
+    })
+  }
+  compareExchange(key: K, expected?: V, next?: V, options?: WriteOptions): Write<boolean> {
+    const args = [key, expected, next]
+    const exchange = hasLifetime(options)
+      ? this.#sendEnding<boolean>('compareExchange', args, args, options)
+      : this.send<boolean>('compareExchange', args, args, options)
+    if (expected !== undefined && next === undefined) this.#leased?.removing(exchange, () => this.#matcher([key]), true)
+    return exchange
+  }
+  clear(options?: CallOptions): Write<number> {
+    const removal = this.send<number>('clear', [], undefined, options)
+    this.#leased?.removing(removal, () => () => true)
+    return removal
+  }
+  removeRange(range: KeyRange<K>, options?: CallOptions): Write<number> {
+    return rejecting(range, () => {
+      const interval = this.ordered(intervalOf(checkRemovedRange(range)))
+      const removal = this.send<number>('removeInterval', [interval], range, options)
+      this.#leased?.removing(removal, () => (text) => isWithin(interval, text))
+      return removal
+    })
+  }
+  expire(key: K, ttl: Duration | 'never', options?: CallOptions): Write<boolean> {
+    return rejecting(key, () => this.send('expire', [key, ttl === 'never' ? 0 : checkTtl(ttl)], key, options))
+  }
+  increment(key: K, by: number = 1, options?: WriteOptions): Write<number> {
+    const args = [key, by]
+    return hasLifetime(options)
+      ? this.#sendEnding('increment', args, args, options)
+      : this.send('increment', [key, by, NEVER], args, options)
+  }
+  update(key: K, change: (value: V | undefined) => V | undefined, options?: WriteOptions): Write<V | undefined> {
+    return rejecting(key, () => {
+      checkFunction('change', change)
+      const lifetime = hasLifetime(this.known(WRITE, options)) ? checkLifetime(options) : null
+      const body = (drafts: Drafts): V | undefined => {
+        const tx = this.writable(drafts)
+        const next = change(tx.get(key))
+        if (isPromise(next)) return next // the attempt refuses it
+        if (next === undefined) tx.remove(key)
+        else tx.insert(key, next, lifetime)
+        return tx.get(key)
+      }
+      return this.#transact(body, key, options)
+    })
+  }
+  transaction<R>(body: (tx: MapTransaction<K, V>) => R, options?: CallOptions): Write<R> {
+    return rejecting(undefined, () => {
+      checkFunction('body', body)
+      const run = (drafts: Drafts): R => {
+        const { get, insert, remove } = this.transactional(drafts)
+        return body({ get, insert, remove })
+      }
+      return this.#transact(run, undefined, this.known(TRANSACTION, options))
+    })
+  }
+
+  takeLimits(): MapLimiter {
+    return this.#limits.handOver()
+  }
+
+  protected override beforeWrite(): void {
+    this.#limits.beforeWrite()
+  }
+
+  protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    const write = this.#drivers.contention.execute(command, options, this.#drivers.transactions.isInBody)
+    this.#limits.afterWrite(write)
+    return write
+  }
+
+  protected override writable(drafts: Drafts): MapDraft<K, V> {
+    const draft = drafts.ofMap(this.replica, this.#drivers.contention)
+    this.beforeWrite()
+    draft.use(this.#writer)
+    return draft
+  }
+
+  protected override drain(): undefined {
+    this.#drivers.contention.starvationGuard.release()
+  }
+
+  protected override needsLease(id: string): boolean {
+    return this.#leased?.needs(id) === true
+  }
+
+  /** Sends a write whose options name a lifetime. */
+  #sendEnding<R>(method: string, args: readonly unknown[], given: unknown, options: WriteOptions): Write<R> {
+    return rejecting(given, () => {
+      const lifetime = checkLifetime(this.known(WRITE, options))
+      const call = callOptionsOf(options)
+      const isIncrement = method === 'increment'
+      if (!isIncrement && lifetime.ttl === 0 && !lifetime.lease) return this.send(method, args, given, call)
+      return this.#withLease(lifetime.lease, call, (lease) =>
+        this.send<R>(isIncrement ? method : `${method}With`, [...args, endingOf(lifetime, lease)], given, call),
+      )
+    })
+  }
+
+  #withLease<R>(isNeeded: boolean, options: CallOptions | undefined, send: (lease: string | null) => Write<R>): Write<R> {
+    if (!isNeeded) return send(null)
+    this.#leased ??= new LeasedEntries(this.replica, this.leases, this.closed)
+    return ofWrite(this.#leased.write(send, options?.signal))
+  }
+
+  #transact<R>(body: (drafts: Drafts) => R, given: unknown, options: CallOptions | undefined): Write<R> {
+    const { replica, closed } = this
+    const call: TransactionCall<R> = {
+      timeout: check.duration('timeout', options?.timeout, TIMEOUT),
+      signal: options?.signal,
+      site: callSite(this.#transact),
+      attempt: () => {
+        if (replica.ended !== undefined) throw replica.ended
+        for (const signal of [closed, call.signal]) signal?.throwIfAborted()
+        return new Attempt(body)
+      },
+      commit: ([part], limits, isRetry) => {
+        if (isRetry) this.#drivers.contention.retries.add(limits)
+        return this.send<boolean>('transaction', part?.command.args ?? [], given, limits)
+      },
+    }
+    return ofWrite(this.#drivers.transactions.run(call))
+  }
+
+  #matcher(keys: readonly K[]): (text: string) => boolean {
+    const { key: element, tree } = this.replica.machine.state
+    const texts = new Set(keys.map((key) => findKeyText(element, key, tree)))
+    return (text) => texts.has(text)
+  }
+}
+
+/** Starts a write, and turns an invalid argument into a rejection that carries the caller's input, as `send` does. */
+function rejecting<R>(given: unknown, start: () => Write<R>): Write<R> {
+  try {
+    return start()
+  } catch (error) {
+    return ofWrite(Promise.reject(attachInput(error, given) as Error))
+  }
+}
+
+function checkFunction(name: string, given: unknown): void {
+  check.callback(name, given ?? null)
+}

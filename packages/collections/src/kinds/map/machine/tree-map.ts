@@ -1,0 +1,87 @@
+import { showAs } from '@mosaik/core'
+import type { KeyInterval } from '../logic/key-range.ts'
+import { findValue, hasKey, keyOfText } from '../../../logic/keys/key-text.ts'
+import type { RecordTree } from '../logic/record-tree.ts'
+import type { Element } from '../../../logic/values/element.ts'
+import type { Stored, StoredElement } from '../../../logic/values/stored.ts'
+import type { MapState } from '../../../machine/types.ts'
+
+/**
+ * The readable state of a Map, stored in a tree. An iterator sees the state at the time of its creation, regardless of
+ * later writes.
+ */
+export class TreeMap<K, V> implements MapState<K, V> {
+  tree: RecordTree<Stored<V>>
+  readonly #key: Element<K>
+  readonly #value: StoredElement<V>
+
+  constructor(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>) {
+    this.tree = tree
+    this.#key = key
+    this.#value = value
+  }
+
+  get size(): number {
+    return this.tree.size
+  }
+
+  get(key: K): V | undefined {
+    const value = findValue(this.#key, key, this.tree)
+    return value === undefined ? undefined : this.#value.copy(value)
+  }
+
+  has(key: K): boolean {
+    return hasKey(this.#key, key, this.tree)
+  }
+
+  keys(): MapIterator<K> {
+    return keysOf(this.tree.clone(), this.#key)
+  }
+
+  values(): MapIterator<V> {
+    return valuesOf(this.tree.clone(), this.#value)
+  }
+
+  entries(): MapIterator<[K, V]> {
+    return entriesOf(this.tree.clone(), this.#key, this.#value)
+  }
+
+  [Symbol.iterator](): MapIterator<[K, V]> {
+    return this.entries()
+  }
+
+  forEach(callback: (value: V, key: K, map: ReadonlyMap<K, V>) => void, thisArg?: unknown): void {
+    for (const [key, value] of this) callback.call(thisArg, value, key, this)
+  }
+
+  snapshot(): ReadonlyMap<K, V> {
+    return new TreeMap(this.tree.clone(), this.#key, this.#value)
+  }
+
+  /** Returns the entries in the form that `extend` accepts. */
+  toJSON(): [K, V][] {
+    return [...this]
+  }
+}
+
+showAs(TreeMap, (map) => new Map(map))
+
+function* keysOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>): Generator<K, undefined> {
+  for (const text of tree.keys()) yield key.valueOf(keyOfText(text))
+}
+
+function* valuesOf<V>(tree: RecordTree<Stored<V>>, value: StoredElement<V>): Generator<V, undefined> {
+  for (const each of tree.values()) yield value.copy(each)
+}
+
+function* entriesOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>): Generator<[K, V], undefined> {
+  for (const [text, each] of tree.entries()) yield [key.valueOf(keyOfText(text)), value.copy(each)]
+}
+
+/** Yields the stored entries of an interval. The tree must not be modified meanwhile. */
+export function* within<V>(tree: RecordTree<V>, { from, to }: KeyInterval, isReverse: boolean = false): Generator<[string, V], undefined> {
+  for (const entry of isReverse ? tree.entriesDown(to) : tree.entries(from)) {
+    if (entry[0] < from || entry[0] >= to) return
+    yield entry
+  }
+}

@@ -1,0 +1,220 @@
+import { check, MosaikError, optionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
+import { bindContext, timeSlice } from '@mosaik/core/internal'
+import type { CallOptions, SnapshotItem } from '@mosaik/raft'
+import { HeldWrites } from '../../host/held-writes.ts'
+import type { CollectionReplica, Execution } from '../../host/replica.ts'
+import type { Drafts } from '../../host/transaction-attempt.ts'
+import { type EntryHandler, publicCursorName, TopicConsumer, warnBeyondEnd } from './consumer.ts'
+import type { GivenRetention } from '../../logic/retention.ts'
+import { isTimedEntry } from './snapshot.ts'
+import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from './state.ts'
+import type { CollectionCommand } from '../../machine/types.ts'
+import type { Change, TopicEntry, TopicReader, TopicWriter, WorkLoop, Write } from '../../types/index.ts'
+import type { TransactionTopic } from '../../types/database.ts'
+import type { TopicConsumeOptions } from './types.ts'
+import { CollectionHandle, type HandleContext } from '../../host/handle.ts'
+
+type ReadOptions = { from?: number; to?: number } & WaitOptions
+
+const READ = optionNames<ReadOptions>('read', { from: true, to: true, signal: true })
+const CONSUME = optionNames<TopicConsumeOptions<unknown>>('consume', { from: true, attempts: true, onFailure: true })
+const APPEND = optionNames<{ id?: string }>('append in a transaction', { id: true })
+const POSITION = { min: 0, default: undefined }
+
+/** For each replica, the writes that wait until it has caught up. */
+const earlyWrites = new WeakMap<object, HeldWrites>()
+
+export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readonly T[], Change> implements TopicReader<T> {
+  get start(): number {
+    return this.state.log.start
+  }
+  get end(): number {
+    return this.state.log.end
+  }
+  get cursors(): ReadonlyMap<string, number> {
+    return new Map(this.state.listCursors().map(({ name, position }) => [name, position]))
+  }
+
+  read(options?: ReadOptions): AsyncIterable<TopicEntry<T>> {
+    const { from, to, signal } = check.options('options', options)
+    warnUnknownOptions(this.replica.logger, READ, options)
+    const end = to === Infinity ? to : (check.integer('to', to, POSITION) ?? Infinity)
+    return this.#read(check.integer('from', from, POSITION), end, signal)
+  }
+
+  async *#read(from: number | undefined, to: number, given: AbortSignal | undefined): AsyncGenerator<TopicEntry<T>, undefined> {
+    const { replica } = this
+    const { state } = replica
+    const signal = given === undefined ? this.closed : AbortSignal.any([given, this.closed])
+    const slice = timeSlice(replica.clock)
+    // The position may come from a node that is ahead of this one. If the wait fails, the loop ends for the same reason.
+    if (from !== undefined && from > state.log.end)
+      replica.membership.confirmCurrent(signal).then(
+        () => warnBeyondEnd(replica, from),
+        () => {},
+      )
+    try {
+      // A replica that has not caught up does not know which entry is the oldest.
+      if (from === undefined)
+        await replica.until(() => replica.isOnline || (state.log.end > 0 && !replica.mayShowDropped) || to === 0, { signal })
+      // `version` includes all entries below `known`. If the replica no longer includes it, the positions have changed.
+      let [version, known] = [replica.version, state.log.end]
+      const hasLeftLineage = (): boolean => version.index > 0 && version.lineage !== replica.group.lineage
+      // A restore that the replica applies while it catches up, before the first entry, may be older than this call.
+      let restore: number | undefined
+      let { drops } = replica
+      const isRestored = (): boolean => restore !== undefined && (state.lastRestore !== restore || replica.drops !== drops)
+      const hasCaughtUp = (): boolean => restore === undefined && replica.isOnline
+      for (let [position, missed] = [from ?? state.log.start, 0]; position < to;) {
+        if (slice.isOver) await slice.next()
+        signal.throwIfAborted()
+        if (replica.mayShowDropped) await replica.until(() => !replica.mayShowDropped, { signal })
+        if (replica.mismatch !== undefined) throw replica.mismatch
+        if (hasLeftLineage()) await replica.membership.reaches(version, { signal })
+        if (isRestored()) throw restoredError(replica.name, position, replica.drops !== drops)
+        if (hasCaughtUp() || position < state.log.end) [restore, drops] = [state.lastRestore, replica.drops]
+        if (position >= Math.min(known, state.log.end) || hasLeftLineage()) [version, known] = [replica.version, state.log.end]
+        const gap = Math.min(state.log.start, to) - position
+        if (gap > 0) {
+          replica.metrics.counter('topic.missed').add(gap)
+          missed += gap
+          position += gap
+        } else if (position < state.log.end) {
+          yield { position, value: state.valueAt(position), missed, appendedAt: state.log.timeAt(position) }
+          position++
+          missed = 0
+        } else await replica.untilReadable(() => state.log.end !== known || hasLeftLineage() || isRestored() || hasCaughtUp(), { signal })
+      }
+    } catch (error) {
+      if (given?.aborted === true || !MosaikError.is(error, 'ERR_CLOSED')) throw error
+    }
+  }
+}
+
+export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicWriter<T> {
+  readonly #retention: GivenRetention | null
+  readonly #consumers = new Set<TopicConsumer<T>>()
+  readonly #early = earlyWrites.get(this.replica) as HeldWrites
+  #started = 0
+
+  constructor(context: HandleContext<TopicState<T>>, retention: GivenRetention) {
+    super(context)
+    this.#retention = retention.every((limit) => limit === null) ? null : retention
+  }
+
+  append(value: T, options?: CallOptions & { id?: string }): Write<number> {
+    if (options === undefined) return this.send('append', this.#appendArguments(value, null), value, options)
+    try {
+      const { id, ...call } = check.options('options', options)
+      return this.send('append', this.#appendArguments(value, id === undefined ? null : checkName('id', id)), value, call)
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
+  }
+
+  #appendArguments(value: T, id: string | null): readonly unknown[] {
+    return [value, id, null, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
+  }
+
+  consume(cursor: string, handler: EntryHandler<T>, options?: TopicConsumeOptions<T>): WorkLoop {
+    this.assertActive()
+    check.callback('handler', handler ?? null)
+    warnUnknownOptions(this.replica.logger, CONSUME, options)
+    const { from, attempts = Infinity, onFailure } = check.options('options', options)
+    check.callback('onFailure', onFailure)
+    const consumer: TopicConsumer<T> = new TopicConsumer({
+      replica: this.replica,
+      cursor: checkName('cursor', cursor),
+      from: check.integer('from', from, POSITION),
+      attempts: attempts === Infinity ? attempts : check.integer('attempts', attempts, { min: 1 }),
+      handler: bindContext(handler),
+      onFailure: onFailure && bindContext(onFailure),
+      number: this.#started++,
+      takeLease: () => this.leases.take(),
+      ended: () => void this.#consumers.delete(consumer),
+    })
+    this.#consumers.add(consumer)
+    return consumer
+  }
+
+  async seek(cursor: string, position: number | undefined, options?: CallOptions): Write<number | undefined> {
+    const args = [checkName('cursor', cursor), check.integer('position', position, POSITION) ?? null]
+    const { version, result } = await this.send<number | undefined | false>('seek', args, [cursor, position], options)
+    if (result !== false && position !== undefined) warnBeyondEnd(this.replica, position, cursor)
+    if (result !== false) return { version, result }
+    throw new MosaikError(
+      'ERR_FULL',
+      `the cursor ${JSON.stringify(cursor)} cannot be created, because the topic ${this.replica.name} already has ${MAX_CURSORS}; remove unused cursors with seek(name, undefined)`,
+    )
+  }
+
+  /** Adds a batch of the items of a backup. With `isFirst`, it empties the topic first. Only `mosaik restore` calls it. */
+  restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
+    return this.send(this.replica.group.level >= 2 || items.some(isTimedEntry) ? 'restoreWith' : 'restore', [items, isFirst], undefined)
+  }
+
+  /** Below level 2, an `append` must repeat the limits that it omits, so it waits until this node knows them. */
+  protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    const isEarly = !this.#early.isEmpty || (!this.replica.machine.state.hasCaughtUp && command.method === 'append')
+    return isEarly ? this.#early.add(command, options) : super.submit(command, options)
+  }
+
+  protected override transactional(drafts: Drafts): TransactionTopic<T> {
+    return {
+      append: (value, options) => {
+        const { id } = check.options('options', options)
+        warnUnknownOptions(this.replica.logger, APPEND, options)
+        drafts.add(this.replica, { method: 'append', args: this.#appendArguments(value, id === undefined ? null : checkName('id', id)) })
+      },
+    }
+  }
+
+  protected override needsLease(id: string): boolean {
+    return this.#consumers.values().some((consumer) => consumer.needsLease(id))
+  }
+
+  protected override drain(timeout: number): Promise<void> | undefined {
+    this.#early.release()
+    if (this.#consumers.size === 0) return undefined
+    return Promise.all([...this.#consumers].map((consumer) => consumer.close({ timeout }))).then(() => {})
+  }
+}
+
+function restoredError(name: string, position: number, isDropped: boolean): MosaikError {
+  return new MosaikError(
+    'ERR_SUPERSEDED',
+    `${isDropped ? 'a drop or a merge has replaced' : 'a backup has replaced'} the entries of the topic ${name} while this loop was at position ${position}, so the positions may hold other entries; read again from the start`,
+  )
+}
+
+function checkName(option: string, value: string): string {
+  if (check.text<string>(option, value, { max: MAX_TOPIC_TEXT }).isWellFormed()) return value
+  throw new MosaikError('ERR_INVALID_OPTION', `${option} has a lone surrogate; it must be well-formed text`, { value })
+}
+
+/** Starts what every replica of a Topic does, whichever handles it has. */
+export function driveTopic<T>(replica: CollectionReplica<TopicState<T>>): void {
+  const { state } = replica.machine
+  replica.listen(() => void (state.hasCaughtUp ||= replica.isOnline))
+  earlyWrites.set(replica, new HeldWrites(replica, () => (state.hasCaughtUp ? -Infinity : Infinity)))
+  reportLags(replica)
+}
+
+/** Keeps the gauge `topic.lag` of each cursor current, for as long as the replica runs. */
+function reportLags<T>(replica: CollectionReplica<TopicState<T>>): void {
+  const { metrics, machine } = replica
+  let gauges = new Map<string, ReturnType<typeof metrics.closableGauge>>()
+  const update = metrics.lazily(() => {
+    const before = gauges
+    gauges = new Map()
+    for (const { name, position } of machine.state.listCursors()) {
+      const series = before.get(name) ?? metrics.closableGauge('topic.lag', { cursor: publicCursorName(replica, name) })
+      series.gauge.set(Math.max(0, machine.state.log.end - position))
+      gauges.set(name, series)
+    }
+    for (const [name, series] of before) if (!gauges.has(name)) series.close()
+  })
+  metrics.counter('topic.missed')
+  metrics.counter('topic.skipped')
+  replica.listen(update)
+}

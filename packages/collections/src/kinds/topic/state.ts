@@ -1,0 +1,104 @@
+import { decodeCanonical, type PeerId } from '@mosaik/core'
+import { keyOfText } from '../../logic/keys/key-text.ts'
+import type { RetentionLimits } from '../../logic/retention.ts'
+import type { PackedStamp } from '../../logic/stamps/stamp-table.ts'
+import { EntryLog } from './logic/entry-log.ts'
+import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
+import { lazyArray } from '../../logic/structures/lazy-array.ts'
+import { convertsReads } from '../../logic/values/element.ts'
+import type { StoredElement } from '../../logic/values/stored.ts'
+import { Timekeeper } from '../../machine/time/timekeeper.ts'
+
+export const MAX_CURSORS = 10_000
+/** Maximum length of an entry's id and of a cursor's name, in characters. */
+export const MAX_TOPIC_TEXT = 1_024
+/** The limits before the first append. A merge into such a topic must not remove what the other side has kept. */
+export const NO_LIMITS: RetentionLimits = [Infinity, Infinity, Infinity]
+/** The limits that apply until a program names others. */
+export const NEW_TOPIC_LIMITS: RetentionLimits = [Infinity, 64 * 2 ** 20, Infinity]
+
+/** The consumer that claimed a cursor last. It is active only while its lease exists. */
+export interface CursorOwner {
+  readonly lease: string
+  /** Number of the consumer among those of its handle. */
+  readonly consumer: number
+  /** The consumer's option `from`, or null for the oldest entry. */
+  readonly from: number | null
+}
+
+export interface TopicCursor {
+  readonly position: number
+  /** Number of times that `seek` has moved the cursor. A position that was reached before the last one is not stored. */
+  readonly seeks: number
+  readonly owner: CursorOwner | undefined
+}
+
+/** The replicated state of a topic. */
+export class TopicState<T> {
+  log: EntryLog = new EntryLog()
+  /** The cursors, by the `keyText` of their names. */
+  cursors: KeyTree<TopicCursor> = createKeyTree()
+  retention: RetentionLimits = NO_LIMITS
+  /** Log index of the last `restoreWith` that replaced entries, or 0. */
+  restoredAt = 0
+  /** Like `restoredAt`, but it also counts each `restore` that this member has applied. It is not replicated. */
+  lastRestore = 0
+  /** Whether this member has caught up once, and thus knows the limits. It is not replicated. */
+  hasCaughtUp = false
+  readonly time: Timekeeper
+  readonly element: StoredElement<T>
+
+  /** `dropBefore` must remove the entries below a position, which have exceeded the maximum age. */
+  constructor(element: StoredElement<T>, dropBefore: (position: number) => void) {
+    this.element = element
+    const aging = { start: () => this.log.start, end: () => this.log.end, maxAge: () => this.retention[2], dropBefore }
+    this.time = new Timekeeper({ aging })
+  }
+
+  /** Whether the topic has never had an entry or limits. */
+  get isUnused(): boolean {
+    return this.log.end === 0 && this.retention === NO_LIMITS
+  }
+
+  /** The limits that an `append` leaves in force where it names none. */
+  get limits(): RetentionLimits {
+    return this.isUnused ? NEW_TOPIC_LIMITS : this.retention
+  }
+
+  /** Returns the active consumer of a cursor, if it has one. */
+  ownerOf(cursor: TopicCursor | undefined): CursorOwner | undefined {
+    const owner = cursor?.owner
+    return owner !== undefined && this.time.leases.has(owner.lease) ? owner : undefined
+  }
+
+  /** Whether the cursor with this key exists, or may be created. */
+  hasRoomFor(key: string): boolean {
+    return this.cursors.size < MAX_CURSORS || this.cursors.has(key)
+  }
+
+  /** Yields the cursors in the order of their names, each with the node of its active consumer. */
+  *listCursors(): Generator<{ readonly name: string; readonly position: number; readonly peer: PeerId | undefined }, undefined> {
+    for (const [key, { position, owner }] of this.cursors.clone().entries()) {
+      yield { name: keyOfText(key) as string, position, peer: owner && this.time.leases.get(owner.lease)?.peer }
+    }
+  }
+
+  /** Returns a copy of the value at a position from `log.start` to `log.end - 1`. */
+  valueAt(position: number, log: EntryLog = this.log): T {
+    const { element } = this
+    const value = element.valueOf(decodeCanonical(log.valueAt(position)))
+    return convertsReads(element) ? element.copy(value) : value
+  }
+
+  snapshot(): readonly T[] {
+    const log = this.log.clone()
+    return lazyArray((array) => {
+      for (let position = log.start; position < log.end; position++) array.push(this.valueAt(position, log))
+    })
+  }
+}
+
+/** Removes the oldest entry if the log has too many entries or bytes, and returns its stamp. */
+export function shiftExcess(log: EntryLog, limits: RetentionLimits): PackedStamp | undefined {
+  return log.size > limits[0] || log.bytes > limits[1] ? log.shift() : undefined
+}

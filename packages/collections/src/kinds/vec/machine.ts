@@ -1,0 +1,262 @@
+import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { Stamper } from '../../logic/stamps/stamper.ts'
+import { lazyArray } from '../../logic/structures/lazy-array.ts'
+import { Sequence, SequenceBuilder } from '../../logic/structures/sequence.ts'
+import { integerArgument, many, one } from '../../logic/values/argument.ts'
+import {
+  type ElementType,
+  decodeElement,
+  type Element,
+  elementOf,
+  encodeElement,
+  type ReportMisfit,
+  sameAs,
+} from '../../logic/values/element.ts'
+import { heapSizeOf } from '../../logic/values/heap-size.ts'
+import { firstIndex, indexKey } from '../../logic/keys/index-key.ts'
+import type { StampReader } from '../../machine/stamped-state.ts'
+import { createMachine, method, type Method } from '../../machine/machine.ts'
+import { mergeableVec } from './merge.ts'
+import type { KindMachine, MachineOptions, VecState } from '../../machine/types.ts'
+
+const ELEMENT_BYTES = 16
+
+/** Creates the state machine of a Vec. Throws `ERR_INVALID_OPTION` for an invalid type. */
+export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<VecState<T>> {
+  const element = elementOf(type)
+  const state = new SequenceVec(element)
+  const stamper = new Stamper()
+  return createMachine<VecState<T>>(options, {
+    kind: 'vec',
+    state,
+    methods: () => ({ ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) }),
+    result: element,
+    schemaResults: ['popBack', 'popFront', 'remove', 'set'],
+    stamper,
+    entries: () => mergeableVec(state, element),
+    size: () => state.length,
+    heapBytes: () => ELEMENT_BYTES * state.length + state.valueBytes,
+    grows: ({ method: name, args: [index, value] }) =>
+      name === 'set'
+        ? heapSizeOf(value) > heapSizeOf(state.held(index as number))
+        : ['pushBack', 'pushFront', 'extend', 'insert'].includes(name),
+    source: () => sourceOf(state.sequence, element),
+    receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
+  })
+}
+
+function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+  const insert = (index: number, value: T): number => {
+    state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
+    state.valueBytes += heapSizeOf(value)
+    return state.length
+  }
+  return {
+    pushBack: method([one('value', element)], (value) => insert(state.length, value)),
+    pushFront: method([one('value', element)], (value) => insert(0, value)),
+    extend: method([many('values', element)], (values) => {
+      const stamps: number[] = []
+      for (let offset = 0; offset < values.length; offset++) stamps.push(stamper.stamp(false, offset))
+      state.sequence = state.sequence.append(values, stamps)
+      for (const value of values) state.valueBytes += heapSizeOf(value)
+      return state.length
+    }),
+    popBack: method([], () => take(state, stamper, state.length - 1)),
+    popFront: method([], () => take(state, stamper, 0)),
+    truncate: method([integerArgument('length')], (length) => {
+      const excess = length < 0 ? 0 : Math.max(0, state.length - length)
+      if (excess === 0) return 0
+      stamper.dropAll(state.sequence.columns(length))
+      for (const value of state.sequence.from(length)) state.valueBytes -= heapSizeOf(value)
+      state.sequence = state.sequence.take(length)
+      return excess
+    }),
+    clear: method([], () => {
+      const { length } = state
+      stamper.dropAll(state.sequence.columns())
+      state.sequence = new Sequence()
+      state.valueBytes = 0
+      return length
+    }),
+  }
+}
+
+function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+  return {
+    insert: method([integerArgument('index'), one('value', element)], (index, value) => {
+      if (index !== state.length && !state.has(index)) return stamper.refuse()
+      state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
+      state.valueBytes += heapSizeOf(value)
+      return true
+    }),
+    remove: method([integerArgument('index')], (index) => take(state, stamper, index)),
+    set: method([integerArgument('index'), one('value', element)], (index, value) => {
+      const previous = state.held(index)
+      if (previous === undefined) return void stamper.refuse()
+      stamper.drop(state.sequence.stampAt(index))
+      state.sequence = state.sequence.with(index, value, stamper.stamp(false))
+      state.valueBytes += heapSizeOf(value) - heapSizeOf(previous)
+      return previous
+    }),
+    swap: method([integerArgument('i'), integerArgument('j')], (i, j) => {
+      const [a, b] = [state.held(i), state.held(j)]
+      if (a === undefined || b === undefined) return stamper.refuse()
+      const { sequence } = state
+      const swap = stamper.stamp(false)
+      state.sequence = sequence.with(i, b, sequence.stampAt(j), swap).with(j, a, sequence.stampAt(i), swap)
+      return true
+    }),
+  }
+}
+
+function take<T>(state: SequenceVec<T>, stamper: Stamper, index: number): T | undefined {
+  const value = state.held(index)
+  if (value === undefined) return undefined
+  stamper.drop(state.sequence.stampAt(index))
+  state.sequence = state.sequence.remove(index)
+  state.valueBytes -= heapSizeOf(value)
+  return value
+}
+
+function sourceOf<T>(sequence: Sequence<T>, element: Element<T>): SnapshotSource {
+  return { count: sequence.length, items: (from) => itemsOf(sequence, element, firstIndex(from)) }
+}
+
+function* itemsOf<T>(sequence: Sequence<T>, element: Element<T>, first: number): Generator<SnapshotItem, void, undefined> {
+  let index = first
+  for (const value of sequence.from(first)) yield [indexKey(index++), encodeElement(element, value)]
+}
+
+function receiverOf<T>(
+  state: SequenceVec<T>,
+  element: Element<T>,
+  replaced: (dropped: number) => void,
+  misfit: ReportMisfit,
+  stamps: StampReader,
+): SnapshotReceiver {
+  const aside = new SequenceBuilder<T>()
+  let dropped = 0
+  let valueBytes = 0
+  return {
+    add: (items) => {
+      for (const item of items) {
+        const stamp = stamps.next(item)
+        try {
+          const value = decodeElement(element, item[1], misfit)
+          aside.push(value, stamp, stamps.swap)
+          valueBytes += heapSizeOf(value)
+        } catch {
+          dropped++ // Skip a malformed snapshot item. A write with the same content would have been refused too.
+        }
+      }
+    },
+    commit: () => {
+      state.sequence = aside.finish()
+      state.valueBytes = valueBytes
+      replaced(dropped)
+    },
+  }
+}
+
+/**
+ * The readable state of a Vec, stored in a `Sequence`. An iterator sees the state at the time of its creation,
+ * regardless of later writes.
+ */
+class SequenceVec<T> implements VecState<T> {
+  sequence: Sequence<T> = new Sequence()
+  /** The sum of `heapSizeOf` over the elements. */
+  valueBytes = 0
+  readonly #element: Element<T>
+
+  constructor(element: Element<T>) {
+    this.#element = element
+  }
+
+  get length(): number {
+    return this.sequence.length
+  }
+
+  get isEmpty(): boolean {
+    return this.length === 0
+  }
+
+  has(index: number): boolean {
+    return Number.isInteger(index) && index >= 0 && index < this.length
+  }
+
+  /**
+   * Returns the stored element itself, not a copy. Do not hand it to the application, which could then modify the
+   * replicated state.
+   */
+  held(index: number): T | undefined {
+    return this.has(index) ? this.sequence.get(index) : undefined
+  }
+
+  get(index: number): T | undefined {
+    const value = this.held(index)
+    return value === undefined ? undefined : this.#element.copy(value)
+  }
+
+  at(index: number): T | undefined {
+    const whole = Math.trunc(index) || 0
+    return this.get(whole < 0 ? this.length + whole : whole)
+  }
+
+  front(): T | undefined {
+    return this.get(0)
+  }
+
+  back(): T | undefined {
+    return this.get(this.length - 1)
+  }
+
+  includes(value: T): boolean {
+    return this.indexOf(value) !== -1
+  }
+
+  indexOf(value: T): number {
+    const { schema } = this.#element.typing
+    const isSame = schema === undefined ? sameAs(this.#element, value, this.#element.dataOfGiven) : schema.matcher(value)
+    let start = 0
+    for (const leaf of this.sequence.leaves()) {
+      const found = leaf.findIndex(isSame)
+      if (found !== -1) return start + found
+      start += leaf.length
+    }
+    return -1
+  }
+
+  slice(from?: number, to?: number): T[] {
+    const first = this.#place(from, 0)
+    const end = this.#place(to, this.length)
+    const found: T[] = []
+    if (first >= end) return found
+    for (const element of this.sequence.from(first)) {
+      found.push(this.#element.copy(element))
+      if (found.length === end - first) break
+    }
+    return found
+  }
+
+  [Symbol.iterator](): Generator<T, undefined> {
+    return copiesOf(this.sequence, this.#element)
+  }
+
+  snapshot(): readonly T[] {
+    const { sequence } = this
+    return lazyArray((array) => {
+      for (const leaf of sequence.leaves()) for (const value of leaf) array.push(this.#element.copy(value))
+    })
+  }
+
+  /** Resolves an index as `Array.prototype.slice` does. */
+  #place(index: number | undefined, otherwise: number): number {
+    if (index === undefined) return otherwise
+    const whole = Math.trunc(index) || 0
+    return whole < 0 ? Math.max(0, this.length + whole) : Math.min(whole, this.length)
+  }
+}
+
+function* copiesOf<T>(sequence: Sequence<T>, element: Element<T>): Generator<T, undefined> {
+  for (const value of sequence) yield element.copy(value)
+}

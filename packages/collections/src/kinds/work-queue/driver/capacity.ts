@@ -1,0 +1,103 @@
+import { MosaikError } from '@mosaik/core'
+import { FULL } from '../machine/queue.ts'
+import type { WorkQueueState } from '../machine/state.ts'
+import type { Committed } from '../../../types/collection.ts'
+import type { CollectionReplica } from '../../../host/replica.ts'
+
+/** Maximum number of `add` calls of one handle that wait for room. Further ones are refused at once. */
+const MAX_WAITING = 65_536
+/** Shortest deadline of a command, ms. With less, a call that finds room just in time would end with `ERR_UNKNOWN`. */
+const MIN_SEND_MS = 1_000
+
+export type AddReply = Committed<boolean | typeof FULL>
+
+/** An `add` call that waits for room. */
+export interface PendingAdd {
+  readonly id: string
+  readonly data: unknown
+  /** Monotonic time at which the call gives up. */
+  readonly deadline: number
+  readonly signal: AbortSignal | undefined
+  send(timeout: number): Promise<AddReply>
+}
+
+/**
+ * The `add` calls of one handle that wait until the queue is below its capacity. They go in the order of calling, and
+ * only as many at a time as there is room for, so that a freed place does not make all of them write.
+ */
+export class CapacityLine {
+  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #capacity: number
+  readonly #ended: AbortSignal
+  /** The calls, each with the function that wakes it. A call that is sending stays here, so that it keeps its place. */
+  readonly #line = new Map<PendingAdd, () => void>()
+  #isAdmissionDue = false
+
+  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
+    this.#replica = replica
+    this.#capacity = capacity
+    replica.listen(() => this.#planAdmission(), closed)
+    this.#ended = AbortSignal.any([closed, replica.signal])
+    this.#ended.addEventListener('abort', () => {
+      for (const wake of this.#line.values()) wake()
+    })
+  }
+
+  get isEmpty(): boolean {
+    return this.#line.size === 0
+  }
+
+  /** Sends the call whenever it is its turn, until the queue accepts it. Rejects with `ERR_FULL` at its deadline. */
+  async join(call: PendingAdd): Promise<AddReply> {
+    const { clock, machine } = this.#replica
+    if (this.#line.size >= MAX_WAITING) throw this.#fullError(call, `${MAX_WAITING} calls already wait for room`)
+    let isLate = false
+    const wake = (): void => this.#line.get(call)?.()
+    const cancel = clock.after(Math.max(0, Math.ceil(call.deadline - clock.monotonic())), () => ((isLate = true), wake()))
+    call.signal?.addEventListener('abort', wake)
+    try {
+      for (;;) {
+        await new Promise<void>((resolve) => {
+          this.#line.set(call, resolve)
+          if (isLate || call.signal?.aborted === true || this.#ended.aborted) resolve()
+          else this.#planAdmission()
+        })
+        call.signal?.throwIfAborted()
+        // `send` rejects if the handle has closed. A job that another call has added meanwhile needs no room.
+        if (isLate && !this.#ended.aborted && machine.state.queue.job(call.id) === undefined)
+          throw this.#fullError(call, 'no room became free before the deadline')
+        const reply = await call.send(Math.max(MIN_SEND_MS, call.deadline - clock.monotonic()))
+        if (reply.result !== FULL) return reply
+      }
+    } finally {
+      cancel()
+      call.signal?.removeEventListener('abort', wake)
+      this.#line.delete(call)
+      this.#planAdmission()
+    }
+  }
+
+  #planAdmission(): void {
+    if (this.#isAdmissionDue || this.#line.size === 0) return
+    this.#isAdmissionDue = true
+    void Promise.resolve().then(() => this.#admit())
+  }
+
+  #admit(): void {
+    this.#isAdmissionDue = false
+    let room = this.#capacity - this.#replica.machine.state.queue.index.uncompleted
+    for (const wake of this.#line.values()) {
+      if (room-- <= 0) return
+      wake()
+    }
+  }
+
+  #fullError({ data }: PendingAdd, why: string): MosaikError {
+    const { name, machine } = this.#replica
+    return new MosaikError(
+      'ERR_FULL',
+      `the queue ${name} is at its capacity of ${this.#capacity} jobs, of which ${machine.state.counts.failed} have failed, and ${why}; start workers, remove failed jobs, or raise \`capacity\``,
+      { datum: data, value: data },
+    )
+  }
+}

@@ -1,0 +1,132 @@
+import { mapWatch } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
+import { stateLabel } from '../logic/job-index.ts'
+import { type Job, JOB_STATES } from '../logic/job.ts'
+import { type JobListener, WORKER_LOST } from '../machine/queue.ts'
+import type { WorkQueueState } from '../machine/state.ts'
+import type { CollectionDetails } from '../../../types/details.ts'
+import { addListener, type CollectionReplica } from '../../../host/replica.ts'
+import { CronDriver } from './cron.ts'
+import { VoterGuard } from './voter-guard.ts'
+
+type QueueReplica = CollectionReplica<WorkQueueState<unknown, unknown>>
+
+/** Period in which the leader warns once of each schedule that skips times, ms. */
+const WARNING_GAP_MS = 60_000
+/** Number of schedules that it warns of in one such period. The metric counts the skipped times of all. */
+const MAX_WARNINGS = 10
+/** Interval at which the age of the oldest waiting job is updated, ms. */
+const AGE_GAP_MS = 1_000
+
+/** Starts what every replica of a WorkQueue does, whichever handles it has: its metrics, and the leader's duties. */
+export function driveQueue(replica: QueueReplica): void {
+  reportGauges(replica)
+  reportFailures(replica)
+  reportSkippedTimes(replica)
+  pauseUnreachableWorkers(replica)
+  void new VoterGuard(replica)
+  void new CronDriver(replica)
+  // In a database, the machine outlives the replica.
+  const { queue } = replica.machine.state
+  replica.signal.addEventListener('abort', () => (queue.onSchedule = queue.onSkipped = undefined))
+}
+
+export function queueDetails({ counts, queue }: WorkQueueState<unknown, unknown>): CollectionDetails {
+  const { paused = false, concurrency = Infinity, rateLimit: [max, per] = [Infinity, 0] } = queue.index.controls
+  const waitingSince = queue.index.byOrder.first(stateLabel('waiting'))?.readyAt
+  return {
+    jobs: counts,
+    queue: {
+      isPaused: paused,
+      ...(concurrency !== Infinity && { concurrency }),
+      ...(max !== Infinity && { rateLimit: { max, per } }),
+      ...(waitingSince !== undefined && { waitingSince }),
+    },
+  }
+}
+
+function reportGauges(replica: QueueReplica): void {
+  const { metrics, clock } = replica
+  const { queue } = replica.machine.state
+  const counts = JOB_STATES.map((state) => ({ state, gauge: metrics.gauge('jobs', { state }) }))
+  const paused = metrics.gauge('jobs.paused')
+  const concurrency = metrics.gauge('jobs.concurrency_limit')
+  const rate = metrics.gauge('jobs.rate_limit')
+  const age = metrics.gauge('jobs.oldest_waiting_seconds')
+  let oldest: Job | undefined
+  let since = 0
+  const update = metrics.lazily(() => {
+    const { index } = queue
+    const limits = queueDetails(replica.machine.state).queue
+    for (const { state, gauge } of counts) gauge.set(index.count(state))
+    paused.set(Number(limits?.isPaused))
+    concurrency.set(limits?.concurrency ?? 0)
+    rate.set(limits?.rateLimit === undefined ? 0 : (1_000 * limits.rateLimit.max) / limits.rateLimit.per)
+    const job = index.byOrder.first(stateLabel('waiting'))
+    // A job without times counts from when this member first found it to be the oldest.
+    if (job !== oldest) since = job?.readyAt ?? clock.now()
+    oldest = job
+    age.set(job === undefined ? 0 : Math.max(0, clock.now() - since) / 1_000)
+    if (job !== undefined) alarm.ringBy(clock.monotonic() + AGE_GAP_MS)
+  })
+  const alarm = new Alarm(clock, replica.signal, update)
+  replica.listen(update)
+}
+
+/** The leader counts the jobs that fail for good, and logs those that have no worker left to do so. */
+function reportFailures(replica: QueueReplica): void {
+  const failures = replica.metrics.counter('jobs.failures')
+  const onJob: JobListener = (id, before, job) => {
+    if (job?.state !== 'failed' || before?.state !== 'active' || !replica.isLeading) return
+    failures.add()
+    if (job.error !== WORKER_LOST) return
+    replica.logger.warn(
+      'collection %s: a job has failed for good, because its worker was lost in attempt %d; check whether it crashes or blocks its process\njob: %j',
+      replica.publicName,
+      job.attempt,
+      id,
+    )
+  }
+  addListener(replica.machine.state.queue.listeners, onJob, replica.signal)
+}
+
+function reportSkippedTimes(replica: QueueReplica): void {
+  const skipped = replica.metrics.counter('jobs.skipped')
+  const warned = new Set<string>()
+  let periodEnd = -Infinity
+  replica.machine.state.queue.onSkipped = ({ name, capacity }, reason) => {
+    if (!replica.isLeading) return
+    skipped.add()
+    if (replica.clock.monotonic() >= periodEnd) {
+      periodEnd = replica.clock.monotonic() + WARNING_GAP_MS
+      warned.clear()
+    }
+    if (warned.has(name) || warned.size >= MAX_WARNINGS) return
+    warned.add(name)
+    const why =
+      reason === 'full'
+        ? `the queue is at its capacity of ${capacity} jobs; start workers, remove failed jobs, or raise \`capacity\``
+        : 'its previous job has not finished; check that a worker runs, and give the worker a `timeout` if the job hangs'
+    replica.logger.warn('collection %s: a schedule has skipped a time, because %s\nschedule: %j', replica.publicName, why, name)
+  }
+}
+
+/**
+ * Makes the leader withhold jobs from workers that it cannot reach. A dead worker would otherwise get jobs until its
+ * lease ends, and each of them would lose that time and an attempt. A worker that is alive registers again.
+ */
+function pauseUnreachableWorkers(replica: QueueReplica): void {
+  const { group, peer } = replica
+  const { workers } = replica.machine.state.queue
+  const pause = (): void => {
+    const reachable = new Set([peer, ...group.bonds.value.map(({ peerId }) => peerId)])
+    for (const worker of workers.byId.values()) {
+      // If the command fails, the end of the worker's lease has the same effect.
+      if (worker.places > 0 && !reachable.has(worker.peer)) replica.execute('pause', [worker.id]).catch(() => {})
+    }
+  }
+  replica.whileLeading((signal) => {
+    const bonds = mapWatch(group.bonds, pause)
+    signal.addEventListener('abort', () => bonds.close())
+  })
+}

@@ -1,0 +1,168 @@
+import { MAX_WORKERS, type AttemptReport, type Job, type ReturnReason } from '../logic/job.ts'
+import { retentionAfter } from '../logic/settings.ts'
+import type { GivenRetention } from '../../../logic/retention.ts'
+import { FULL } from '../machine/queue.ts'
+import type { WorkQueueState } from '../machine/state.ts'
+import { type Lease, wallTime } from '../../../host/time/lease-keeper.ts'
+import { type CollectionReplica, isCreationRefused } from '../../../host/replica.ts'
+
+/** Size at which the reports of one turn are split into several commands, in bytes. */
+const BATCH_BYTES = 256 * 1024
+/** Pause before a worker asks again that the queue had no room for, ms. */
+const FULL_MS = 1_000
+
+/**
+ * A worker's entry in the replicated state, under one lease. It sends the worker's commands, and repeats them until
+ * they are applied or the lease has ended. All of them may be applied twice without harm.
+ */
+export class Registration {
+  /** The worker's id in the replicated state. */
+  readonly id: string
+  readonly lease: Lease
+  readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #retention: GivenRetention | null
+  readonly #registering: () => void
+  #reports: AttemptReport[] = []
+  /** The stacks of the failures in `#reports`. */
+  #stacks: string[] = []
+  #bytes = 0
+  #lastReport: Promise<unknown> = Promise.resolve()
+  #isRegistering = false
+  #hasWarnedOfRefusal = false
+  #hasWarnedOfLimit = false
+  #isStopping = false
+
+  constructor(
+    replica: CollectionReplica<WorkQueueState<unknown, unknown>>,
+    lease: Lease,
+    retention: GivenRetention | null,
+    registering: () => void,
+  ) {
+    this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
+    this.lease = lease
+    this.replica = replica
+    this.#retention = retention
+    this.#registering = registering
+  }
+
+  /** Registers the worker's places, unless the queue has them. The leader withdraws them while it cannot reach this node. */
+  offer(places: number): void {
+    if (this.#isRegistering || this.#isStopping || this.replica.machine.state.queue.workers.byId.get(this.id)?.places === places) return
+    this.#isRegistering = true
+    void this.#send('work', [this.id, this.lease.id, places, this.#now()]).then((reply) => {
+      const again = (): void => {
+        this.#isRegistering = false
+        if (!this.lease.signal.aborted) this.offer(places)
+      }
+      if (reply === true) return again()
+      if (reply === FULL) this.#warnOfLimit()
+      if (!this.lease.signal.aborted) this.replica.clock.after(FULL_MS, again)
+    })
+  }
+
+  /** Queues a report of about `bytes`. The reports of handlers that end in one turn travel in one command. */
+  report(report: AttemptReport, bytes: number): void {
+    if (this.#bytes + bytes > BATCH_BYTES) this.#flush()
+    this.#bytes += bytes + report[0].length
+    if (this.#reports.push(report) === 1) this.replica.clock.turn(this.#flush)
+  }
+
+  reportFailure({ id, serial }: Job, error: string, stack: string, delay: number | null): void {
+    this.report([id, serial, 'fail', error, delay], 3 * (error.length + stack.length))
+    this.#stacks.push(stack)
+  }
+
+  /** Resolves when the reports so far have been applied, or given up. */
+  reported(): Promise<unknown> {
+    this.#flush()
+    return this.#lastReport
+  }
+
+  /** Resolves when this replica has the outcome of all earlier writes of its node, or the lease has ended. */
+  barrier(): Promise<unknown> {
+    return this.#send('report', this.reportArguments([], []))
+  }
+
+  /** Returns a job without using its attempt. The command waits until the group has level 2. */
+  giveBack({ id, serial }: Job, reason: ReturnReason): void {
+    this.#flush()
+    const args = [this.id, id, serial, reason, this.#now()]
+    this.replica.executeUntilApplied('return', args, this.lease.signal).catch((error: unknown) => this.#onFailed('return', error))
+  }
+
+  /** Asks for no further jobs. */
+  pause(): void {
+    if (this.#isStopping) return
+    this.#isStopping = true
+    void this.#send('pause', [this.id])
+  }
+
+  /** Undoes `pause`, so that `offer` works again. */
+  resume(): void {
+    this.#isStopping = false
+  }
+
+  /** Sends the remaining reports, and hands the remaining jobs back. Never rejects. */
+  leave(): Promise<unknown> {
+    this.#isStopping = true
+    this.#flush()
+    return this.#send('leave', [this.id, this.#now()])
+  }
+
+  reportArguments(reports: readonly AttemptReport[], stacks: readonly string[]): readonly unknown[] {
+    return [
+      this.id,
+      reports,
+      retentionAfter(this.#retention, this.replica.machine.state.queue.retention),
+      this.#retention,
+      this.#now(),
+      stacks,
+    ]
+  }
+
+  readonly #flush = (): void => {
+    if (this.#reports.length === 0) return
+    this.#lastReport = this.#send('report', this.reportArguments(this.#reports, this.#stacks))
+    this.#stacks = []
+    this.#reports = []
+    this.#bytes = 0
+  }
+
+  /** Resolves with the command's reply, or with undefined if it was given up. */
+  async #send(method: string, args: readonly unknown[]): Promise<unknown> {
+    const replica = this.replica
+    try {
+      const send = async (): Promise<unknown> => {
+        if (method === 'work' && this.#isStopping) return undefined
+        if (method === 'work') this.#registering()
+        return (await replica.execute(method, args)).result
+      }
+      return await replica.retry(send, this.lease.signal)
+    } catch (error) {
+      this.#onFailed(method, error)
+      return undefined
+    }
+  }
+
+  #onFailed(method: string, error: unknown): void {
+    if (this.lease.signal.aborted) return // the end of the lease removes the worker, and frees its jobs
+    const { logger, publicName } = this.replica
+    if (!isCreationRefused(error)) return logger.error("collection %s: a worker's %s command has failed:\n%o", publicName, method, error)
+    if (!this.#hasWarnedOfRefusal) logger.warn('collection %s: a worker waits\n%s', publicName, error.message)
+    this.#hasWarnedOfRefusal = true
+  }
+
+  #now(): number {
+    return wallTime(this.replica.clock)
+  }
+
+  #warnOfLimit(): void {
+    if (this.#hasWarnedOfLimit) return
+    this.#hasWarnedOfLimit = true
+    this.replica.logger.warn(
+      'collection %s: a worker gets no jobs until another one closes, because the queue already has %d workers; start fewer, with a higher `concurrency`',
+      this.replica.publicName,
+      MAX_WORKERS,
+    )
+  }
+}

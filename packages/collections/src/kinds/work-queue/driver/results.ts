@@ -1,0 +1,170 @@
+import { AbortTracker, MosaikError, type Waiter as Linked } from '@mosaik/core'
+import { isFinished, type Job } from '../logic/job.ts'
+import type { JobListener } from '../machine/queue.ts'
+import { findJob, type WorkQueueState } from '../machine/state.ts'
+import type { KindMachine } from '../../../machine/types.ts'
+import { addListener, type CollectionReplica } from '../../../host/replica.ts'
+
+interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
+  readonly id: string
+  readonly signal: AbortSignal | undefined
+}
+
+/** The pending `result` calls of all handles of one replica. */
+export interface AwaitedJobs {
+  /** For each handle, its calls by job id. */
+  readonly byHandle: Set<ReadonlyMap<string, unknown>>
+  /** Called when a wait begins. */
+  readonly listeners: Set<() => void>
+}
+
+const awaited = new WeakMap<object, AwaitedJobs>()
+
+export function awaitedJobsOf(replica: CollectionReplica<WorkQueueState<unknown, unknown>>): AwaitedJobs {
+  let jobs = awaited.get(replica)
+  if (jobs === undefined) awaited.set(replica, (jobs = { byHandle: new Set(), listeners: new Set() }))
+  return jobs
+}
+
+/** The pending `result` calls of one handle. */
+export class ResultWaiters {
+  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #waiters = new Map<string, Set<Waiter>>()
+  readonly #aborts: AbortTracker<Waiter>
+  /**
+   * How awaited jobs have ended in the entries that are being applied; undefined for a removal. The state does not show
+   * it afterwards, if the retention has already removed the job.
+   */
+  readonly #endings = new Map<string, Job | undefined>()
+  /** The last finished form of each awaited job that this replica has applied during the wait. */
+  readonly #latest = new Map<string, Job>()
+  readonly #ended: AbortSignal
+  /** The highest index that the replica had applied. Entries that it applies again may end an earlier job with an awaited id. */
+  #applied: number
+  #isRewound = false
+
+  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
+    const { listeners } = replica.machine.state.queue
+    const { scope } = replica.machine as KindMachine<unknown>
+    this.#replica = replica
+    this.#applied = replica.group.position.value.index
+    this.#aborts = new AbortTracker(replica.clock, (waiter, reason) => {
+      this.#take(waiter.id, [waiter])
+      waiter.reject(reason)
+    })
+    const onJob: JobListener = (id, _, job) => {
+      if (!this.#waiters.has(id) || (this.#isRewound && scope.context.index <= this.#applied)) return
+      if (job !== undefined && isFinished(job)) this.#latest.set(id, job)
+      if (job === undefined ? !this.#endings.has(id) : isFinished(job)) this.#endings.set(id, job)
+    }
+    addListener(listeners, onJob, closed)
+    addListener(awaitedJobsOf(replica).byHandle, this.#waiters, closed)
+    replica.listen(() => this.#onApplied(), closed)
+    replica.onReplaced((cause) => {
+      this.#isRewound ||= cause === 'rewound'
+      if (cause === 'superseded') for (const jobs of [this.#endings, this.#latest]) jobs.clear()
+      if (!this.#isRewound) for (const id of this.#unended()) this.#look(id)
+    }, closed)
+    this.#ended = AbortSignal.any([closed, replica.signal])
+    this.#ended.addEventListener('abort', () => {
+      for (const id of [...this.#waiters.keys()]) for (const waiter of this.#take(id)) waiter.reject(this.#ended.reason)
+    })
+  }
+
+  wait(id: string, signal: AbortSignal | undefined): Promise<unknown> {
+    this.#ended.throwIfAborted()
+    signal?.throwIfAborted()
+    const waiter: Waiter = { ...Promise.withResolvers(), id, signal, earlier: undefined, later: undefined }
+    this.#waiters.set(id, (this.#waiters.get(id) ?? new Set()).add(waiter))
+    if (signal !== undefined) this.#aborts.add(signal, waiter)
+    this.#look(id)
+    for (const listener of awaitedJobsOf(this.#replica).listeners) listener()
+    return waiter.promise
+  }
+
+  #onApplied(): void {
+    const { group, membership, isOnline } = this.#replica
+    if (this.#isRewound && !isOnline) return
+    const others = this.#isRewound ? this.#unended() : []
+    this.#isRewound = false
+    this.#applied = group.position.value.index
+    for (const [id, job] of this.#endings) {
+      if (job?.state === 'completed' && !membership.isReplaying) this.#settle(id, job)
+      else void this.#confirm(id, job, 'it was removed')
+    }
+    this.#endings.clear()
+    for (const id of others) this.#look(id)
+  }
+
+  #unended(): string[] {
+    return [...this.#waiters.keys()].filter((id) => !this.#endings.has(id))
+  }
+
+  #look(id: string): void {
+    const job = findJob(this.#replica.machine.state.queue.entries, id)
+    if (job?.state === 'completed' && !this.#replica.isOnline && !this.#replica.membership.isReplaying) this.#settle(id, job)
+    else if (job === undefined || isFinished(job))
+      void this.#confirm(id, job, 'it was never added, or was removed by `remove` or by a retention')
+  }
+
+  /**
+   * This replica may lag behind an `add` or a `retry` on another node. So a job is missing, or is as it was `seen`,
+   * only if a strong read shows nothing newer. A result that this replica has does not wait long for a leader.
+   */
+  async #confirm(id: string, seen: Job | undefined, whyMissing: string): Promise<void> {
+    const { group, membership } = this.#replica
+    const wasReplaying = membership.isReplaying
+    const asking = [...(this.#waiters.get(id) ?? [])]
+    try {
+      if (seen?.state === 'completed') {
+        // A node that has just started needs some seconds to find the leader.
+        await group.query(null, { consistency: 'strong', timeout: wasReplaying ? '10s' : '1s' }).catch(() => {})
+        await this.#replica.until(() => !membership.isReplaying || group.leader === undefined, { signal: this.#ended })
+      } else await membership.confirmCurrent(this.#ended)
+    } catch (error) {
+      for (const waiter of this.#take(id, asking)) waiter.reject(error)
+    }
+    // What a replay has shown may have been removed long before the call.
+    const gone = wasReplaying && !membership.isReplaying ? this.#latest.get(id) : seen
+    const job = findJob(this.#replica.machine.state.queue.entries, id) ?? gone
+    if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, asking)
+  }
+
+  #settle(id: string, job: Job | undefined, whyMissing?: string, only?: readonly Waiter[]): void {
+    const { name, machine } = this.#replica
+    for (const waiter of this.#take(id, only)) {
+      if (waiter.signal?.aborted === true) waiter.reject(waiter.signal.reason)
+      else if (job?.state === 'completed')
+        resolveWith(waiter, () => (job.result === undefined ? undefined : machine.state.queue.elements.result.copy(job.result)))
+      else if (job === undefined)
+        waiter.reject(
+          this.#replica.mismatch ?? new MosaikError('ERR_NOT_FOUND', `the queue ${name} has no job ${JSON.stringify(id)}: ${whyMissing}`),
+        )
+      else
+        waiter.reject(
+          new MosaikError(
+            'ERR_JOB_FAILED',
+            `the job ${JSON.stringify(id)} of the queue ${name} has failed in attempt ${job.attempt}: ${job.error}`,
+          ),
+        )
+    }
+  }
+
+  /** Removes and returns the waiters for a job: all of them, or those among `only`. */
+  #take(id: string, only?: readonly Waiter[]): readonly Waiter[] {
+    const waiters = this.#waiters.get(id) ?? new Set()
+    const taken = (only ?? [...waiters]).filter((waiter) => waiters.delete(waiter))
+    if (waiters.size === 0) for (const byId of [this.#waiters, this.#latest]) byId.delete(id)
+    for (const waiter of taken) if (waiter.signal !== undefined) this.#aborts.release(waiter.signal, waiter)
+    return taken
+  }
+}
+
+/** In a database, a result may be stored that this node's codec cannot read. */
+function resolveWith(waiter: Waiter, read: () => unknown): void {
+  try {
+    waiter.resolve(read())
+  } catch (error) {
+    waiter.reject(error)
+  }
+}

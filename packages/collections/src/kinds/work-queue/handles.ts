@@ -1,0 +1,347 @@
+import {
+  canonicalPooled,
+  type CanonicalValue,
+  check,
+  decodeCanonical,
+  MosaikError,
+  mustAwait,
+  optionNames,
+  type Prng,
+  traced,
+  waitNames,
+  type WaitOptions,
+  warnUnknownOptions,
+} from '@mosaik/core'
+import type { CallOptions, SnapshotItem } from '@mosaik/raft'
+import { writeInBulk } from './driver/bulk.ts'
+import { type AddReply, CapacityLine } from './driver/capacity.ts'
+import { scheduleTimes } from './driver/cron.ts'
+import { QueueLimitKeeper } from './driver/limit-keeper.ts'
+import { ResultWaiters } from './driver/results.ts'
+import { traceAdd } from './driver/tracing.ts'
+import { JobWorker } from './driver/worker.ts'
+import { wallTime } from '../../host/time/lease-keeper.ts'
+import type { Drafts } from '../../host/transaction-attempt.ts'
+import type { TransactionQueue } from '../../types/database.ts'
+import { JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from './logic/job.ts'
+import { jobSpec, MAX_WAIT_MS, type QueueSettings, retentionAfter, timeOption } from './logic/settings.ts'
+import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
+import { FULL } from './machine/queue.ts'
+import type { WorkQueueState } from './machine/state.ts'
+import { FIRST_SECTION } from '../../machine/sections.ts'
+import type { Committed, Write } from '../../types/collection.ts'
+import type { WorkLoop } from '../../types/retention.ts'
+import type {
+  RunningJob,
+  AddOptions,
+  JobChange,
+  JobInfo,
+  JobOptions,
+  JobState,
+  Repeat,
+  RetryOptions,
+  WorkOptions,
+  WorkQueueReader,
+  WorkQueueWriter,
+} from './types.ts'
+import { decodeQueueEntry, needsLevel2 } from './machine/job-records.ts'
+import { attachInput, CollectionHandle, type HandleContext } from '../../host/handle.ts'
+
+type Added = Committed<boolean> & { readonly id: string }
+type BulkOptions = Parameters<WorkQueueWriter<unknown, unknown>['removeAll']>[0]
+
+interface PlannedJob {
+  readonly id: string
+  readonly spec: JobSpec
+  readonly delay: number
+  readonly at: number | null
+  readonly metadata: string | null
+}
+
+const ofWrite = mustAwait('a write to a collection', ['version', 'result', 'id'])
+const BACKOFF = optionNames<NonNullable<RetryOptions['backoff']>>('backoff', { initial: true, factor: true, max: true, jitter: true })
+const JOB = { priority: true, key: true, attempts: true, backoff: BACKOFF, signal: true, timeout: true } as const
+const ADD = optionNames<AddOptions>('add of a WorkQueue', { ...JOB, id: true, delay: true, at: true }, { jobId: 'id' })
+const SCHEDULE = optionNames<JobOptions & CallOptions>('schedule of a WorkQueue', JOB)
+const WORK = optionNames<WorkOptions<unknown>>('work of a WorkQueue', { concurrency: true, timeout: true, onFailure: true })
+
+export class WorkQueueReaderHandle<T, R>
+  extends CollectionHandle<WorkQueueState<T, R>, ReadonlyMap<string, JobInfo<T, R>>, JobChange<T, R>>
+  implements WorkQueueReader<T, R>
+{
+  #results: ResultWaiters | undefined
+
+  get counts(): Readonly<Record<JobState, number>> {
+    return this.state.counts
+  }
+  get isPaused(): boolean {
+    return this.state.queue.index.controls.paused === true
+  }
+  get schedules(): ReadonlyMap<string, Repeat> {
+    return this.state.schedules
+  }
+  get(id: string): JobInfo<T, R> | undefined {
+    return this.state.get(id)
+  }
+
+  jobs(state?: JobState): Iterable<JobInfo<T, R>> {
+    const [only, snapshot] = [check.oneOf('state', state, JOB_STATES, { default: undefined }), this.state.snapshot()]
+    return snapshot.values(only)
+  }
+
+  result(id: string, options?: WaitOptions): Promise<R> {
+    return traced(this.#result(id, options), this.result)
+  }
+
+  async #result(id: string, options: WaitOptions | undefined): Promise<R> {
+    warnUnknownOptions(this.replica.logger, waitNames, options)
+    this.closed.throwIfAborted()
+    this.#results ??= new ResultWaiters(this.replica, this.closed)
+    return (await this.#results.wait(check.text<string>('id', id), options?.signal)) as R
+  }
+}
+
+export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> implements WorkQueueWriter<T, R> {
+  readonly #settings: QueueSettings
+  readonly #workers = new Set<JobWorker>()
+  #line: CapacityLine | undefined
+  readonly #limits: QueueLimitKeeper | undefined
+
+  constructor(context: HandleContext<WorkQueueState<T, R>>, settings: QueueSettings) {
+    super(context)
+    this.#settings = settings
+    if (settings.controls.length > 0) this.#limits = new QueueLimitKeeper(this.replica, settings.controls, this.closed)
+  }
+
+  add(data: T, options?: AddOptions): Promise<Added> {
+    return ofWrite(this.#add(data, options))
+  }
+
+  async #add(data: T, options: AddOptions | undefined): Promise<Added> {
+    const { clock, machine } = this.replica
+    const { capacity } = this.#settings
+    const {
+      job: planned,
+      timeout,
+      signal,
+    } = this.#checked(data, () => {
+      const given = check.options('options', options)
+      warnUnknownOptions(this.replica.logger, ADD, options)
+      return {
+        job: this.#plan(data, given),
+        timeout: given.timeout === undefined ? 15_000 : check.duration('timeout', given.timeout),
+        signal: given.signal,
+      }
+    })
+    const { id, spec } = planned
+    const deadline = clock.monotonic() + timeout
+    // The caller may modify `data` while the call waits for room, so a waiting call sends the data as it is now.
+    const saved = typeof spec.data === 'object' ? this.#checked(data, () => canonicalPooled(spec.data as CanonicalValue)) : undefined
+    const send = (ms: number, job: JobSpec): Promise<AddReply> =>
+      this.send('add', this.#addArguments(planned, job), data, { timeout: ms, ...(signal !== undefined && { signal }) })
+    // A call does not overtake those that wait for room, unless its job is already there.
+    let reply = this.#line?.isEmpty === false && machine.state.get(id) === undefined ? undefined : await send(timeout, spec)
+    if (reply === undefined || reply.result === FULL) {
+      this.#line ??= new CapacityLine(this.replica, capacity, this.closed)
+      const job = saved === undefined ? spec : { ...spec, data: decodeCanonical(saved) }
+      reply = await this.#line.join({ id, data, deadline, signal, send: (ms) => send(ms, job) })
+    }
+    return { version: reply.version, result: reply.result === true, id }
+  }
+
+  #plan(data: T, given: AddOptions): PlannedJob {
+    const { clock, prng } = this.replica
+    const id = given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME })
+    return {
+      id,
+      spec: this.#specOf(data, given),
+      delay: given.delay === undefined ? 0 : Math.ceil(check.duration('delay', given.delay, { max: MAX_WAIT_MS })),
+      at: given.at === undefined ? null : startTime(given, clock.now()),
+      metadata: traceAdd(this.replica, id),
+    }
+  }
+
+  #addArguments({ id, delay, at, metadata }: PlannedJob, spec: JobSpec): readonly unknown[] {
+    const wait = at === null ? delay : Math.max(0, at - wallTime(this.replica.clock))
+    return [id, spec, wait, this.#settings.capacity, ...this.#trailer(), this.#isCheckable, at, metadata]
+  }
+
+  protected override transactional(drafts: Drafts): TransactionQueue<T> {
+    return {
+      add: (data, options) => {
+        warnUnknownOptions(this.replica.logger, ADD, options)
+        const job = this.#plan(data, check.options('options', options))
+        this.beforeWrite()
+        drafts.add(this.replica, { method: 'add', args: this.#addArguments(job, job.spec) })
+        return job.id
+      },
+    }
+  }
+
+  work(handler: (job: RunningJob<T, R>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop {
+    this.assertActive()
+    if (typeof handler !== 'function')
+      throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of work() must be the function that handles a job', {
+        value: handler,
+      })
+    const { concurrency = (handler as { concurrency?: number }).concurrency, timeout, onFailure } = check.options('options', options)
+    warnUnknownOptions(this.replica.logger, WORK, options)
+    const worker: JobWorker = new JobWorker({
+      replica: this.replica,
+      leases: this.leases,
+      handler: handler as (job: RunningJob<unknown>) => unknown,
+      concurrency: check.integer('concurrency', concurrency, { min: 1, max: MAX_CONCURRENCY, default: 1 }),
+      timeout: check.duration('timeout', timeout, { min: 1, default: undefined }),
+      onFailure: check.callback('onFailure', onFailure as WorkOptions<unknown>['onFailure']),
+      retention: this.#settings.retention,
+      registering: () => this.#limits?.beforeWork(),
+      ended: () => void this.#workers.delete(worker),
+    })
+    this.#workers.add(worker)
+    return worker
+  }
+
+  retry(id: string, options?: CallOptions): Write<boolean> {
+    return this.send('retry', [id, ...this.#trailer()], id, options)
+  }
+
+  remove(id: string, options?: CallOptions): Write<boolean> {
+    return this.send('remove', [id, ...this.#trailer()], id, options)
+  }
+
+  retryAll(options?: Omit<BulkOptions, 'state'>): Write<number> {
+    return ofWrite(this.#inBulk('retry', options))
+  }
+
+  removeAll(options: BulkOptions): Write<number> {
+    return ofWrite(this.#inBulk('remove', options))
+  }
+
+  async #inBulk(action: 'retry' | 'remove', options: BulkOptions | undefined): Write<number> {
+    const { state, finishedBefore, ...limits } = check.options('options', options)
+    const invalid = (message: string): MosaikError => new MosaikError('ERR_INVALID_OPTION', `${action}All() ${message}`, { value: options })
+    // Elsewhere an unknown option only causes a warning. Here a misspelt filter would select every job.
+    const unknown = Object.keys(limits).find((name) => name !== 'signal' && name !== 'timeout')
+    if (unknown !== undefined) throw invalid(`has no option ${JSON.stringify(unknown)}; select old jobs with finishedBefore`)
+    const before = finishedBefore === undefined ? null : timeOption('finishedBefore', finishedBefore)
+    if (action === 'remove' && state === undefined && before === null)
+      throw invalid("needs a state or finishedBefore, as in { state: 'failed' }")
+    const possible: readonly JobState[] = action === 'retry' ? ['failed'] : before === null ? JOB_STATES : ['completed', 'failed']
+    this.closed.throwIfAborted()
+    return await writeInBulk(this.replica, {
+      states: state === undefined ? possible : [check.oneOf('state', state, possible)],
+      before,
+      limits,
+      send: (ids, only) => this.send(`${action}Many`, [ids, only, before, wallTime(this.replica.clock)], undefined, limits),
+    })
+  }
+
+  pause(options?: CallOptions): Write<boolean> {
+    return this.send('configure', [[{ control: 'paused', value: true }], wallTime(this.replica.clock)], undefined, options)
+  }
+
+  resume(options?: CallOptions): Write<boolean> {
+    return this.send('resume', [wallTime(this.replica.clock)], undefined, options)
+  }
+
+  schedule(name: string, repeat: Repeat, data: T, options?: JobOptions & CallOptions): Write<boolean> {
+    return ofWrite(this.#schedule(name, repeat, data, options))
+  }
+
+  async #schedule(name: string, repeat: Repeat, data: T, options: (JobOptions & CallOptions) | undefined): Write<boolean> {
+    const { clock, logger } = this.replica
+    const { capacity } = this.#settings
+    warnUnknownOptions(logger, SCHEDULE, options)
+    const args = this.#checked(data, () => [
+      check.text('name', name, { max: MAX_JOB_NAME }),
+      scheduleTimes(repeat, clock.now()),
+      this.#specOf(data, check.options('options', options)),
+    ])
+    const { signal, timeout } = options ?? {}
+    const limits = { ...(signal !== undefined && { signal }), ...(timeout !== undefined && { timeout }) }
+    const { version, result } = await this.send<boolean | typeof FULL>(
+      'schedule',
+      [...args, capacity, ...this.#trailer(), this.#isCheckable],
+      data,
+      limits,
+    )
+    if (result !== FULL) return { version, result }
+    const message = `the queue ${this.replica.name} already has ${MAX_SCHEDULES} schedules; remove one with unschedule(), or use another queue`
+    throw new MosaikError('ERR_FULL', message, { datum: data, value: data })
+  }
+
+  unschedule(name: string, options?: CallOptions): Write<boolean> {
+    return this.send('unschedule', [name, ...this.#trailer()], name, options)
+  }
+
+  /**
+   * Stores the next items of a backup, which is a snapshot. `isFirst` first removes all jobs and schedules. Active jobs
+   * wait again, and delays and intervals count anew. It is not part of the public type; `mosaik restore` calls it.
+   */
+  async restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
+    const { clock, machine } = this.replica
+    const entries = items.filter(([key]) => (key[0] ?? 0) < FIRST_SECTION)
+    const isNewer = entries.some(([key, value]) => needsLevel2(decodeQueueEntry(keyTextOfBytes(key), value, machine.state.queue.elements)))
+    return await this.send(isNewer ? 'load' : 'restore', [entries, isFirst, wallTime(clock)], undefined)
+  }
+
+  protected override needsLease(): boolean {
+    return this.#workers.size > 0
+  }
+
+  protected override windDown(): void {
+    for (const worker of this.#workers) worker.windDown()
+  }
+
+  protected override drain(timeout: number): Promise<void> | undefined {
+    if (this.#workers.size === 0) return undefined
+    return Promise.all(Array.from(this.#workers, (worker) => worker.close({ timeout }))).then(() => {})
+  }
+
+  protected override beforeWrite(): void {
+    this.#limits?.beforeWrite()
+  }
+
+  /** Returns the last arguments of a write: the retention for a group below level 2, the named limits, and the time. */
+  #trailer(): readonly unknown[] {
+    const { clock, machine, isOnline } = this.replica
+    const { retention } = this.#settings
+    // A replica that has not caught up cannot fill in the limits that other programs have set.
+    const isKnown = retention !== null && (isOnline || !retention.includes(null))
+    return [isKnown ? retentionAfter(retention, machine.state.queue.retention) : null, retention, wallTime(clock)]
+  }
+
+  get #isCheckable(): boolean {
+    return this.replica.machine.state.queue.elements.data.typing.schema?.storesRejected !== true
+  }
+
+  /** Checks a job's data and options, and converts the data to the form in which it is sent. */
+  #specOf(data: T, options: JobOptions): JobSpec {
+    return jobSpec(this.replica.machine.state.queue.elements.data.accept(data), options, this.#settings)
+  }
+
+  /** Runs the checks of a write's arguments. Their error carries the write's data, like that of any failed write. */
+  #checked<A>(data: T, checks: () => A): A {
+    try {
+      return checks()
+    } catch (error) {
+      throw attachInput(error, data)
+    }
+  }
+}
+
+/** Checks the option `at`, and returns it in ms since the epoch. */
+function startTime({ at, delay }: AddOptions, now: number): number {
+  if (delay !== undefined) throw new MosaikError('ERR_INVALID_OPTION', 'the job has both at and delay; give only one of them')
+  const time = timeOption('at', at as Date | number)
+  if (time - now <= MAX_WAIT_MS) return time
+  throw new MosaikError('ERR_INVALID_OPTION', `at is ${String(at)}; it must be at most 100 years ahead`, { value: at })
+}
+
+const idBytes = Buffer.alloc(16)
+
+/** Returns 32 random hex digits. `Prng.uint32` draws from a pool, and is far cheaper than `Prng.bytes`. */
+function randomId(prng: Prng): string {
+  for (let at = 0; at < idBytes.length; at += 4) idBytes.writeUInt32BE(prng.uint32(), at)
+  return idBytes.toString('hex')
+}

@@ -1,0 +1,129 @@
+import type { Clearance } from '../logic/clearance.ts'
+import { JobIndex } from '../logic/job-index.ts'
+import type { Job, QueueEntry } from '../logic/job.ts'
+import { isUnlimited, NO_RETENTION } from '../logic/settings.ts'
+import type { RetentionLimits } from '../../../logic/retention.ts'
+import { createKeyTree, treeReceiver, treeSource } from '../../../logic/structures/key-tree.ts'
+import { detachingElementOf } from '../../../logic/values/stored.ts'
+import { decodeQueueEntry, entryData, type JobElements, workerData, decodeWorker } from './job-records.ts'
+import type { ElementType } from '../../../logic/values/element.ts'
+import { CommandScope } from '../../../machine/command-scope.ts'
+import { createMachine } from '../../../machine/machine.ts'
+import { type Section, treeSection, valueSection } from '../../../machine/sections.ts'
+import type { KindMachine, MachineOptions } from '../../../machine/types.ts'
+import { prepareQueuePart, queueCommands } from './commands.ts'
+import { mergeableQueue } from './merge.ts'
+import { JobQueue } from './queue.ts'
+import { findJob, infoOf, assignedWorker, WorkQueueState } from './state.ts'
+
+export interface WorkQueueTypes<T, R> {
+  readonly data?: ElementType<T>
+  readonly result?: ElementType<R>
+}
+
+/** Creates the state machine of a WorkQueue. Throws `ERR_INVALID_OPTION` for invalid types. */
+export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueueTypes<T, R> = {}): KindMachine<WorkQueueState<T, R>> {
+  const elements = { data: detachingElementOf(types.data), result: detachingElementOf(types.result) } as JobElements
+  const queue = new JobQueue(elements, options.shared)
+  const scope = new CommandScope()
+  /** The jobs that the current command has changed, as they are now. It is filled only while `changes()` is read. */
+  const changed = new Map<string, Job | undefined>()
+  queue.listeners.add((id, _, job) => {
+    scope.touch()
+    if (scope.hasReaders) changed.set(id, job)
+  })
+  const publish = (): void => {
+    for (const [id, job] of changed) {
+      const worker = job && assignedWorker(job, queue.workers.byId)
+      scope.publish(() => ({ id, job: job && infoOf(job, worker, elements) }))
+    }
+    changed.clear()
+  }
+  return createMachine(options, {
+    kind: 'work-queue',
+    state: new WorkQueueState<T, R>(queue),
+    methods: () => queueCommands(queue),
+    preferredLevel: 2,
+    result: elements.result,
+    schemaResults: [],
+    stamper: queue.stamper,
+    // Readers get a `reset` for a merge, instead of the changes of the jobs that the merge assigns.
+    entries: () => mergeableQueue(queue, () => changed.clear()),
+    time: queue.time,
+    scope,
+    sections: () => sectionsOf(queue),
+    afterCommand: ({ isFollowed }) => {
+      // The later jobs of a transaction compete for the free places too.
+      if (isFollowed !== true) queue.settle()
+      if (changed.size > 0) publish()
+    },
+    prepare: (commands) => prepareQueuePart(queue, commands),
+    use: () => (queue.workers.byId.size > 0 ? 'a worker is registered' : undefined),
+    size: () => queue.index.uncompleted + queue.index.count('completed'),
+    heapBytes: () => queue.entries.heapBytes + queue.index.memory,
+    // A service sets its schedules at every start, so `schedule` must work while it is full.
+    grows: ({ method, args }) =>
+      method === 'add'
+        ? findJob(queue.entries, args[0]) === undefined
+        : ['restore', 'load'].includes(method) && (args[0] as unknown[]).length > 0,
+    source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
+    receiver: (replaced, misfit, stamps) => {
+      const index = new JobIndex()
+      return treeReceiver(
+        createKeyTree<QueueEntry>(),
+        (tree, key, bytes, stamp) => {
+          const entry = decodeQueueEntry(key, bytes, elements, misfit)
+          tree.set(key, entry, stamp)
+          index.include(entry)
+        },
+        (tree, dropped) => {
+          queue.entries = tree
+          queue.index = index
+          queue.workers.refreshAll()
+          replaced(dropped)
+        },
+        stamps,
+      )
+    },
+  })
+}
+
+function sectionsOf(queue: JobQueue): Section[] {
+  return [
+    treeSection(
+      () => queue.workers.byId,
+      workerData,
+      () => ({ add: decodeWorker, commit: (tree) => void (queue.workers.byId = tree) }),
+    ),
+    valueSection(
+      () => {
+        const { counters, retention } = queue
+        const isInitial = counters.order === 1 && isUnlimited(retention)
+        return isInitial ? undefined : [counters.order, counters.attempt, counters.completion, retention]
+      },
+      (data) => {
+        const [order = 1, attempt = 1, completion = 1, retention = NO_RETENTION] = (data ?? []) as [
+          number?,
+          number?,
+          number?,
+          RetentionLimits?,
+        ]
+        queue.counters = { order, attempt, completion }
+        queue.retention = retention
+      },
+    ),
+    valueSection(
+      () =>
+        queue.wall === undefined && queue.rate.starts === 0
+          ? undefined
+          : [queue.wall ?? null, queue.rate.starts, queue.clearance ?? null, queue.lostWorkers],
+      (data) => {
+        const [wall, starts = 0, clearance, lostWorkers = 0] = (data ?? []) as [(number | null)?, number?, (Clearance | null)?, number?]
+        queue.wall = wall ?? undefined
+        queue.rate.starts = starts
+        queue.lostWorkers = lostWorkers
+        queue.clearance = clearance ?? undefined
+      },
+    ),
+  ]
+}

@@ -1,0 +1,371 @@
+import { type Codec, withoutCopies } from '@mosaik/core'
+import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { refusalTextOf } from '../logic/invalid.ts'
+import type { Stamper } from '../logic/stamps/stamper.ts'
+import type { Argument } from '../logic/values/argument.ts'
+import { convertsReads, type ReportMisfit } from '../logic/values/element.ts'
+import { StampReader, stampSource } from './stamped-state.ts'
+import { codecOfMethods, REFUSED } from './command-codec.ts'
+import { CommandScope } from './command-scope.ts'
+import { type Mergeable, mergingOf } from './merge/context.ts'
+import { method, type Method } from './command.ts'
+import { replyCodec, replyOf, replyText, type ResultElement } from './reply.ts'
+import { receiverWithSections, type Section, sourceWithSections } from './sections.ts'
+import type { Timekeeper } from './time/timekeeper.ts'
+import type {
+  AppliedWrite,
+  CollectionKind,
+  CollectionMachine,
+  CollectionCommand,
+  MachineOptions,
+  CollectionReply,
+  KindMachine,
+  PreparedPart,
+} from './types.ts'
+
+export { method, type Method }
+
+/** The parts that each kind of collection passes to `createMachine`. */
+export interface Parts<State> {
+  readonly kind: CollectionKind
+  /** A setting that is part of the group's id, such as a queue's capacity. */
+  readonly variant?: string | undefined
+  readonly state: State
+  methods(): Readonly<Record<string, Method>>
+  /**
+   * The converter that encodes and decodes a write's result, such as the value that `remove` returns. It is not used
+   * for results that are numbers or booleans.
+   */
+  readonly result: ResultElement
+  /**
+   * Names of the write methods whose result is a stored value or entry, such as the value that `remove` returns. The
+   * collection's schema must be applied to these results, as it is in a read.
+   */
+  readonly schemaResults: readonly string[]
+  /** Whether those results need that. Default: `convertsReads(result)`. */
+  convertsResults?(): boolean
+  /**
+   * Records which write stored each entry, for later merges. The write methods in `methods` must use this same
+   * instance.
+   */
+  readonly stamper: Stamper
+  entries(): Mergeable<unknown>
+  size(): number
+  /** Estimates the heap that the entries take, in O(1). */
+  heapBytes(): number
+  /** Returns the bytes that the entries take outside the heap. */
+  bufferBytes?(): number
+  /** Whether a decoded command would make the state larger. */
+  grows(command: CollectionCommand): boolean
+  source(): SnapshotSource
+  /**
+   * Returns a receiver that builds a state from a snapshot. The receiver must call `replaced` after it has installed
+   * that state.
+   */
+  receiver(replaced: (dropped: number) => void, misfit: ReportMisfit, stamps: StampReader): SnapshotReceiver
+  /** The timers and leases, if the kind uses any. The machine gains their commands and their sections. */
+  readonly time?: Timekeeper
+  /** The scope that the methods and time hooks use, if they use one. */
+  readonly scope?: CommandScope
+  /** Further parts of the state, which snapshots hold behind the entries. Their order must never change. */
+  sections?(): readonly Section[]
+  /** Called after each command that was not refused, housekeeping included. It may use `scope` and `stamper`. */
+  afterCommand?(command: CollectionCommand): void
+  /** Whether members of release 0.4.0 do not know a method. Omitted by kinds that this release does not have. */
+  needsUpgrade?(method: string): boolean
+  /** The level that the kind needs for its default behaviour. */
+  readonly preferredLevel?: number
+  /** See `KindMachine`. */
+  prepare?(commands: readonly CollectionCommand[], index: number): PreparedPart
+  use?(): string | undefined
+  /** Called before a database drops the collection. It may use `stamper`. */
+  dropping?(index: number): void
+}
+
+const TIMER_BYTES = 240
+/** Number of machines in a database that keep their methods. The others build them again for their next command. */
+const MAX_ACTIVE = 1_024
+
+export function createMachine<State>(options: MachineOptions, parts: Parts<State>): KindMachine<State> {
+  const machine = new Machine(options, parts)
+  // A database has one level for all its collections.
+  return options.shared === undefined ? Object.assign(machine, levelsOf(machine.methods, parts)) : machine
+}
+
+export function machineName(kind: CollectionKind, id: string, variant: string | undefined): string {
+  return ['mosaik', kind, id, ...(variant === undefined ? [] : [variant])].join('.')
+}
+
+/** A database may hold many thousands of machines, so each builds the parts for snapshots and merges only when it needs them. */
+class Machine<State> implements KindMachine<State> {
+  declare readonly version?: number
+  readonly name: string
+  readonly kind: CollectionKind
+  readonly state: State
+  readonly time: Timekeeper | undefined
+  readonly parts: Parts<State>
+  readonly scope: CommandScope
+  readonly replyText = replyText
+  writes = 0
+  readonly #shared: MachineOptions['shared']
+  #tools: Tools | undefined
+  #merging: CollectionMachine<State>['merging'] | undefined
+
+  constructor({ id, version, shared }: MachineOptions, parts: Parts<State>) {
+    const { kind, variant, state, time, scope = new CommandScope() } = parts
+    this.name = machineName(kind, id, variant)
+    if (version !== undefined) this.version = version
+    this.kind = kind
+    this.state = state
+    this.time = time
+    this.parts = parts
+    this.scope = scope
+    this.#shared = shared
+    if (shared !== undefined) time?.follow(shared.time)
+  }
+
+  get methods(): Tools['methods'] {
+    return this.#built.methods
+  }
+  get commands(): Codec<CollectionCommand> {
+    return this.#built.commands
+  }
+  get merging(): CollectionMachine<State>['merging'] {
+    // `abridge` remembers how far it has searched.
+    return (this.#merging ??= stampedMerging(this))
+  }
+  /** The group need not copy bytes for these codecs: they encode into new buffers, and never modify their input. */
+  get codecs(): NonNullable<CollectionMachine<State>['codecs']> {
+    return { command: withoutCopies(this.commands), reply: withoutCopies(replyCodec(this.parts.result)) }
+  }
+  get size(): number {
+    return this.parts.size()
+  }
+  get heapBytes(): number {
+    return this.parts.heapBytes() + TIMER_BYTES * (this.time?.timers.size ?? 0)
+  }
+  get bytes(): number {
+    return this.heapBytes + (this.parts.bufferBytes?.() ?? 0)
+  }
+  get isTouched(): boolean {
+    return this.scope.isTouched
+  }
+  get isObserved(): boolean {
+    return this.scope.observer !== undefined
+  }
+  get use(): string | undefined {
+    return this.parts.use?.()
+  }
+
+  creates({ method: name, args }: CollectionCommand): boolean {
+    const found = this.methods.get(name)
+    if (typeof found?.creates === 'function') return found.creates(args)
+    return found !== undefined && (found.creates ?? found.reporting !== 'housekeeping')
+  }
+
+  prepare(commands: readonly CollectionCommand[], index: number): PreparedPart {
+    return this.parts.prepare?.(commands, index) ?? { writes: commands }
+  }
+
+  grows(command: CollectionCommand): boolean {
+    return this.parts.grows(this.commands.decode(this.commands.encode(command)))
+  }
+
+  observe(observer: CommandScope['observer']): void {
+    this.scope.observer = observer
+  }
+
+  apply(command: CollectionCommand, context: ApplyContext): CollectionReply {
+    return applyTo(this, command, context)
+  }
+
+  applyStamped(command: CollectionCommand, context: ApplyContext, session: string, number: number, coverage: Coverage): CollectionReply {
+    const { entries, stamper } = this.parts
+    if (stamper.table.needsCompaction) stamper.table = stamper.table.compact(entries().view().columns())
+    stamper.begin(session, number, coverage, command.ordinal)
+    const reply = applyTo(this, command, context)
+    if (typeof reply === 'object' && reply !== null && 'refused' in reply) stamper.refuse()
+    stamper.end()
+    return reply
+  }
+
+  beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void {
+    const { entries, stamper } = this.parts
+    stamper.begin(session, number, coverage)
+    this.parts.dropping?.(index)
+    stamper.dropAll(entries().view().columns())
+    stamper.end()
+  }
+
+  resultOf(name: string, value: unknown): unknown {
+    const { result, schemaResults, convertsResults } = this.parts
+    const isViewed = value !== undefined && (convertsResults?.() ?? convertsReads(result)) && schemaResults.includes(name)
+    return isViewed ? result.copy(value as never) : value
+  }
+
+  copyResult(name: string, value: unknown): unknown {
+    return isObject(value) ? this.parts.result.copy(value) : this.resultOf(name, value)
+  }
+
+  reveal(command: CollectionCommand): CollectionCommand {
+    return revealed(command, this.methods.get(command.method))
+  }
+
+  query(): null {
+    return null
+  }
+
+  source(): SnapshotSource {
+    return sourceWithSections(this.parts.source(), this.#sections())
+  }
+
+  receiver(stamps: StampReader = new StampReader()): SnapshotReceiver {
+    const { parts, scope } = this
+    scope.observer?.replacing?.()
+    let droppedInSections = 0
+    const replaced = (dropped: number): void => {
+      parts.stamper.table = stamps.table
+      scope.observer?.replaced(dropped + droppedInSections + stamps.dropped)
+    }
+    const ofEntries = parts.receiver(replaced, (part, reason) => scope.observer?.misfit?.(part, reason), stamps)
+    return receiverWithSections(ofEntries, this.#sections(), (count) => void (droppedInSections += count), this.#shared !== undefined)
+  }
+
+  stamps(): SnapshotSource {
+    return stampSource(this.parts.entries().view(), this.parts.stamper.table)
+  }
+
+  stampedReceiver(stamps: readonly SnapshotItem[], isOwn?: boolean): SnapshotReceiver {
+    return this.receiver(new StampReader(stamps, isOwn))
+  }
+
+  rest(): void {
+    this.#tools = this.#merging = undefined
+  }
+
+  get #built(): Tools {
+    if (this.#tools !== undefined) return this.#tools
+    const methods = new Map(Object.entries({ ...this.parts.methods(), ...this.time?.methods(() => this.scope.context.term) }))
+    const active = this.#shared?.active
+    active?.push(this)
+    if (active !== undefined && active.length > MAX_ACTIVE) active.shift()?.rest()
+    return (this.#tools = { methods, commands: codecOfMethods(methods) })
+  }
+
+  #sections(): Section[] {
+    return [...(this.time?.sections() ?? []), ...(this.parts.sections?.() ?? [])]
+  }
+}
+
+interface Tools {
+  readonly methods: ReadonlyMap<string, Method>
+  readonly commands: Codec<CollectionCommand>
+}
+
+function stampedMerging(machine: Machine<unknown>): CollectionMachine<unknown>['merging'] {
+  const { entries, stamper, time } = machine.parts
+  const merging = mergingOf(entries(), stamper, () => machine.scope.observer)
+  return {
+    ...merging,
+    *merge(records, coverages) {
+      const prepared = yield* merging.merge(records, coverages)
+      const commit = (): void => {
+        if (time !== undefined) time.changedAt = undefined
+        prepared.commit()
+      }
+      return { isChanged: prepared.isChanged, commit }
+    },
+    apply: (command, context, session, number, coverage) => machine.applyStamped(command, context, session, number, coverage),
+    receiver: (stamps, isOwn) => machine.stampedReceiver(stamps, isOwn),
+  }
+}
+
+interface Levels {
+  needsUpgrade?(command: CollectionCommand): boolean
+  readonly preferredLevel?: number
+  levelOf?(command: CollectionCommand): number
+  fallback?(command: CollectionCommand): CollectionCommand | undefined
+}
+
+function levelsOf(methods: ReadonlyMap<string, Method>, { preferredLevel, needsUpgrade }: Parts<unknown>): Levels {
+  const first = needsUpgrade === undefined ? {} : { needsUpgrade: (command: CollectionCommand) => needsUpgrade(command.method) }
+  if (methods.values().every(({ level }) => level === undefined)) return first
+  return {
+    ...first,
+    ...(preferredLevel !== undefined && { preferredLevel }),
+    levelOf: ({ method: name, args }) => {
+      const found = methods.get(name)
+      return found?.level !== undefined && args.length !== found.olderLength ? found.level : Number(needsUpgrade?.(name) === true)
+    },
+    fallback: ({ method: name, args, sent }) => {
+      const length = methods.get(name)?.olderLength
+      return length === undefined ? undefined : { method: name, args: args.slice(0, length), sent: sent?.slice(0, 1 + length) }
+    },
+  }
+}
+
+function applyTo(machine: Machine<unknown>, command: CollectionCommand, context: ApplyContext): CollectionReply {
+  const { method: name, args } = command
+  const { methods, scope, parts } = machine
+  if (name === REFUSED) return { refused: String(args[0]) }
+  const found = methods.get(name)
+  if (found === undefined) return { refused: `there is no method '${name}'` }
+  scope.context = context
+  scope.isTouched = found.reporting !== 'housekeeping'
+  let result: unknown
+  try {
+    result = found.apply(...args)
+  } catch (cause) {
+    return { refused: refusalTextOf(cause) } // for example, the user's codec threw
+  }
+  const { observer } = scope
+  if (found.reporting === 'automatic') observer?.applied?.(() => writeOf(name, found, args, machine.copyResult(name, result)), context)
+  parts.afterCommand?.(command)
+  if (scope.isTouched) machine.writes++
+  const { time } = parts
+  if (time !== undefined) {
+    if (found.reporting === 'housekeeping') time.changedAt ??= context.index - 1
+    if (scope.isTouched && (time.changedAt !== undefined || time.timers.size > 0)) time.changedAt = context.index
+  }
+  if (observer?.misfit !== undefined) inspect(found, args, result, observer.misfit)
+  return replyOf(result)
+}
+
+/** Whether a result is an object and so must be copied, unlike a length, a count or a boolean. */
+function isObject(result: unknown): result is never {
+  return typeof result === 'object' && result !== null
+}
+
+/**
+ * Reports the arguments of a write that do not fit this member's schema. This check runs after the write has been
+ * applied, and affects neither the state nor the reply.
+ */
+function inspect({ args }: Method, values: readonly unknown[], result: unknown, report: ReportMisfit): void {
+  for (let i = 0; i < args.length; i++) {
+    const argument = args[i] as Argument<unknown>
+    // Check each argument against the schema. The exception is the `expected` argument of a failed
+    // compare-and-exchange, for two reasons:
+    // - That value is not in the collection, so it need not fit the schema.
+    // - Checking it could raise a false alarm. A caller often passes a value that it has read earlier. A read returns
+    //   the schema's output, and some schemas do not accept their own output as input.
+    if (result !== false || argument.name !== 'expected') argument.inspect?.(values[i], report)
+  }
+}
+
+/**
+ * Builds the description of an applied write for one reader of `changes()`. The write's arguments are copied, because
+ * the collection's state holds the same objects, and the reader must not be able to modify the state.
+ */
+function writeOf(method: string, { args }: Method, values: readonly unknown[], result: unknown): AppliedWrite {
+  const write: Record<string, unknown> & { method: string; result: unknown } = { method, result }
+  for (let i = 0; i < args.length; i++) {
+    const { name, copy } = args[i] as Argument<unknown>
+    write[name] = copy(values[i])
+  }
+  return write
+}
+
+function revealed(command: CollectionCommand, found: Method | undefined): CollectionCommand {
+  if (found === undefined) return command
+  return { method: command.method, args: command.args.map((value, i) => (found.args[i] as Argument<unknown>).copy(value)) }
+}

@@ -1,0 +1,268 @@
+import type { Codec, Fifo, StoreId } from '@mosaik/core'
+import type { ApplyContext, Coverage, MergingStateMachine, SnapshotSource } from '@mosaik/raft'
+import type { ElementType, ReportMisfit } from '../logic/values/element.ts'
+import type { Displaced } from '../types/collection.ts'
+import type { HistoryBudget } from '../kinds/map/logic/history.ts'
+import type { RemovalLog } from '../kinds/map/logic/renewals.ts'
+import type { GateDecision } from '../kinds/locks/state.ts'
+import type { Timekeeper } from './time/timekeeper.ts'
+
+/**
+ * One write to a collection: the name of the method that was called, such as `insert`, and its arguments. When the
+ * group's lineage is absorbed in a merge, the group's `superseded` event reports writes in this form.
+ */
+export interface CollectionCommand {
+  readonly method: string
+  readonly args: readonly unknown[]
+  /** The name and the arguments as they were sent. Set for a decoded command that has an older form, and for a held write. */
+  readonly sent?: readonly unknown[] | undefined
+  /** The command's encoding, which then takes the place of `args`. */
+  readonly encoded?: Uint8Array | undefined
+  /** The command's position among those of its collection in one transaction. They all have the same stamp. */
+  readonly ordinal?: number
+  /** Whether the same transaction has a later command for this collection. */
+  readonly isFollowed?: boolean
+}
+
+/**
+ * The outcome of a write. It holds either the `result`, or in `refused` the reason why the command was invalid. A
+ * refused command changes no member's state. A schema mismatch never causes a refusal.
+ */
+export type WriteOutcome = { readonly result: unknown } | Refusal
+
+export interface Refusal {
+  readonly refused: string
+  /** Only databases set it. `refused` is then the whole message of the caller's error. */
+  readonly code?: 'ERR_CONFLICT' | 'ERR_FULL' | 'ERR_LEASE_LOST' | 'ERR_MACHINE_MISMATCH'
+}
+
+/** A collection's verdict on its part of a database's transaction. */
+export interface PreparedPart {
+  /** The commands to apply if no part objects. None of them can be refused. */
+  readonly writes?: readonly CollectionCommand[]
+  readonly refusal?: Refusal
+  /** Whether something that the transaction has read has changed. */
+  readonly isConflict?: boolean
+  /** Called if nothing is applied to this collection. `isFinal` is false if the caller will try again. */
+  skipped?(isFinal: boolean): void
+}
+
+/** What the collections of a database have in common. */
+export interface SharedState {
+  /** The clock and the leases. */
+  readonly time: Timekeeper
+  gate: GateDecision
+  /** The last fencing token, and the last serial of an attempt. */
+  token: number
+  attempt: number
+  /** Whether a restore keeps workers, consumers and schedules waiting. */
+  readonly isHeld: boolean
+  // The following is not replicated.
+  /** The machines that keep their methods, until `rest` is called. */
+  readonly active: Fifo<{ rest(): void }>
+  readonly history: HistoryBudget
+  readonly removals: RemovalLog
+}
+
+/**
+ * The reply to a command. A primitive result is not wrapped in `{ result }`. That is cheaper, because a group stores a
+ * primitive reply directly but has to encode an object reply.
+ */
+export type CollectionReply = WriteOutcome | null | boolean | number | bigint | string | undefined
+
+/**
+ * An applied write: its method, its arguments by name, and the result that the writer gets. A kind may publish other
+ * shapes (see `CommandScope.publish`).
+ */
+export interface AppliedWrite {
+  readonly method?: string
+  readonly result?: unknown
+  readonly [argument: string]: unknown
+}
+
+/** Callbacks that a machine calls synchronously after its state has changed. They must not throw. */
+export interface MachineObserver {
+  /**
+   * Called for each write that is not refused, even if it changed nothing. The argument `write` is a function that
+   * returns a description of the write, as a fresh copy on each call. Writes in the same batch have the same log index
+   * in `context`.
+   */
+  applied?: ((write: () => AppliedWrite, context: ApplyContext) => void) | undefined
+  /**
+   * Called when this member's schema rejects a received value. The value is stored anyway, so that all members keep the
+   * same state. There is one call for each such value in an applied write, a snapshot or a merge.
+   */
+  readonly misfit?: ReportMisfit
+  /** Called when the machine starts to receive a snapshot. */
+  replacing?(): void
+  /**
+   * Called when a snapshot or a merge has replaced the state. `dropped` counts the malformed items that were left out.
+   * After a merge, `displaced` lists the values that lost a conflict, as functions that each return a copy.
+   */
+  replaced(dropped: number, displaced?: readonly (() => Displaced)[]): void
+}
+
+export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue' | 'locks' | 'work-queue' | 'topic'
+
+/**
+ * The state machine of one replica of a collection.
+ *
+ * Invalid commands are caught in two places:
+ * - On the sender, the machine's command codec throws `ERR_INVALID_DATUM` for invalid arguments, so the command is not
+ *   sent.
+ * - If a malformed command arrives anyway, the machine does not throw, but replies with `refused`.
+ *
+ * Applying a command never depends on the application's schemas, because they may differ between members.
+ */
+export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
+  /**
+   * The readable state, with all commands that this node has applied. The object stays the same as its content changes.
+   */
+  readonly state: State
+  /** Number of entries. */
+  readonly size: number
+  /** The memory that the state takes. `heapBytes` is the part in the JavaScript heap, which is estimated. */
+  readonly bytes: number
+  readonly heapBytes: number
+  /** Whether a caller's command would make the current state larger. Throws `ERR_INVALID_DATUM`. */
+  grows(command: CollectionCommand): boolean
+  /** The timers and leases. Undefined for a kind that has none. */
+  readonly time: Timekeeper | undefined
+  /**
+   * Prepares the result of a write for the caller of `method`. If the result is a stored value, the schema's defaults
+   * and conversions are applied, as in a read.
+   */
+  resultOf(method: string, result: unknown): unknown
+  /** Sets the only observer, or removes it if undefined. */
+  observe(observer: MachineObserver | undefined): void
+}
+
+/** The machine of one of the nine kinds, with what a database needs to hold it. */
+export interface KindMachine<State> extends CollectionMachine<State> {
+  /** Number of writes that this node has applied, for monitoring. It is not part of the state. */
+  readonly writes: number
+  readonly kind: CollectionKind
+  /** Like the methods `stamps` and `receiver` of `merging`, which is built at each use. */
+  stamps(): SnapshotSource
+  readonly stampedReceiver: CollectionMachine<State>['merging']['receiver']
+  readonly commands: Codec<CollectionCommand>
+  /** Whether the last command has changed what readers see. */
+  readonly isTouched: boolean
+  readonly isObserved: boolean
+  /** What prevents a drop, such as `a lock is held`. */
+  readonly use: string | undefined
+  readonly applyStamped: CollectionMachine<State>['merging']['apply']
+  /** Has the position of the command that is being applied. */
+  readonly scope: { readonly context: ApplyContext }
+  /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
+  beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void
+  /** Whether a command brings a missing collection into existence. */
+  creates(command: CollectionCommand): boolean
+  /** Checks the collection's part of the transaction at `index`, and changes nothing. Throws `ERR_INVALID_DATUM`. */
+  prepare(commands: readonly CollectionCommand[], index: number): PreparedPart
+}
+
+/**
+ * The options that the state machine of every collection takes. The id of the collection's Raft group is derived from
+ * these options, together with the kind of collection.
+ */
+export interface MachineOptions {
+  readonly id: StoreId
+  readonly version?: number | undefined
+  /** Given for a collection of a database. */
+  readonly shared?: SharedState
+}
+
+export interface MapTypes<K, V> {
+  readonly key?: ElementType<K>
+  readonly value?: ElementType<V>
+}
+
+export interface PriorityQueueTypes<P, K, V> extends MapTypes<K, V> {
+  readonly priority?: ElementType<P>
+}
+
+/**
+ * The readable state of a Map. It iterates in the order of the keys' encoded bytes. Text keys are thus ordered by their
+ * UTF-8 bytes, and numbers by value.
+ *
+ * Write methods: `insert(key, value)`, `extend(entries)`, `remove(key)`, `removeMany(keys)`,
+ * `compareExchange(key, expected, next)`, `clear()`.
+ */
+export interface MapState<K, V> extends ReadonlyMap<K, V> {
+  /** Returns the current state, which later writes do not affect. O(1). */
+  snapshot(): ReadonlyMap<K, V>
+}
+
+/**
+ * The readable state of a Set. Write methods: `insert(value)`, `extend(values)`, `remove(value)`, `removeMany(values)`,
+ * `clear()`.
+ */
+export interface SetState<T> extends ReadonlySet<T> {
+  snapshot(): ReadonlySet<T>
+}
+
+/**
+ * The readable state of a Vec. Write methods: `pushBack(value)`, `pushFront(value)`, `insert(index, value)`,
+ * `extend(values)`, `popBack()`, `popFront()`, `remove(index)`, `set(index, value)`, `swap(i, j)`, `truncate(length)`,
+ * `clear()`.
+ */
+export interface VecState<T> extends Iterable<T> {
+  readonly length: number
+  readonly isEmpty: boolean
+  /** Returns the element at `index`, or undefined for an invalid index. */
+  get(index: number): T | undefined
+  /** Like `Array.prototype.at`: -1 is the last element. */
+  at(index: number): T | undefined
+  front(): T | undefined
+  back(): T | undefined
+  /** Whether an element equals `value` by value. */
+  includes(value: T): boolean
+  /** Returns the index of the first element that equals `value` by value, or -1. */
+  indexOf(value: T): number
+  slice(from?: number, to?: number): T[]
+  /**
+   * Returns the current elements as a new array. The call takes O(1), because the elements are copied only when the
+   * array is first used.
+   */
+  snapshot(): readonly T[]
+}
+
+/**
+ * The readable state of a Cell or Once. Both have the write method `write(value)`; a Cell also has
+ * `compareExchange(expected, next)` and `clear()`.
+ */
+export interface CellState<T> {
+  readonly isEmpty: boolean
+  get(): T | undefined
+  snapshot(): T | undefined
+}
+
+export type QueueTuple<P, K, V> = readonly [priority: P, key: K, value: V]
+
+export interface RangeArgument<P> {
+  readonly from?: P | undefined
+  readonly to?: P | undefined
+  readonly fromExclusive?: boolean | undefined
+  readonly toInclusive?: boolean | undefined
+}
+
+/**
+ * The readable state of a PriorityQueue. Entries with equal priority are ordered by key. Write methods:
+ * `insert(priority, key, value)`, `extend(entries)`, `updatePriority(key, priority)`, `updateValue(key, value)`,
+ * `compareExchangeValue(key, expected, next)`, `remove(key)`, `removeMany(keys)`, `removeRange(range)`, `popMin()`,
+ * `popMax()`, `clear()`.
+ */
+export interface PriorityQueueState<P, K, V> extends Iterable<QueueTuple<P, K, V>> {
+  readonly size: number
+  readonly capacity: number | undefined
+  has(key: K): boolean
+  get(key: K): V | undefined
+  priorityOf(key: K): P | undefined
+  min(): QueueTuple<P, K, V> | undefined
+  max(): QueueTuple<P, K, V> | undefined
+  ascending(): IterableIterator<QueueTuple<P, K, V>>
+  descending(): IterableIterator<QueueTuple<P, K, V>>
+  /** Returns the current entries in ascending order. O(1); the entries are copied on the array's first use. */
+  snapshot(): readonly QueueTuple<P, K, V>[]
+}

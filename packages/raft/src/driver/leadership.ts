@@ -1,0 +1,101 @@
+import type { PeerId } from '@mosaik/core'
+import { isOnDisks, voterOf } from '../logic/configuration.ts'
+import type { EntryData } from '../logic/entry.ts'
+import { seesOtherLineage } from '../logic/lineage/disks.ts'
+import { quorumSilenceOf } from '../logic/membership/reachability.ts'
+import type { State } from '../logic/state.ts'
+import type { GroupLeadership } from '../leadership.ts'
+import { FieldWriter } from '../wire/bytes.ts'
+import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { DriverContext } from './context.ts'
+
+/** Kind of the frame that carries a note. */
+export const NOTE_FRAME = 16
+
+interface LeadershipContext extends DriverContext {
+  readonly calls: PendingProposals
+}
+
+export class MemberLeadership implements GroupLeadership<unknown> {
+  onElected: (() => boolean) | undefined
+  onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
+  onFirstSend?: (command: unknown) => void
+  onQuestion?: NonNullable<GroupLeadership<unknown>['onQuestion']>
+  readonly #context: LeadershipContext
+  /** While calls wait: the term, and the client session of the appended commands, with their number. */
+  #closed: { readonly term: number; readonly session: string; count: number } | undefined
+
+  constructor(context: LeadershipContext) {
+    this.#context = context
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== undefined
+  }
+
+  get heartbeatInterval(): number {
+    return this.#context.env.settings.timing.heartbeatInterval
+  }
+
+  quorumSilence(): number {
+    const { state, env } = this.#context
+    return state === undefined ? Infinity : quorumSilenceOf(state as State, env.ticker.heard())
+  }
+
+  situation(): ReturnType<GroupLeadership<unknown>['situation']> {
+    const state = this.#context.state as State | undefined
+    const { settings, store } = this.#context.env
+    return {
+      isOnDisks: state !== undefined && isOnDisks(state.log.configuration),
+      isChild: state?.lineage?.parent !== undefined,
+      seesOtherLineage: state !== undefined && seesOtherLineage(state),
+      hasDisk: store.durable || state?.peers.values().some(({ introduction }) => introduction?.durable) === true,
+      replicas: settings.replicas,
+      existing: settings.existing,
+    }
+  }
+
+  get fullVoter(): PeerId | undefined {
+    const { incarnation } = this.#context
+    if (incarnation === undefined || incarnation.fullPeers.size === 0) return undefined
+    return incarnation.fullPeers.values().find((peerId) => voterOf(incarnation.core.state.log.configuration, peerId) !== undefined)
+  }
+
+  /** Must be called before the pending calls and reads learn of the change. */
+  leaderChanged(leader: PeerId | undefined): void {
+    const { env, state } = this.#context
+    this.#closed = undefined
+    if (leader !== env.me || state?.leading === undefined || state.leading.start === 1 || this.onElected?.() !== true) return
+    this.#closed = { term: state.term, session: this.#context.newId(), count: 0 }
+    this.#submit(state.term, [])
+  }
+
+  append(command: unknown): void {
+    if (this.#closed === undefined) return
+    const { term, session } = this.#closed
+    const number = ++this.#closed.count
+    const { env, gate } = this.#context
+    const encoded = env.host.encodeCommands([command]).map((payload) => Uint8Array.from(payload))
+    const { payloads } = env.host.fallbackOf(encoded, gate.level)
+    this.#submit(term, [
+      { kind: 'session-open', session },
+      { kind: 'commands', session, number, lowWater: number, payloads },
+    ])
+  }
+
+  open(): void {
+    if (this.#closed === undefined) return
+    const { term, session, count } = this.#closed
+    this.#closed = undefined
+    this.#submit(term, count === 0 ? [] : [{ kind: 'session-expire', session }])
+    this.#context.calls.tick()
+  }
+
+  send(peer: PeerId, note: Uint8Array): void {
+    this.#context.incarnation?.sendFrame(peer, new FieldWriter(NOTE_FRAME, 1 + note.length).bytes(note).done())
+  }
+
+  #submit(term: number, entries: readonly EntryData[]): void {
+    this.#context.incarnation?.runner.submit({ type: 'leadership', term, isClosed: this.isClosed, entries })
+  }
+}
