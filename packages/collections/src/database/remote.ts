@@ -10,12 +10,13 @@ import {
   type PeerId,
   type StoreId,
 } from '@mosaik/core'
-import { type CallOptions, type Groups, type GroupStateCopy, readGroupState, type ReadStateOptions, type SnapshotItem } from '@mosaik/raft'
+import { type CallOptions, type Groups, type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import { storeIdOf } from '../definition.ts'
 import { MemoryBudget } from '../host/memory-budget.ts'
 import { latin1 } from '../logic/keys/latin1.ts'
 import { LENGTHS_BYTES } from '../logic/structures/key-tree.ts'
 import { FULL } from '../kinds/work-queue/machine/queue.ts'
+import { unpackItems } from '../machine/packed-items.ts'
 import type { Attachment } from '../host/open-handles.ts'
 import type { Database } from '../types/database.ts'
 import { NodeDatabase } from './database.ts'
@@ -75,7 +76,7 @@ export class RemoteDatabase {
     // The items lose the numbers of their parts, and move forward in the same buffer.
     const target = Buffer.from(items.buffer, items.byteOffset, items.length)
     let end = 0
-    for (const [key, value] of unpacked(items)) {
+    for (const [key, value] of unpackItems(items)) {
       const part = partOf(key)
       if (part === 0) shared.add([[key, value]])
       else if (part % 2 === 1) heads.push({ head: decodeCanonical(Uint8Array.from(value)) as SlotHead, start: end })
@@ -103,7 +104,7 @@ export class RemoteDatabase {
     const copy = await this.#ask(selection)
     const join = ({ machine }: { readonly machine: DatabaseMachine }): unknown => {
       const receiver = machine.receiver()
-      for (const item of unpacked(copy.items)) receiver.add([item])
+      for (const item of unpackItems(copy.items)) receiver.add([item])
       receiver.commit()
       return this.#groupAt(copy, machine)
     }
@@ -193,14 +194,4 @@ class CopiedDatabase extends NodeDatabase {
 
 function unknownOutcome(cause: Error): MosaikError {
   return new MosaikError('ERR_UNKNOWN', `the write may or may not have been applied: ${cause.message}`, { cause })
-}
-
-function* unpacked(items: Uint8Array): Generator<SnapshotItem, undefined> {
-  const view = new DataView(items.buffer, items.byteOffset, items.length)
-  for (let at = 0; at < items.length;) {
-    const keyAt = at + LENGTHS_BYTES
-    const valueAt = keyAt + view.getUint32(at)
-    at = valueAt + view.getUint32(at + 4)
-    yield [items.subarray(keyAt, valueAt), items.subarray(valueAt, at)]
-  }
 }
