@@ -136,8 +136,6 @@ export interface MergingStateMachine<Command, Query, Result, Reply> extends Keye
   levelOf?(command: Command): number
   /** Returns the command to send in place of `command` while the group is below its level, if there is one. */
   fallback?(command: Command): Command | undefined
-  /** @internal Whether `consensus` and `sync` stay out of the group's id, and `compatibleWith` does not apply. */
-  readonly isDatabase?: boolean
   /** @internal Whether a command is sent in a session of its own, ahead of the calls that wait. */
   isUrgent?(command: Command): boolean
   /** @internal Returns the encoding of a reply as Latin-1 text, if it has at most `max` bytes and there is a shortcut. */

@@ -28,7 +28,9 @@ export interface Sizing {
 export interface GroupSettings extends Sizing {
   readonly timing: Timing
   readonly heartbeat: HeartbeatTiming
+  readonly timingInId: boolean
   readonly forwardTimeout: number
+  readonly inFlightUntil: 'appended' | 'applied'
   readonly sync: SyncSettings
   readonly maxVoters: number
   readonly minMembers: number
@@ -116,7 +118,9 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
   return {
     timing,
     heartbeat,
+    timingInId: options.timingInId ?? true,
     forwardTimeout: ms('forwardTimeout', 1),
+    inFlightUntil: options.inFlightUntil ?? 'appended',
     sync: syncSettings(options.sync),
     maxVoters: maxVotersOf(given, sizing.replicas),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
@@ -238,4 +242,7 @@ export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machin
   existing: true,
   name: true,
   kind: true,
+  noun: true,
+  timingInId: true,
+  inFlightUntil: true,
 })

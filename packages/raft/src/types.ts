@@ -181,6 +181,22 @@ export interface JoinOptions extends ReplicaOptions {
    * group's id.
    */
   kind?: string
+  /** @internal What log lines and errors call the group. Default: `group` if that is its `kind`, and otherwise `collection`. */
+  noun?: string
+  /**
+   * Whether `consensus` and `sync` are part of the group's id. Default true. If false, members may differ in them, so
+   * each announces its heartbeat interval, and stretches its timeouts to that of the slowest member.
+   *
+   * @internal
+   */
+  timingInId?: boolean
+  /**
+   * For how long a proposed call counts against the limit on this member's calls in flight. Default `appended`. With
+   * `applied`, the log holds few entries that are not applied yet, so an urgent call never waits long behind them.
+   *
+   * @internal
+   */
+  inFlightUntil?: 'appended' | 'applied'
 }
 
 export interface Member {
@@ -434,8 +450,13 @@ export interface Groups extends AsyncDisposable {
   readonly quorum?: number
   /** @internal Tells the groups this node's memory limit in bytes, and the share of it that is used. */
   reportMemory?(limit: number, share: number): void
-  /** @internal Returns 'peer' if a peer has a group with this key open, or the group's id if this node's data directory has its store. */
-  traceOf?(group: GroupIdParts): 'peer' | GroupId | undefined
+  /**
+   * Returns 'peer' if a peer has a group with this key open, or the group's id if this node's data directory has its
+   * store. Groups that this node has joined with the kind `ignoredKind` do not count, although they may have the same key.
+   *
+   * @internal
+   */
+  traceOf?(group: GroupIdParts, ignoredKind: string): 'peer' | GroupId | undefined
   /**
    * Joins a group, and returns a handle at once. Throws `ERR_INVALID_OPTION`, `ERR_MACHINE_MISMATCH` and `ERR_CLOSED`.
    * The handle reports all later errors.

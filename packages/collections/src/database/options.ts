@@ -35,9 +35,17 @@ export function joinOptionsOf(name: string, options: DatabaseOptions): JoinOptio
   if ((options.sync as JoinOptions['sync'])?.fetchBatchSize !== undefined)
     throw invalid('a database has no sync.fetchBatchSize, because all its members must divide snapshots alike; remove the option')
   if (options.consensus !== 'fast') check.oneOf('consensus.preset', options.consensus?.preset, ['fast'], { default: undefined })
-  // A database with a secret does not publish its name.
-  const own = { key: databaseKeyOf(name, secret), name: secret === undefined && name, kind: 'database', resubmit: true }
-  return { ...Object.fromEntries(groupOptionsIn(others)), ...own }
+  return {
+    ...Object.fromEntries(groupOptionsIn(others)),
+    key: databaseKeyOf(name, secret),
+    // A database with a secret does not publish its name.
+    name: secret === undefined && name,
+    kind: 'database',
+    noun: 'database',
+    resubmit: true,
+    timingInId: false,
+    inFlightUntil: 'applied',
+  }
 }
 
 export function assertSameOptions(name: string, first: DatabaseOptions, given: DatabaseOptions | undefined): void {

@@ -30,8 +30,8 @@ export function namesakeWarner(
     const plain = { key: groupKeyOf(id, undefined), machine: { name: machineName(kind, id, capacity?.toString()) } }
     // The standalone collection probably had the database's options, or none.
     const trace =
-      groups.traceOf?.(plain) ??
-      groups.traceOf?.({ ...plain, key: groupKeyOf(id, secret), consensus, sync, validators: [requireTicket ?? []].flat() })
+      groups.traceOf?.(plain, 'database') ??
+      groups.traceOf?.({ ...plain, key: groupKeyOf(id, secret), consensus, sync, validators: [requireTicket ?? []].flat() }, 'database')
     if (trace === undefined || !unwarned.delete(opened)) return
     if (trace === 'peer')
       return logger.warn(

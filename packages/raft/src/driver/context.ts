@@ -28,6 +28,8 @@ export interface MemberEnvironment {
   readonly groupId: GroupId
   readonly key: GroupKey
   readonly label: GroupLabel
+  /** What log lines and errors call the group, such as `collection`. */
+  readonly noun: string
   /** The group's name in log lines and errors, such as `collection invoices`. */
   readonly title: string
   readonly settings: GroupSettings

@@ -8,7 +8,7 @@ import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
 import type { Applier } from './applier.ts'
 import { ApplyQueue, STEP_MS } from './apply-queue.ts'
-import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { CallLanes } from './calls/call-lanes.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
 import type { DriverContext, Incarnation } from './context.ts'
 import type { Contributor } from './lineage/contributor.ts'
@@ -21,7 +21,7 @@ import type { SnapshotManager } from './snapshot/manager.ts'
 
 interface ExecutorContext extends DriverContext {
   readonly leadership: MemberLeadership
-  readonly calls: PendingProposals
+  readonly calls: CallLanes
   readonly reads: PendingReads
   readonly applier: Applier
   readonly snapshots: SnapshotManager

@@ -19,7 +19,7 @@ import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
 import { type AnnouncedStatus, decodeStatus, encodeStatus } from '../wire/status.ts'
 import { PeerAdmission } from './admission.ts'
-import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { CallLanes } from './calls/call-lanes.ts'
 import type { DriverContext, Incarnation } from './context.ts'
 import type { EffectExecutor } from './effect-executor.ts'
 import type { Contributor } from './lineage/contributor.ts'
@@ -58,7 +58,7 @@ const SMALL_BYTES = 32 * 1024
 interface IncarnationContext extends DriverContext {
   readonly executor: EffectExecutor
   readonly leadership: MemberLeadership
-  readonly calls: PendingProposals
+  readonly calls: CallLanes
   readonly contributor: Contributor
   readonly snapshots: SnapshotManager
   onStep(state: Core['state']): void
@@ -190,7 +190,7 @@ class RunningIncarnation implements Incarnation {
 
   /** Sends this member's status to its peers. */
   #announce(isUrgent?: boolean): void {
-    const { processes, settings, label, memory } = this.#context.env
+    const { processes, settings, memory } = this.#context.env
     const status = encodeStatus({
       version: versionOfLevel(settings.maxLevel),
       hasStamps: this.#holdings?.hasStamps === true,
@@ -199,7 +199,7 @@ class RunningIncarnation implements Incarnation {
       isCalm: this.#isCalm,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,
-      interval: label.kind === 'database' ? settings.timing.heartbeatInterval : undefined,
+      interval: settings.timingInId ? undefined : settings.timing.heartbeatInterval,
     })
     this.membership.setStatus(status, isUrgent)
   }

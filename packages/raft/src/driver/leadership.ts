@@ -6,14 +6,14 @@ import { quorumSilenceOf } from '../logic/membership/reachability.ts'
 import type { State } from '../logic/state.ts'
 import type { GroupLeadership } from '../leadership.ts'
 import { FieldWriter } from '../wire/bytes.ts'
-import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { CallLanes } from './calls/call-lanes.ts'
 import type { DriverContext } from './context.ts'
 
 /** Kind of the frame that carries a note. */
 export const NOTE_FRAME = 16
 
 interface LeadershipContext extends DriverContext {
-  readonly calls: PendingProposals
+  readonly calls: CallLanes
 }
 
 export class MemberLeadership implements GroupLeadership<unknown> {

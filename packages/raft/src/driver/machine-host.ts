@@ -31,10 +31,6 @@ function mergingOf(machine: AnyMachine): StateMerging<unknown, unknown> | undefi
   return typeof merging?.restamp === 'function' ? merging : undefined
 }
 
-export function isDatabase(machine: AnyMachine | undefined): boolean {
-  return machine !== undefined && mergingOf(machine) !== undefined && 'isDatabase' in machine
-}
-
 /** A reply of up to this many bytes is kept as a string, which costs much less than a buffer of its own. */
 const MAX_TEXT_REPLY = 512
 
@@ -140,10 +136,6 @@ export class MachineHost {
 
   isUrgent(command: unknown): boolean {
     return this.#levels.isUrgent?.(command) === true
-  }
-
-  get isDatabase(): boolean {
-    return isDatabase(this.#machine)
   }
 
   /** Returns the level that a group needs for all of `commands`. */

@@ -1,7 +1,7 @@
 import { shortId, sleep } from '@mosaik/core'
 import { laggingPeers, leavesForkBehind, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
 import type { State } from '../logic/state.ts'
-import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { CallLanes } from './calls/call-lanes.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
 import type { DriverContext } from './context.ts'
 import type { LineageMigration } from './lineage/migration.ts'
@@ -18,7 +18,7 @@ const DEFAULT_TIMEOUT_MS = 5_000
 const HANDOVER_MS = 2_000
 
 interface ShutdownContext extends DriverContext {
-  readonly calls: PendingProposals
+  readonly calls: CallLanes
   readonly reads: PendingReads
   readonly migration: LineageMigration
 }

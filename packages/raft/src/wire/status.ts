@@ -18,7 +18,7 @@ export interface AnnouncedStatus extends PeerStatus {
   readonly quorum: number
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
-  /** The member's `heartbeatInterval`. Only the members of a database announce it, since only they may differ. */
+  /** The member's `heartbeatInterval`. It is announced only if members may differ in it: see `JoinOptions.timingInId`. */
   readonly interval?: number | undefined
 }
 

@@ -48,7 +48,10 @@ export class Caller {
       missing: () => 'a leader',
     }
     this.calls = new PendingProposals(
-      stubContext({ clock, host: this.#host, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS } }, parts),
+      stubContext(
+        { clock, host: this.#host, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS, inFlightUntil: 'appended' } },
+        parts,
+      ),
     )
     const listener = {
       opened: (session: string) => this.calls.opened(session),

@@ -2,15 +2,14 @@ import { expect, test } from 'vitest'
 import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
 import { stubContext } from './context.ts'
 
-/** Returns the pending calls of a database's member with a leader. `sent` has the last id and the `again` of each message. */
+/** Returns a member's calls that are in flight until they are applied. `sent` has the last id and the `again` of each message. */
 function member() {
   let now = 0
   const sent = []
   const env = {
     clock: { monotonic: () => now },
     afterCalls: (flush) => flush(),
-    host: { isDatabase: true, isUrgent: () => false },
-    settings: { forwardTimeout: 1_000 },
+    settings: { forwardTimeout: 1_000, inFlightUntil: 'applied' },
   }
   const state = { term: 1, applied: 1, commit: 1, log: { termAt: () => 1, lastIndex: 1 } }
   let session
@@ -32,7 +31,7 @@ function member() {
   }
 }
 
-test('a call that has timed out holds the window of a database for a while, and the retry is marked after that', async () => {
+test('a call that has timed out holds the window for a while, and the retry is marked after that', async () => {
   const { calls, sent, pass, write } = member()
   for (const code of ['ERR_UNKNOWN', 'ERR_OFFLINE']) {
     const call = write(1_500_000, 100)

@@ -13,21 +13,18 @@ import { ClientSession } from './client-session.ts'
 /** Maximum number of pending calls on one member. Further calls are refused. */
 export const MAX_CALLS = 65_536
 /**
- * Maximum total size of the calls in flight, in bytes. A call is in flight from when it is proposed until the leader
- * has appended it. Further calls wait. A single call above the limit is sent alone.
- *
- * The limit is well below the size of the send queue for a peer, so that calls do not fill that queue. A full queue
- * drops messages, which would cause endless retries on a slow link.
+ * The *window* for each value of `JoinOptions.inFlightUntil`: the maximum total size of the calls in flight, in `bytes`.
+ * Further calls wait, and a single call above the limit is sent alone. Each call counts as its size plus `callBytes`.
  */
-const WINDOW_BYTES = 8 * 1024 * 1024
-/** Approximate framing overhead of one proposal, in bytes. */
-const PROPOSAL_BYTES = 24
-/**
- * The window of a database, where a call is in flight until it is applied. An urgent call waits for all entries that
- * precede it in the log, so a flood of writes must wait outside. `callBytes` stands for the work of applying a call.
- */
-const DATABASE_WINDOW = { bytes: 2 * 1024 * 1024, callBytes: 512 }
-/** The time that a database may take for its window, in multiples of `forwardTimeout`. An earlier retry would add to a flood. */
+const WINDOWS = {
+  // The limit is well below the size of the send queue for a peer. A full queue drops messages, which would cause
+  // endless retries on a slow link. `callBytes` is the framing of a proposal.
+  appended: { bytes: 8 * 1024 * 1024, callBytes: 24 },
+  // An urgent call waits for all entries that precede it in the log, so a flood of writes must wait outside the log.
+  // `callBytes` stands for the work of applying a call.
+  applied: { bytes: 2 * 1024 * 1024, callBytes: 512 },
+} as const
+/** Time that a group may take to apply a full window, in multiples of `forwardTimeout`. An earlier retry would add to a flood. */
 const WINDOW_TIMEOUTS = 3
 const MAX_BACKOFF = 16
 /**
@@ -41,7 +38,7 @@ const MAX_STALE_CALLS = 1_024
 
 type AnyCall = PendingCall<unknown>
 
-interface LeftLineage {
+export interface LeftLineage {
   readonly id: string
   /** The term of the leader that has ended the lineage, if one has. All that this leader has appended is in the log. */
   readonly lastTerm: number | undefined
@@ -50,9 +47,10 @@ interface LeftLineage {
 }
 
 /**
- * Tracks the commands that this member submits, until their outcome is known. Commands are proposed in order, and
- * retried until they are applied. Each command gets a number within a client session, so that the group recognizes a
- * retry and applies the command only once.
+ * Tracks the commands that this member submits in one of its `CallLanes`, until their outcome is known.
+ *
+ * Commands are proposed in order, and retried until they are applied. Each command gets a number within a client
+ * session, so that the group recognizes a retry and applies the command only once.
  *
  * The group's `feed` method is an exception. Its call ends as soon as the leader has appended the command, without
  * waiting until the command is applied.
@@ -73,14 +71,14 @@ export class PendingProposals {
   #isFlushDue = false
   /** Bytes of the calls in flight. */
   #inFlightBytes = 0
-  /** A database's calls whose callers have given up. They stay in flight, since their entries are still on their way. */
+  /** Calls whose callers have given up, and that stay in flight until they are applied. See `#holdsUntilApplied`. */
   readonly #abandoned = new Map<number, AnyCall>()
   #session: ClientSession
   #sessionCount = 0
   #next = 1
   /** Lower bound on the command numbers of pending calls. */
   #low = 1
-  #hasLeader = false
+  #hasLeader: boolean
   /**
    * Whether a proposal may have been lost. To preserve order, new calls are held back until that proposal is sent
    * again.
@@ -88,16 +86,19 @@ export class PendingProposals {
   #mustRetry = false
   /** Stretches the time until a retry while the leader appends calls but commits them slowly. `at` is the time of the last retry. */
   #backoff: { readonly factor: number; readonly at: number } | undefined
-  /** Whether a retry has found a database's window full, so that the next proposal must have {@link Proposal.again}. */
+  /** Whether a retry has found the window full, so that the next proposal must have {@link Proposal.again}. */
   #owesAgain = false
-  /** The calls of `MergingStateMachine.isUrgent`. They have their own session, window and limit, and get every event from here. */
-  #urgent: PendingProposals | undefined
   readonly #isUrgent: boolean
-  readonly #isDatabase: boolean
+  /** Whether a call is in flight until it is applied, rather than until the leader has appended it. */
+  readonly #holdsUntilApplied: boolean
+  readonly #window: { readonly bytes: number; readonly callBytes: number }
 
-  constructor(context: DriverContext, isUrgent: boolean = false) {
-    this.#isUrgent = isUrgent
-    this.#isDatabase = context.env.host.isDatabase
+  constructor(context: DriverContext, lane?: { readonly isUrgent: boolean; readonly hasLeader: boolean }) {
+    const { inFlightUntil } = context.env.settings
+    this.#isUrgent = lane?.isUrgent ?? false
+    this.#hasLeader = lane?.hasLeader ?? false
+    this.#holdsUntilApplied = inFlightUntil === 'applied'
+    this.#window = WINDOWS[inFlightUntil]
     this.#context = context
     this.#clock = context.env.clock
     this.#levels = new CallLevels(context, this.#sealer)
@@ -113,7 +114,7 @@ export class PendingProposals {
   }
 
   get size(): number {
-    return this.#calls.size + (this.#urgent?.size ?? 0)
+    return this.#calls.size
   }
 
   /** Number of calls that wait for an older member to leave. `size` does not count them. */
@@ -133,11 +134,6 @@ export class PendingProposals {
     { timeout, signal }: CallLimits,
     site?: CallSite,
   ): Promise<Result> {
-    if (!this.#isUrgent && this.#context.env.host.isUrgent(commands[0])) {
-      this.#urgent ??= new PendingProposals(this.#context, true)
-      this.#urgent.#hasLeader = this.#hasLeader
-      return this.#urgent.call(method, commands, payloads, { timeout, signal }, site)
-    }
     const call = new PendingCall(method, commands, this.#clock.monotonic() + timeout, signal, site)
     const refusal = this.#refusal(signal, commands)
     if (refusal !== undefined) {
@@ -218,7 +214,6 @@ export class PendingProposals {
 
   /** Called when the leader changes or is lost. The next leader receives all pending calls again, in order. */
   leaderChanged(hasLeader: boolean): void {
-    this.#urgent?.leaderChanged(hasLeader)
     this.#hasLeader = hasLeader
     this.#abandoned.clear()
     this.#mustRetry = false
@@ -235,7 +230,7 @@ export class PendingProposals {
   accepted(number: number, index: Index): void {
     const call = this.#calls.get(number)
     if (call === undefined) return
-    if (!this.#isDatabase) this.#arrived(call)
+    if (!this.#holdsUntilApplied) this.#arrived(call)
     call.accepted = true
     call.triedAt ??= this.#clock.monotonic()
     if (call.method.kind === 'feed') {
@@ -253,16 +248,14 @@ export class PendingProposals {
 
   /**
    * Records that a proposal may have been lost. The next tick resends, in order, all calls that the leader has not
-   * appended yet. `id` is that of a refused proposal.
+   * appended yet.
    */
-  markRetry(id: number = 0): void {
-    if (id === 0) this.#urgent?.markRetry()
+  markRetry(): void {
     this.#mustRetry = true
   }
 
   /** Called when the level may have risen. Proposes the calls that have waited for it. */
   upgraded(): void {
-    this.#urgent?.upgraded()
     for (const [call, level] of this.#levels.parked) {
       if (level > this.#context.gate.level) continue
       this.#levels.parked.delete(call)
@@ -306,13 +299,11 @@ export class PendingProposals {
   }
 
   opened(session: string): void {
-    this.#urgent?.opened(session)
     if (session === this.#session.name) this.#session.opened()
   }
 
   /** See `ApplyListener.restored`. */
   restored(evictedUpTo: Index): void {
-    this.#urgent?.restored(evictedUpTo)
     this.#session.skipped(evictedUpTo)
   }
 
@@ -320,9 +311,8 @@ export class PendingProposals {
    * Resolves or rejects the pending call whose commands have just been applied. Commands of other members are ignored.
    */
   applied(session: string, number: number, outcome: CallOutcome | undefined): void {
-    this.#urgent?.applied(session, number, outcome)
     if (session !== this.#session.name) return
-    if (this.#isDatabase && this.#waiting.length > 0) this.#flushSoon()
+    if (this.#holdsUntilApplied && this.#waiting.length > 0) this.#flushSoon()
     const call = this.#forget(number)
     if (call === undefined) return this.#release(number)
     if (this.#backoff !== undefined && (call.triedAt ?? 0) > Math.max(this.#backoff.at, this.#clock.monotonic() - this.#patience))
@@ -332,11 +322,10 @@ export class PendingProposals {
     else this.#resolve(call, outcome)
   }
 
-  /** Returns the proposals that expire this member's open sessions when it leaves. */
+  /** Returns the proposal that expires the session when this member leaves, if the session is open. */
   closingProposals(): Proposal[] {
     const { isOpen, name } = this.#session
-    const urgent = this.#urgent?.closingProposals() ?? []
-    return isOpen ? [...urgent, { id: 0, data: { kind: 'session-expire', session: name } }] : urgent
+    return isOpen ? [{ id: 0, data: { kind: 'session-expire', session: name } }] : []
   }
 
   /**
@@ -344,14 +333,12 @@ export class PendingProposals {
    * sent fail, since their outcome can no longer be determined.
    */
   expired(session: string): void {
-    this.#urgent?.expired(session)
     if (session !== this.#session.name) return
     for (const call of this.#beginSession()) this.#reject(call, unknown("this member's client session has expired", call))
   }
 
   /** Fails the calls whose deadline has passed, and retries the proposals that have timed out. */
   tick(): void {
-    this.#urgent?.tick()
     if (this.parked > 0) this.#tickParked()
     if (this.#calls.size === 0 && !this.#mustRetry) return
     const now = this.#clock.monotonic()
@@ -376,7 +363,6 @@ export class PendingProposals {
 
   /** Rejects all pending calls with `error`. */
   fail(error: Error): void {
-    this.#urgent?.fail(error)
     for (const call of [...this.#calls.values(), ...this.#levels.parked.keys()]) this.#reject(call, error)
     this.#levels.parked.clear()
     this.#calls.clear()
@@ -390,7 +376,6 @@ export class PendingProposals {
    * keeps its session and number, so the group recognizes that copy.
    */
   supersede(error: Error, left: LeftLineage, keepsStamps = false): void {
-    this.#urgent?.supersede(error, left, keepsStamps)
     for (const call of this.#calls.values()) {
       if (!call.sent) continue
       const isAbsent = call.sentTo === left.id && !left.mayHave(call.data.session, call.data.number)
@@ -437,7 +422,7 @@ export class PendingProposals {
 
   #abandon(call: AnyCall): void {
     const { number } = call.data
-    if (!this.#isDatabase || call.flightBytes === 0) return void this.#forget(number)
+    if (!this.#holdsUntilApplied || call.flightBytes === 0) return void this.#forget(number)
     this.#calls.delete(number)
     this.#abandoned.set(number, call)
   }
@@ -459,7 +444,7 @@ export class PendingProposals {
   }
 
   get #isFlooded(): boolean {
-    return this.#isDatabase && this.#inFlightBytes > DATABASE_WINDOW.bytes / 4
+    return this.#holdsUntilApplied && this.#inFlightBytes > this.#window.bytes / 4
   }
 
   /** Stops counting a call in `#inFlightBytes`, if it is in flight. */
@@ -486,9 +471,9 @@ export class PendingProposals {
     }
   }
 
-  /** Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. See {@link Proposal.again}. */
+  /** Proposes waiting calls in order, until the window is full. See {@link Proposal.again}. */
   #proposeNext(again = false): void {
-    this.#owesAgain ||= again && this.#isDatabase
+    this.#owesAgain ||= again && this.#holdsUntilApplied
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
     // There is usually only one call. The array is created lazily, since `[call]` allocates less than `[]` and `push`.
     let calls: AnyCall[] | undefined
@@ -501,8 +486,8 @@ export class PendingProposals {
         this.#context.gate.request(awaited.cause, awaited.level)
         break
       }
-      const bytes = call.data.end - call.data.start + (this.#isDatabase ? DATABASE_WINDOW.callBytes : PROPOSAL_BYTES)
-      if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > (this.#isDatabase ? DATABASE_WINDOW.bytes : WINDOW_BYTES)) break
+      const bytes = call.data.end - call.data.start + this.#window.callBytes
+      if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > this.#window.bytes) break
       this.#waiting.shift()
       if (!isDue) continue
       this.#inFlightBytes += bytes
@@ -568,7 +553,7 @@ export class PendingProposals {
 
   #offline({ commands }: AnyCall): MosaikError {
     const message = this.#isFlooded
-      ? "nothing was sent, since this node's earlier writes to the database are not applied yet; keep fewer in flight, or raise the timeout"
+      ? `nothing was sent, since this node's earlier writes to the ${this.#context.env.noun} are not applied yet; keep fewer in flight, or raise the timeout`
       : `the group is unavailable, so nothing was sent: ${this.#context.missing()}`
     return new MosaikError('ERR_OFFLINE', message, { commands })
   }

@@ -16,7 +16,7 @@ import type { GroupEvent } from '../../types.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { decodeEntryData } from '../../wire/entry-codec.ts'
 import type { Applier } from '../applier.ts'
-import type { PendingProposals } from '../calls/pending-proposals.ts'
+import type { CallLanes } from '../calls/call-lanes.ts'
 import type { DriverContext, Incarnation, MemberEnvironment } from '../context.ts'
 import type { SnapshotInstaller } from '../snapshot/installer.ts'
 import type { SnapshotManager } from '../snapshot/manager.ts'
@@ -42,7 +42,7 @@ const MAX_NAMED = 16
 const MAX_PENDING = 3
 
 interface MigrationContext extends DriverContext {
-  readonly calls: PendingProposals
+  readonly calls: CallLanes
   readonly applier: Applier
   readonly snapshots: SnapshotManager
   readonly resubmission: Resubmission

@@ -1,0 +1,118 @@
+import type { CallSite, PeerId } from '@mosaik/core'
+import type { Proposal } from '../../logic/messages.ts'
+import type { Index } from '../../logic/types.ts'
+import type { DriverContext } from '../context.ts'
+import type { CallLimits, CallMethod, CallOutcome } from './call.ts'
+import { type LeftLineage, PendingProposals } from './pending-proposals.ts'
+
+/**
+ * A member's pending calls, in two *lanes*. Each lane is a {@link PendingProposals} with its own client session, window
+ * and limit, so an urgent call (see `MergingStateMachine.isUrgent`) never waits behind the ordinary calls of this
+ * member. The urgent lane is created at its first call, and receives each event first.
+ *
+ * The leader's responses name a proposal by its id. Only ordinary proposals have ids, so only their lane gets those.
+ */
+export class CallLanes {
+  readonly #context: DriverContext
+  readonly #ordinary: PendingProposals
+  #urgent: PendingProposals | undefined
+  #hasLeader = false
+
+  constructor(context: DriverContext) {
+    this.#context = context
+    this.#ordinary = new PendingProposals(context)
+  }
+
+  get size(): number {
+    return this.#ordinary.size + (this.#urgent?.size ?? 0)
+  }
+
+  get parked(): number {
+    return this.#ordinary.parked
+  }
+
+  get isFlushDue(): boolean {
+    return this.#ordinary.isFlushDue
+  }
+
+  call<Result>(
+    method: CallMethod<Result>,
+    commands: readonly unknown[],
+    payloads: readonly Uint8Array[],
+    limits: CallLimits,
+    site?: CallSite,
+  ): Promise<Result> {
+    const lane = this.#context.env.host.isUrgent(commands[0])
+      ? (this.#urgent ??= new PendingProposals(this.#context, { isUrgent: true, hasLeader: this.#hasLeader }))
+      : this.#ordinary
+    return lane.call(method, commands, payloads, limits, site)
+  }
+
+  flush(): void {
+    this.#ordinary.flush()
+  }
+
+  accepted(id: number, index: Index): void {
+    this.#ordinary.accepted(id, index)
+  }
+
+  unsupported(level: number, older: PeerId | undefined): void {
+    this.#ordinary.unsupported(level, older)
+  }
+
+  /** Records that a proposal may have been lost. `id` is that of a refused proposal, or 0 if either lane may have sent it. */
+  markRetry(id: number = 0): void {
+    if (id === 0) this.#urgent?.markRetry()
+    this.#ordinary.markRetry()
+  }
+
+  leaderChanged(hasLeader: boolean): void {
+    this.#hasLeader = hasLeader
+    this.#urgent?.leaderChanged(hasLeader)
+    this.#ordinary.leaderChanged(hasLeader)
+  }
+
+  upgraded(): void {
+    this.#urgent?.upgraded()
+    this.#ordinary.upgraded()
+  }
+
+  opened(session: string): void {
+    this.#urgent?.opened(session)
+    this.#ordinary.opened(session)
+  }
+
+  restored(evictedUpTo: Index): void {
+    this.#urgent?.restored(evictedUpTo)
+    this.#ordinary.restored(evictedUpTo)
+  }
+
+  applied(session: string, number: number, outcome: CallOutcome | undefined): void {
+    this.#urgent?.applied(session, number, outcome)
+    this.#ordinary.applied(session, number, outcome)
+  }
+
+  expired(session: string): void {
+    this.#urgent?.expired(session)
+    this.#ordinary.expired(session)
+  }
+
+  tick(): void {
+    this.#urgent?.tick()
+    this.#ordinary.tick()
+  }
+
+  fail(error: Error): void {
+    this.#urgent?.fail(error)
+    this.#ordinary.fail(error)
+  }
+
+  supersede(error: Error, left: LeftLineage, keepsStamps: boolean): void {
+    this.#urgent?.supersede(error, left, keepsStamps)
+    this.#ordinary.supersede(error, left, keepsStamps)
+  }
+
+  closingProposals(): Proposal[] {
+    return [...(this.#urgent?.closingProposals() ?? []), ...this.#ordinary.closingProposals()]
+  }
+}
