@@ -1,34 +1,41 @@
 import type { PeerId } from '@mosaik/core'
 import type { MemoryUse } from './logic/membership/voter-selection.ts'
 
-/** What a node's groups know of its memory limit, so that they choose voters with room. */
+/** A node's memory limit and how much of it is used. A leader prefers voters that have free memory. */
 export interface NodeMemory {
-  /** In bytes. Undefined for a node without collections. */
+  /** The limit in bytes. Undefined for a node without collections. */
   readonly limit: number | undefined
   readonly use: MemoryUse
 }
 
+/** The response to a question: `count` keys with their values. */
 interface Items {
   readonly count: number
   items(): Iterable<readonly [key: Uint8Array, value: Uint8Array]>
 }
 
+/** The facts from which a collection judges whether another lineage may exist, with its own leader. */
 interface Situation {
   /** Whether a majority of the voters keeps its log on disk. */
   readonly isOnDisks: boolean
+  /** Whether this lineage continues another one that had lost its majority. */
   readonly isChild: boolean
   /** Whether this member is connected to a member of another lineage, or has recently heard of one. */
   readonly seesOtherLineage: boolean
-  /** Whether this member or a connected one has a disk. */
+  /** Whether this member or a connected one keeps its log on disk. */
   readonly hasDisk: boolean
-  /** This member's options. */
+  /** This member's option `replicas`. */
   readonly replicas: number | undefined
+  /** This member's option `existing`. */
   readonly existing: boolean
 }
 
 /**
- * The part of a group with which a collection keeps time. A new leader may need to bring the state up to date before it
- * serves calls, using what the other members know outside the log.
+ * The hooks that a collection needs from its group besides the log, mostly to keep time.
+ *
+ * A new leader may have to update the state before it serves calls, for example to expire what has ended while the group
+ * had no leader. For that it can start its term *closed*: the calls and strong reads of all members wait, while the
+ * leader collects notes from the other members, appends its own commands, and then calls `open`.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -36,32 +43,43 @@ interface Situation {
  */
 export interface GroupLeadership<Command> {
   /**
-   * Called when this member becomes the leader of a log that has earlier terms. If it returns true, the calls and
-   * strong reads of all members wait until `open`, or until the term ends.
+   * Called when this member becomes the leader of a log that has earlier terms. If it returns true, the leader is
+   * closed until `open` is called or the term ends.
    */
   onElected: (() => boolean) | undefined
-  /** Whether this member leads, and calls wait for `open`. */
+  /** Whether this member is the leader and is closed. */
   readonly isClosed: boolean
   /**
-   * Appends a command ahead of the waiting calls. The command or its fallback must fit the group's level. Only the state
-   * shows whether it has been applied.
+   * Appends a command ahead of the waiting calls, and does nothing unless this leader is closed. The command or its
+   * fallback must fit the group's level. There is no reply: the caller sees the effect in the state.
    */
   append(command: Command): void
+  /** Lets the waiting calls and strong reads continue. */
   open(): void
-  /** In ms. */
+  /** This member's heartbeat interval, ms. */
   readonly heartbeatInterval: number
-  /** Returns the ms since a majority of the voters and `quorum` members were last known to be alive, or `Infinity`. Stalls count. */
+  /**
+   * Returns the time since this member last heard from a majority of the voters and from `quorum` members, in ms, or
+   * `Infinity` if too few are connected. The time for which this node's event loop was blocked is included. A member
+   * that does not vote adds the time that the leader may need to notice a lost majority.
+   */
   quorumSilence(): number
   /** @internal Describes this member and its lineage. */
   situation(): Situation
-  /** A connected voter that has reached its memory limit. */
+  /** Another voter that is connected and has reached its memory limit, if there is one. */
   readonly fullVoter: PeerId | undefined
-  /** Called before each of a new member's first commands is sent, once it has caught up. If it throws, the call rejects. */
+  /**
+   * Checks a command just before it is sent, for as long as this member's client session is not open. Such a call may
+   * have been made before the member had the group's state, which it has now. If the hook throws, the call rejects.
+   */
   onFirstSend?(command: Command): void
-  /** Returns the response to a node outside the group that has its key and tickets. It must read the state at once. */
+  /**
+   * Responds to a node that is not a member but has the group's key and tickets, such as the command line. The hook must
+   * read the state before its first `await`.
+   */
   onQuestion?(question: Uint8Array): Promise<Items>
-  /** Sends a note outside the log. It may be lost, and releases up to 0.5 ignore it. */
+  /** Sends a *note* to another member: a message that bypasses the log, and may be lost. */
   send(peer: PeerId, note: Uint8Array): void
-  /** Called with each note, whose bytes are valid only during the call. Throws `ERR_PROTOCOL` if it is malformed. */
+  /** Receives each note, whose bytes are valid only during the call. It must throw `ERR_PROTOCOL` for a malformed one. */
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
 }

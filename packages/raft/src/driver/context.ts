@@ -106,8 +106,6 @@ export interface Incarnation {
   reportMemory(): void
   /** Tells the core and the peers about changes of this member's round trips to the voters. */
   reportRoundTrips(): void
-  /** The bonded peers whose status says that they are full. */
-  readonly fullPeers: ReadonlySet<PeerId>
   /** Sets how willing this member is to vote and to lead. Callers only ever make it more willing. */
   prefer(preference: Preference): void
   /**

@@ -77,7 +77,6 @@ class RunningIncarnation implements Incarnation {
   readonly writer: LogWriter
   readonly id: string
   readonly membership: GroupTransport
-  readonly fullPeers = new Set<PeerId>()
   /** The peers whose heartbeats are rarer than this member's. */
   readonly #slowPeers = new Map<PeerId, AnnouncedStatus>()
   readonly #context: IncarnationContext
@@ -371,7 +370,6 @@ class RunningIncarnation implements Incarnation {
           this.#passNow()
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
-        this.fullPeers.delete(peerId)
         this.#noteInterval(peerId, undefined)
         this.#admission.onBondDown(peerId)
         context.snapshots.disconnected(peerId)
@@ -382,8 +380,6 @@ class RunningIncarnation implements Incarnation {
         const held = this.#admission.admit(peerId, announced.version)
         if (held === undefined) return
         this.runner.submit({ type: 'peer-status', peerId, ...announced })
-        if (announced.memoryUse === 10) this.fullPeers.add(peerId)
-        else this.fullPeers.delete(peerId)
         this.#noteInterval(peerId, announced)
         context.compareQuorum(peerId, announced.quorum)
         if (announced.process !== undefined) this.#processes.onAnnounced(peerId, announced.process)

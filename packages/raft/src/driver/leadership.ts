@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import { isOnDisks, voterOf } from '../logic/configuration.ts'
+import { isOnDisks } from '../logic/configuration.ts'
 import type { EntryData } from '../logic/entry.ts'
 import { seesOtherLineage } from '../logic/lineage/disks.ts'
 import { quorumSilenceOf } from '../logic/membership/reachability.ts'
@@ -9,20 +9,24 @@ import { FieldWriter } from '../wire/bytes.ts'
 import type { CallLanes } from './calls/call-lanes.ts'
 import type { DriverContext } from './context.ts'
 
-/** Kind of the frame that carries a note. */
+/** First byte of a frame that carries a note. See `GroupLeadership.send`. */
 export const NOTE_FRAME = 16
 
 interface LeadershipContext extends DriverContext {
   readonly calls: CallLanes
 }
 
+/** Implements {@link GroupLeadership} for one member. It outlives the member's incarnations. */
 export class MemberLeadership implements GroupLeadership<unknown> {
   onElected: (() => boolean) | undefined
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
   onFirstSend?: (command: unknown) => void
   onQuestion?: NonNullable<GroupLeadership<unknown>['onQuestion']>
   readonly #context: LeadershipContext
-  /** While calls wait: the term, and the client session of the appended commands, with their number. */
+  /**
+   * Set while this leader is closed. The commands of `append` have a client `session` of their own, because the member's
+   * ordinary session waits like all others. `count` is the number of those commands.
+   */
   #closed: { readonly term: number; readonly session: string; count: number } | undefined
 
   constructor(context: LeadershipContext) {
@@ -56,12 +60,13 @@ export class MemberLeadership implements GroupLeadership<unknown> {
   }
 
   get fullVoter(): PeerId | undefined {
-    const { incarnation } = this.#context
-    if (incarnation === undefined || incarnation.fullPeers.size === 0) return undefined
-    return incarnation.fullPeers.values().find((peerId) => voterOf(incarnation.core.state.log.configuration, peerId) !== undefined)
+    const state = this.#context.incarnation?.core.state
+    if (state === undefined) return undefined
+    for (const { peerId } of state.log.configuration.voters) if (state.peers.get(peerId)?.memoryUse === 10) return peerId
+    return undefined
   }
 
-  /** Must be called before the pending calls and reads learn of the change. */
+  /** Asks `onElected` whether to close. It must run before the pending calls and reads learn of the new leader. */
   leaderChanged(leader: PeerId | undefined): void {
     const { env, state } = this.#context
     this.#closed = undefined
@@ -95,6 +100,7 @@ export class MemberLeadership implements GroupLeadership<unknown> {
     this.#context.incarnation?.sendFrame(peer, new FieldWriter(NOTE_FRAME, 1 + note.length).bytes(note).done())
   }
 
+  /** Tells the core whether this leader is closed, and has it append `entries`. The core ignores both after `term`. */
   #submit(term: number, entries: readonly EntryData[]): void {
     this.#context.incarnation?.runner.submit({ type: 'leadership', term, isClosed: this.isClosed, entries })
   }

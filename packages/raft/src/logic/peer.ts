@@ -58,8 +58,8 @@ export class Peer {
   isReleased = false
   /** Whether this leader is waiting for the peer to respond, as proof that the peer is alive. */
   isProbed = false
-  /** Whether this leader will promote the peer at its next heartbeat response. */
-  isAwaited = false
+  /** Whether the peer is a learner that this leader will promote at its next heartbeat response, and at no other. */
+  isPromotionDue = false
   /** The {@link Absence absences} that the peer has reported, converted to this member's clock. */
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
   /** When the peer began to report that it has no leader. Set only for a peer in this member's lineage. */

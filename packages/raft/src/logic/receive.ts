@@ -188,8 +188,8 @@ function handle(s: State, peer: Peer, m: Message): void {
       return onAppendResponse(s, peer, m)
     case 'heartbeat-answer':
       onHeartbeatResponse(s, peer, m)
-      if (s.log.configuration.voters.length > 1 && !peer.isAwaited) return undefined
-      peer.isAwaited = false
+      if (s.log.configuration.voters.length > 1 && !peer.isPromotionDue) return undefined
+      peer.isPromotionDue = false
       return reviewMembership(s, peer)
     case 'read':
       return onReadRequest(s, peer, m)

@@ -97,7 +97,7 @@ it('three voters do not promote a learner that has just died, so they outlive th
     }
   }
   expect(votersOf(cluster)).not.toContain('D')
-  expect(cluster.leader()?.core.state.peers.get('D')?.isAwaited).toBe(true)
+  expect(cluster.leader()?.core.state.peers.get('D')?.isPromotionDue).toBe(true)
 })
 
 describe('a leader that leaves alone', () => {

@@ -81,8 +81,8 @@ function learnerToProbe(s: State, next: Configuration): Peer | undefined {
 
 /** Has the learner's next heartbeat response trigger a review. At a sole voter, every response does. */
 function probeLearner(s: State, learner: Peer): void {
-  if (learner.isAwaited || s.log.configuration.voters.length === 1) return
-  learner.isAwaited = true
+  if (learner.isPromotionDue || s.log.configuration.voters.length === 1) return
+  learner.isPromotionDue = true
   sendHeartbeats(s)
 }
 
