@@ -141,7 +141,7 @@ class NodeCollections extends OpenHandles {
       types: shared.parts.types,
       release,
       saveTime: () => tickDriver?.saveTime(),
-      dated: () => tickDriver?.dated(),
+      dated: () => tickDriver?.timersStarted(),
       now: () => tickDriver?.now ?? 0,
     }
   }

@@ -193,7 +193,7 @@ export class NodeDatabase extends OpenHandles implements Database {
       release: () => Promise.resolve(this.#hosting.release(hosted)),
       saveTime: () => undefined,
       now: () => this.#tickDriver.now,
-      dated: () => (slot.machine.time?.isTimed === true ? this.#tickDriver.dated() : undefined),
+      dated: () => (slot.machine.time?.isTimed === true ? this.#tickDriver.timersStarted() : undefined),
     }
   }
 

@@ -73,7 +73,7 @@ export class DatabaseTransactions {
       throw error === limits.signal?.reason ? error : attachInput(error, undefined)
     })
     const committed = database.committed<boolean>(command.method, index, reply)
-    const dated = this.#tickDriver.dated()
+    const dated = this.#tickDriver.timersStarted()
     if (dated !== undefined) await dated
     return committed
   }

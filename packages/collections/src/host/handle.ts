@@ -41,7 +41,7 @@ export interface HandleContext<State> {
   drainTimeout(): number
   /** Calls `TickDriver.saveTime`, if the collection has timers. */
   saveTime(): Promise<void> | undefined
-  /** Calls `TickDriver.dated`, if the collection has timers. */
+  /** Calls `TickDriver.timersStarted`, if the collection has timers. */
   dated(): Promise<void> | undefined
   /** Returns `TickDriver.now`, if the collection has timers. */
   now(): number

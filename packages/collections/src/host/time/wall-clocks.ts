@@ -1,4 +1,5 @@
 import { mapWatch, type PeerId } from '@mosaik/core'
+import type { ClockReadings } from '../logic/ticks.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from '../replica.ts'
 import { otherElectors, sendNote, type TimeNote } from './time-notes.ts'
@@ -15,13 +16,12 @@ interface Reading {
   readonly answeredAt: number
 }
 
-/** A leader's readings of the wall clocks of the other members, except observers. */
-export class WallClocks {
+/** Asks the other members for their wall times, and responds to their requests. */
+export class WallClocks implements ClockReadings {
   readonly #replica: CollectionReplica<unknown>
   readonly #readings = new Map<PeerId, Reading>()
   #others: readonly PeerId[] = []
   #aloneSince = -Infinity
-  /** Monotonic time of the latest request. */
   askedAt: number = -Infinity
 
   constructor(replica: CollectionReplica<unknown>) {
@@ -45,7 +45,6 @@ export class WallClocks {
     return this.#readings.size > 0
   }
 
-  /** Whether every connected member has responded. */
   get isComplete(): boolean {
     return this.#replica.group.bonds.value.every(({ peerId }) => this.#readings.has(peerId) || !this.#others.includes(peerId))
   }
@@ -55,36 +54,34 @@ export class WallClocks {
     this.askedAt = -Infinity
   }
 
-  /** Asks for the clocks, unless that was done in the last `interval` ms. */
-  ask(interval: number): void {
+  ask(): void {
     const now = this.#replica.clock.monotonic()
-    if (now - this.askedAt < interval) return
     this.askedAt = now
     for (const [peer, { askedAt }] of this.#readings) if (now - askedAt > READING_MS) this.#readings.delete(peer)
     sendNote(this.#replica, this.#others, { type: 'ask-clock', askedAt: Math.floor(now) })
   }
 
   receive(peer: PeerId, note: TimeNote): void {
-    const { clock } = this.#replica
-    if (note.type === 'ask-clock') sendNote(this.#replica, [peer], { type: 'clock', askedAt: note.askedAt, wall: wallTime(clock) })
+    if (note.type === 'ask-clock') sendNote(this.#replica, [peer], { type: 'clock', askedAt: note.askedAt, wall: this.own() })
     else if (note.type === 'clock' && this.#others.includes(peer))
-      this.#readings.set(peer, { wall: note.wall, askedAt: note.askedAt, answeredAt: clock.monotonic() })
+      this.#readings.set(peer, { wall: note.wall, askedAt: note.askedAt, answeredAt: this.#replica.clock.monotonic() })
   }
 
-  /** Returns a wall time that is not after the true one, as long as any clock is right. */
+  own(): number {
+    return wallTime(this.#replica.clock)
+  }
+
   earliest(): number {
     return Math.min(...this.#times('answeredAt'))
   }
 
-  /** Returns a wall time that is not before the true one, even if one of several clocks is wrong. */
   latest(): number {
     const times = this.#times('askedAt').sort((a, b) => b - a)
     return 1 + (times[times.length > 2 ? 1 : 0] as number)
   }
 
   #times(readAt: 'askedAt' | 'answeredAt'): number[] {
-    const { clock } = this.#replica
-    const now = clock.monotonic()
-    return [wallTime(clock), ...this.#readings.values().map((reading) => reading.wall + now - reading[readAt])]
+    const now = this.#replica.clock.monotonic()
+    return [this.own(), ...this.#readings.values().map((reading) => reading.wall + now - reading[readAt])]
   }
 }

@@ -5,7 +5,7 @@ import type { LocksState } from './state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from './machine.ts'
 import type { HeldLock, LockHolder } from './types.ts'
 import { type Lease, type LeaseKeeper, wallTime } from '../../host/time/lease-keeper.ts'
-import { MAX_LOCK_LEASE_MS } from '../../host/time/lock-gate.ts'
+import { MAX_LOCK_LEASE_MS } from '../../host/logic/gate.ts'
 import { addListener, type CollectionReplica, endsLeases } from '../../host/replica.ts'
 
 /** The default timeout of `tryAcquire`, ms. */

@@ -1,0 +1,293 @@
+/**
+ * Decides when a leader sends a *tick*, the command that advances replicated time, and how much time the tick adds.
+ * docs/protocol/time-and-leases.md#time lists the rules.
+ *
+ * A period, such as a `ttl`, may end late but must not end early. That follows from these rules:
+ *
+ * - A tick adds at most the time since `LastTick.at`, which is not before the moment up to which the last tick counted.
+ *   It names that tick and its own term, so a copy or a tick of a deposed leader has no effect, and no time counts twice.
+ * - A tick starts only the timers that its sender had seen when it read its clock.
+ * - Only wall clocks can measure a time in which this member was away. The leader takes the earliest of them, and needs
+ *   two if the collection has had several members. Time that they do not confirm is not counted.
+ * - After a time without a leader, calls wait while the new leader *catches up*: it adds that time before a new period can
+ *   begin. It starts the waiting timers as of `START_MS` after the last tick. A write that sets a timer later than that is
+ *   not acknowledged before the next tick (see `deadlineOfWrite`).
+ *
+ * All times are in ms. They are monotonic unless they are called replicated or wall times.
+ */
+import { labelOfTick, tickIdOf, type TickLabel } from '../../machine/time/tick-id.ts'
+import { TICK_LIMIT, type TimeView } from '../../machine/time/timekeeper.ts'
+
+/** Shortest time between two ticks, unless a tick has left work undone. */
+const MIN_GAP_MS = 25
+/** Longest time for which an aging item has no recorded age. */
+const MARK_GAP_MS = 250
+/** Longest time between two ticks while a timer runs. */
+const MAX_GAP_MS = 750
+export const TICK_TIMEOUT_MS = 1_000
+/** While ticks follow each other, an acknowledged timer that no tick has started was set within this time of the last one. */
+const START_MS = 1_500
+/** Time without a leader after which a new leader catches up before it serves calls. */
+const ABSENCE_MS = 3_000
+/** Interval at which a leader that sends ticks reads the other members' clocks. */
+const CLOCKS_GAP_MS = 5_000
+/** How long a leader waits for connected members to report their clocks. */
+const ANSWER_MS = 250
+/** How long the first leader after a downtime waits for a second clock. */
+const SECOND_CLOCK_MS = 5_000
+
+export interface Tick {
+  readonly id: number
+  /** The time up to which the tick counts. */
+  readonly at: number
+  /** The arguments of `~tick`. */
+  readonly args: readonly [term: number, previous: number, id: number, elapsed: number, ...rest: unknown[]]
+}
+
+/** The last applied tick that this member has noticed. */
+interface LastTick {
+  readonly id: number
+  /** A time that is not before the moment up to which the tick counts. */
+  readonly at: number
+  readonly label: TickLabel | undefined
+  /** Whether this member sent the tick or was online when it arrived, so that `at` is accurate. */
+  readonly isWitnessed: boolean
+}
+
+/** A new leader's progress in adding the time without a leader. */
+type CatchUp =
+  /** The leader applies the entries of earlier terms. */
+  | { readonly phase: 'elected' }
+  /** The leader waits for the other members' wall clocks. */
+  | { readonly phase: 'measuring'; readonly since: number }
+  /** The leader starts the waiting timers at the replicated time `start`, and then ticks until `target`. */
+  | { readonly phase: 'adding'; readonly start: number; readonly target: number; readonly tick?: Tick }
+
+export interface TickState {
+  last: LastTick
+  /** This member's latest tick. A catch-up appends its ticks to the log directly, and gets no reply. */
+  sent: { readonly phase: 'none' } | { readonly phase: 'awaiting-reply' | 'appended'; readonly tick: Tick }
+  /** The time before which no tick is sent, because the last one has failed or may still arrive. */
+  retryAt: number | undefined
+  /** `TickFacts.bonds` as the leader last saw it. */
+  bonds: unknown
+  /** Whether a member may have arrived since the last tick. Such a member needs a fresh tick to know the time. */
+  hasNewcomer: boolean
+  /** Whether this member has ever known another leader. */
+  hasFollowed: boolean
+  presence: { readonly phase: 'starting' | 'online' } | { readonly phase: 'offline'; readonly since: number }
+  catchUp: CatchUp
+  /** A downtime that waits for a second clock. `origin` is the wall time of replicated time 0. */
+  unconfirmed: { readonly origin: number; readonly periods: number } | undefined
+  /** While writes wait for the next tick, the time at which they stop waiting. */
+  writesWaitUntil: number | undefined
+}
+
+/** A leader's readings of the wall clocks of the other members, except observers. */
+export interface ClockReadings {
+  /** The time of the latest request for them. */
+  readonly askedAt: number
+  readonly hasOthers: boolean
+  /** Whether the collection has other members, or has had some recently. */
+  readonly isShared: boolean
+  readonly hasReading: boolean
+  /** Whether every connected member has responded. */
+  readonly isComplete: boolean
+  /** Returns this member's wall time. */
+  own(): number
+  /** Returns a wall time that is not after the true one, as long as any clock is right. */
+  earliest(): number
+  /** Returns a wall time that is not before the true one, even if one of several clocks is wrong. */
+  latest(): number
+}
+
+/** What a member knows at one moment. `random` and `time.seen` are called once for each new tick, and never otherwise. */
+export interface TickFacts {
+  readonly now: number
+  readonly isOnline: boolean
+  readonly isLeading: boolean
+  readonly hasOtherLeader: boolean
+  /** Whether this member is a new leader that makes all calls wait until it has caught up. */
+  readonly isCatchingUp: boolean
+  readonly term: number
+  /** The term of the last applied entry. */
+  readonly appliedTerm: number
+  /** On the leader, a value that is replaced whenever a member connects or disconnects. */
+  readonly bonds: unknown
+  readonly time: TimeView
+  readonly clocks: ClockReadings
+  random(): number
+}
+
+interface Effects {
+  /** After `ask-clocks`, the driver advances again at once. `serve-calls` ends a catch-up. */
+  readonly action?: { readonly type: 'ask-clocks' | 'serve-calls' } | { readonly type: 'execute' | 'append'; readonly tick: Tick }
+  readonly wakeAt?: number
+  /** A downtime that the clocks have not confirmed, and that deserves a warning. */
+  readonly uncountedMs?: number
+}
+
+export interface TickStep extends Effects {
+  readonly state: Readonly<TickState>
+}
+
+export function initialTickState(now: number): TickState {
+  return {
+    last: { id: 0, at: now, label: undefined, isWitnessed: false },
+    sent: { phase: 'none' },
+    retryAt: undefined,
+    bonds: undefined,
+    hasNewcomer: false,
+    hasFollowed: false,
+    presence: { phase: 'starting' },
+    catchUp: { phase: 'elected' },
+    unconfirmed: undefined,
+    writesWaitUntil: undefined,
+  }
+}
+
+/** `reply` is the outcome of a tick that this member has executed. The driver must also wake at `writesWaitUntil`. */
+export function advanceTicks(before: Readonly<TickState>, facts: TickFacts, reply?: { id: number; isApplied: boolean }): TickStep {
+  const state = { ...before }
+  observe(state, facts)
+  if (reply !== undefined) {
+    if (state.sent.phase === 'none' || state.sent.tick.id !== reply.id) return { state }
+    state.sent = { phase: 'none' }
+    if (!reply.isApplied) state.retryAt = facts.now + MIN_GAP_MS
+  }
+  if (facts.isCatchingUp) return { state, ...catchUp(state, facts) }
+  const isIdle = !facts.time.isTimed && state.last.label?.isFollowed !== true
+  return isIdle || !facts.isLeading || state.sent.phase === 'awaiting-reply' ? { state } : { state, ...schedule(state, facts) }
+}
+
+/** Returns the state of a member that has just been elected, and whether it must catch up before it serves calls. */
+export function afterElection(state: Readonly<TickState>, now: number): { readonly state: TickState; readonly mustCatchUp: boolean } {
+  const { presence } = state
+  const mustCatchUp = presence.phase === 'offline' ? now - presence.since > ABSENCE_MS : presence.phase === 'starting'
+  return { state: { ...state, catchUp: { phase: 'elected' }, unconfirmed: undefined }, mustCatchUp }
+}
+
+/** Returns the step that writes the present time to the log. Undefined if this member does not lead, or no period runs. */
+export function tickAtOnce(before: Readonly<TickState>, facts: TickFacts): TickStep | undefined {
+  if (!facts.isLeading || !awaitsTime(facts.time)) return undefined
+  const state = { ...before }
+  return state.sent.phase === 'awaiting-reply' ? { state } : { state, ...execute(state, facts) }
+}
+
+/** Returns until when an applied write waits for the next tick. Undefined if the log shows closely enough when its timers were set. */
+export function deadlineOfWrite(state: Readonly<TickState>, time: TimeView, now: number): number | undefined {
+  return !hasUnstarted(time) || (isTicking(state, time) && now - state.last.at < START_MS) ? undefined : now + TICK_TIMEOUT_MS
+}
+
+function hasUnstarted(time: TimeView): boolean {
+  return time.waiting > 0 || time.hasUnmarked
+}
+
+function awaitsTime(time: TimeView): boolean {
+  return time.nextDue !== Infinity || hasUnstarted(time)
+}
+
+/** Whether the last tick is followed by another within `MAX_GAP_MS`, as long as there is a leader. */
+function isTicking({ last }: TickState, time: TimeView): boolean {
+  return last.label?.isFollowed === true || time.nextDue !== Infinity
+}
+
+function observe(state: TickState, { now, isOnline, hasOtherLeader, time }: TickFacts): void {
+  const { sent, presence, writesWaitUntil } = state
+  if (isOnline !== (presence.phase === 'online')) state.presence = isOnline ? { phase: 'online' } : { phase: 'offline', since: now }
+  state.hasFollowed ||= hasOtherLeader
+  const id = time.tickId
+  const hasTicked = id !== state.last.id
+  if (hasTicked) {
+    const own = sent.phase !== 'none' && sent.tick.id === id ? sent.tick : undefined
+    state.last = { id, at: own?.at ?? now, label: labelOfTick(id), isWitnessed: isOnline || own !== undefined }
+    state.retryAt = undefined
+  }
+  if (writesWaitUntil !== undefined && (hasTicked || !hasUnstarted(time) || now >= writesWaitUntil)) state.writesWaitUntil = undefined
+}
+
+/** Sends the next ordinary tick if it is due. */
+function schedule(state: TickState, facts: TickFacts): Effects {
+  const { now, time, clocks, bonds } = facts
+  state.hasNewcomer ||= state.bonds !== bonds
+  state.bonds = bonds
+  let at = Math.max(state.last.at + gapAfterLast(state, time), state.retryAt ?? -Infinity)
+  if (at === Infinity) return {}
+  if (now - clocks.askedAt >= CLOCKS_GAP_MS) return { action: { type: 'ask-clocks' } }
+  // The first tick after a pause waits briefly for a second clock, so that its wall time does not rest on one alone.
+  if (clocks.hasOthers && !clocks.hasReading && !isTicking(state, time)) at = Math.max(at, clocks.askedAt + ANSWER_MS)
+  return at <= now ? execute(state, facts) : { wakeAt: at }
+}
+
+/** Returns how long after the last tick the next one is needed. `Infinity` if none is. */
+function gapAfterLast(state: TickState, time: TimeView): number {
+  const { waiting, hasUnmarked, nextDue, now } = time
+  if (!isTicking(state, time)) return hasUnstarted(time) ? 0 : Infinity
+  if (nextDue <= now || waiting > TICK_LIMIT) return 0
+  if (waiting > 0 || (state.hasNewcomer && nextDue !== Infinity)) return MIN_GAP_MS
+  return Math.min(hasUnmarked ? MARK_GAP_MS : MAX_GAP_MS, Math.max(MIN_GAP_MS, nextDue - now))
+}
+
+function execute(state: TickState, facts: TickFacts): Effects {
+  const { now, time, clocks } = facts
+  if (state.unconfirmed !== undefined && clocks.hasReading) {
+    // The downtime is added late only if no period has begun since, because such a period would end early.
+    if (state.unconfirmed.periods === time.periods) backdate(state, facts, state.unconfirmed.origin + time.now)
+    state.unconfirmed = undefined
+  }
+  const tick = newTick(state, facts, Math.floor(now - state.last.at))
+  state.sent = { phase: 'awaiting-reply', tick }
+  state.hasNewcomer = false
+  return { action: { type: 'execute', tick } }
+}
+
+function catchUp(state: TickState, facts: TickFacts): Effects {
+  const { now, time, clocks } = facts
+  if (facts.appliedTerm !== facts.term) return {}
+  if (!awaitsTime(time) || !isTicking(state, time)) return { action: { type: 'serve-calls' } }
+  if (state.catchUp.phase === 'adding') return addDowntime(state, facts, state.catchUp)
+  if (state.catchUp.phase === 'elected') state.catchUp = { phase: 'measuring', since: now }
+  const { wall = 0, isShared = false } = state.last.label ?? {}
+  let uncountedMs = 0
+  if (!state.last.isWitnessed && wall !== 0) {
+    if (now - clocks.askedAt >= ANSWER_MS) return { action: { type: 'ask-clocks' } }
+    const lacksSecond = !clocks.hasReading && (isShared || clocks.hasOthers)
+    const patience = lacksSecond && !state.hasFollowed ? SECOND_CLOCK_MS : clocks.isComplete ? 0 : ANSWER_MS
+    if (now - state.catchUp.since < patience) return { wakeAt: now + MIN_GAP_MS }
+    if (lacksSecond) state.unconfirmed = { origin: wall - time.now, periods: time.periods }
+    else backdate(state, facts, wall)
+    uncountedMs = clocks.latest() - wall - (now - state.last.at)
+  }
+  const downtime = Math.floor(now - state.last.at)
+  state.catchUp = { phase: 'adding', start: time.now + Math.min(downtime, START_MS), target: time.now + downtime }
+  return { ...addDowntime(state, facts, state.catchUp), ...(uncountedMs > SECOND_CLOCK_MS && { uncountedMs }) }
+}
+
+function addDowntime(state: TickState, facts: TickFacts, work: Extract<CatchUp, { phase: 'adding' }>): Effects {
+  const { now, time } = facts
+  if (state.retryAt !== undefined && now < state.retryAt) return { wakeAt: state.retryAt }
+  if (time.now >= work.target && time.nextDue > time.now) return { action: { type: 'serve-calls' } }
+  const elapsed = Math.max(0, (hasUnstarted(time) ? work.start : work.target) - time.now)
+  // A repeated tick keeps its id, so that this member recognizes whichever copy is applied.
+  const tick = work.tick?.args[1] === state.last.id ? work.tick : newTick(state, facts, elapsed)
+  state.catchUp = { ...work, tick }
+  state.sent = { phase: 'appended', tick }
+  state.retryAt = now + TICK_TIMEOUT_MS
+  return { action: { type: 'append', tick }, wakeAt: state.retryAt }
+}
+
+/** Moves the last tick back to its wall time `wall`, as far as all clocks confirm that. */
+function backdate(state: TickState, { now, clocks }: TickFacts, wall: number): void {
+  state.last = { ...state.last, at: Math.min(state.last.at, now - (clocks.earliest() - wall)) }
+}
+
+function newTick({ last }: TickState, { now, term, time, clocks, random }: TickFacts, elapsed: number): Tick {
+  const { isShared, hasReading } = clocks
+  const at = last.at + elapsed
+  const before = last.label?.wall ?? 0
+  let wall = Math.max(0, clocks.latest() - (now - at))
+  // When members stop one by one, the clock of the last one must not decide alone.
+  if (isShared && !hasReading) wall = before === 0 ? 0 : Math.max(wall, before + elapsed)
+  const id = tickIdOf({ wall, isShared, isFollowed: hasUnstarted(time) }, random(), last.id)
+  return { id, at, args: [term, last.id, id, elapsed, ...time.seen(), clocks.own()] }
+}
