@@ -1,9 +1,10 @@
 import { expect, it, vi } from 'vitest'
 import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'
+import { usesDatabase } from '../src/form.ts'
 import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
 import { MUTATIONS } from '../src/mutations/list.ts'
 import type { WorldName } from '../src/outcome.ts'
-import { FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
+import { drawFleetPlan, FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
 import { FLEET_COUNTS } from '../src/releases/fleets/run.ts'
 import { failureReport } from '../src/report.ts'
 import { WORLDS } from '../src/worlds.ts'
@@ -45,6 +46,10 @@ const KEPT = {
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
 const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter((seed) => isFleet(String(seed)))
+/** Seeds that keep their collections in a database. Every second one also places orders. */
+const FIRST_IN_DATABASES = Array.from({ length: sized(2, 10) }, (_, i) => 1_001 + 2 * i)
+/** The worlds that have no collections, or only a database. */
+const WITH_ONE_FORM = new Set(['database', 'functions', 'groups', 'network'])
 
 const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
 const OPERATIONS = [
@@ -74,13 +79,18 @@ const RELEASES = [
   ...FLEET_COUNTS.filter((name) => name !== 'writes that no survivor had' && name !== 'recoveries by hand'),
 ]
 
+function seedsOf(world: WorldName): string[] {
+  const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
+  const seeds = [...FIRST, ...(world === 'releases' ? FIRST_FLEETS : []), ...recorded, ...(KEPT[world] ?? [])]
+  return [...new Set([...seeds, ...(WITH_ONE_FORM.has(world) ? [] : FIRST_IN_DATABASES)])].map(String)
+}
+
 /** Checks the seeds of some worlds, and returns how often they have reached each situation. */
 async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
   const totals = new Map<string, number>()
   for (const world of worlds) {
-    const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
-    for (const seed of new Set([...FIRST, ...(world === 'releases' ? FIRST_FLEETS : []), ...recorded, ...(KEPT[world] ?? [])])) {
-      const outcome = await WORLDS[world](String(seed))
+    for (const seed of seedsOf(world)) {
+      const outcome = await WORLDS[world](seed)
       expect(outcome.violation, failureReport(outcome)).toBeUndefined()
       for (const [name, count] of Object.entries(outcome.counts)) totals.set(name, (totals.get(name) ?? 0) + count)
     }
@@ -88,9 +98,19 @@ async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
   return totals
 }
 
+it.each(Object.keys(WORLDS).filter((world) => !WITH_ONE_FORM.has(world)))('%s is played in both forms', (world) => {
+  const seeds = seedsOf(world).filter((seed) => world !== 'releases' || !isFleet(seed))
+  expect(new Set(seeds.map(usesDatabase))).toEqual(new Set([false, true]))
+})
+
+it('fleets are played in both forms', () => {
+  const fleets = seedsOf('releases').filter(isFleet)
+  expect(fleets.map((seed) => drawFleetPlan(seed).service.form)).toEqual(expect.arrayContaining(['collection', 'database']))
+})
+
 it.each([
   ['network', []],
-  ['database', ['transfers', 'completions', 'drops']],
+  ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
   ['groups', GATHERED],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],

@@ -90,4 +90,28 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     invariant: 'work-ends',
     seed: 1,
   },
+  {
+    name: 'agenda-counts-started-timers',
+    file: 'collections/src/database/machine/agenda.ts',
+    find: 'this.#waiting -= listed.waiting',
+    replacement: '',
+    invariant: 'derived-state',
+    seed: 1,
+  },
+  {
+    name: 'dropped-collection-keeps-its-bytes',
+    file: 'collections/src/database/machine/state.ts',
+    find: ': [0, 0]',
+    replacement: ': [slot.bytes, slot.heapBytes]',
+    invariant: 'derived-state',
+    seed: 1,
+  },
+  {
+    name: 'job-index-never-forgets-a-lost-worker',
+    file: 'collections/src/kinds/work-queue/logic/job-index.ts',
+    find: 'this.#countLost(job.lostBy, -1)',
+    replacement: 'this.#countLost(job.lostBy, 0)',
+    invariant: 'derived-state',
+    seed: 1,
+  },
 ]

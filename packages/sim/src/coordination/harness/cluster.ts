@@ -2,6 +2,7 @@ import { format } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, networkOn } from '@mosaik/node'
 import { type Opener, openerOf } from '../../form.ts'
+import { checkDerivedState } from './derived-state.ts'
 import { CHECK_MS } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
 import { CLOCK_DRIFT, CLOCK_SKEW_MS, LONG_CLOSE_MS } from './plan.ts'
@@ -74,6 +75,7 @@ export class CoordinationCluster {
       : world.endpoint('coordination', { ...this.#drawClock(), logger: this.#logger(`n${place}`) }))
     const bootstrap = this.members.flatMap((other, i) => (i === place ? [] : other.endpoint.addresses))
     const network = await networkOn(endpoint, { discovery: { bootstrap } })
+    checkDerivedState(run, name, network)
     const open = openerOf(network, run.isInDatabase && 'shop', {
       leaseTimeout: plan.leaseMs,
       retention: { entries: plan.logEntries },

@@ -17,6 +17,7 @@ const SHARED_RULES = {
   'calls-succeed': 'a call fails only while the group is interrupted (docs/consistency.md)',
   'work-ends': 'without faults, all work that was begun is finished (docs/consistency.md)',
   'replicas-converge': 'without faults, all replicas come online and have the same state (docs/consistency.md)',
+  'derived-state': "a state machine's indexes and sums follow from its entries and timers (Agenda, JobIndex, DatabaseState.memory)",
   'nobody-fails': 'no member emits diverged or failed (docs/consistency.md)',
   'no-surprises': 'calls fail only as their documentation says, no error is logged, and no rejection is unhandled',
 } as const
@@ -39,6 +40,7 @@ const SHARED_COUNTS = [
   'merges',
   'snapshots installed',
   'calls with an unknown outcome',
+  'checks of derived state',
 ] as const
 
 /** The rules and counts of one kind of collection, without the shared ones. */
