@@ -84,6 +84,7 @@ it.each(['shop-peers', 'http://shop-peers:4001/'])('tells MOSAIK_BOOTSTRAP=%s th
 
 it('MOSAIK_COMPATIBLE_WITH completes the option groups', () => {
   expect(withEnvironment({ groups: { quorum: 2 } }, { MOSAIK_COMPATIBLE_WITH: '0.5' }).groups).toEqual({ quorum: 2, compatibleWith: '0.5' })
+  expect(withEnvironment({}, { MOSAIK_COMPATIBLE_WITH: '0.6' }).groups).toEqual({ compatibleWith: '0.6' })
   expect(() => withEnvironment({}, { MOSAIK_COMPATIBLE_WITH: '0.4' })).toThrow('MOSAIK_COMPATIBLE_WITH is "0.4"')
 })
 

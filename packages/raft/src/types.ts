@@ -517,9 +517,10 @@ export interface ReplicaOptions {
 export interface GroupsOptions extends ReplicaOptions {
   /**
    * Keeps this node's collections usable by that release, for a late rollback or for older nodes that join later. Calls
-   * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Default: no such limit.
+   * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Release 0.5 has no databases, so
+   * `'0.5'` keeps those usable by 0.6. Default: no such limit.
    */
-  compatibleWith?: '0.5'
+  compatibleWith?: '0.5' | '0.6'
   /**
    * The failure domain of this node, such as `eu-1a`: any text of 1 to 256 characters. Groups spread their voters over
    * the zones. Default: a zone of its own.

@@ -3,7 +3,7 @@ import { decodePartly, type Layout } from '@mosaik/core/internal'
 import { invalidDatum, refusalTextOf } from '../logic/invalid.ts'
 import { REFUSALS } from '../logic/refusals.ts'
 import { type Argument, asArray } from '../logic/values/argument.ts'
-import type { Method } from './command.ts'
+import { type Method, olderFormOf } from './command.ts'
 import type { CollectionCommand } from './types.ts'
 
 /**
@@ -50,8 +50,8 @@ export function codecOfMethods(methods: ReadonlyMap<string, Method>): Codec<Coll
 }
 
 /** Returns the number of arguments that a command with `given` arguments must have. */
-function lengthOf({ args, olderLength }: Method, given: number): number {
-  return given === olderLength ? given : args.length
+function lengthOf(method: Method, given: number): number {
+  return olderFormOf(method, given) === undefined ? method.args.length : given
 }
 
 function accepted(
@@ -72,8 +72,9 @@ function received(methods: ReadonlyMap<string, Method>, command: readonly Canoni
   const found = typeof name === 'string' ? methods.get(name) : undefined
   if (found === undefined) throw invalidDatum(REFUSALS.method, name)
   const length = lengthOf(found, command.length - 1)
-  if (command.length !== length + 1) throw invalidDatum(REFUSALS.arguments(found.olderLength ?? length), name)
+  const oldest = found.older[0]?.length ?? length
+  if (command.length !== length + 1) throw invalidDatum(REFUSALS.arguments(oldest), name)
   const args = new Array<unknown>(length)
   for (let i = 0; i < length; i++) args[i] = (found.args[i] as Argument<unknown>).receive(command[i + 1] as CanonicalValue)
-  return length === (found.olderLength ?? length) ? { method: name as string, args } : { method: name as string, args, sent: command }
+  return length === oldest ? { method: name as string, args } : { method: name as string, args, sent: command }
 }

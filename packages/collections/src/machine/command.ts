@@ -1,49 +1,104 @@
 import type { Argument } from '../logic/values/argument.ts'
 
-/** A write method: its positional arguments, and the function that applies them and returns the write's result. */
-export interface Method {
+/**
+ * One write to a collection: the name of the method that was called, such as `insert`, and its arguments. When the
+ * group's lineage is absorbed in a merge, the group's `superseded` event reports writes in this form.
+ */
+export interface CollectionCommand {
+  readonly method: string
+  readonly args: readonly unknown[]
+  /** The name and the arguments as they were sent. Set for a decoded command that has an older form, and for a held write. */
+  readonly sent?: readonly unknown[] | undefined
+  /** The command's encoding, if it is known. The codec then returns it, and ignores `args`. */
+  readonly encoded?: Uint8Array | undefined
+  /** The command's position among those of its collection in one transaction. They all have the same stamp. */
+  readonly ordinal?: number
+  /** Whether the same transaction has a later command for this collection. */
+  readonly isFollowed?: boolean
+}
+
+/** How a command relates to readers and to a database. Most commands take one of the four constants below. */
+export interface Role {
+  /**
+   * How readers learn of the command.
+   * - `automatic`: `changes()` reports the command with its arguments and its result.
+   * - `custom`: `changes()` reports only what the command passes to `CommandScope.publish`.
+   * - `housekeeping`: like `custom`, but `version` changes only after `CommandScope.publish` or `CommandScope.touch`.
+   */
+  readonly reports: 'automatic' | 'custom' | 'housekeeping'
+  /** Whether the command creates its collection in a database that lacks it. A function gets the decoded arguments. */
+  readonly creates: boolean | ((args: readonly unknown[]) => boolean)
+  /** Whether a database sends the command ahead of the calls that wait. */
+  readonly isUrgent: boolean
+}
+
+export const WRITE: Role = { reports: 'automatic', creates: true, isUrgent: false }
+export const CUSTOM_WRITE: Role = { reports: 'custom', creates: true, isUrgent: false }
+export const HOUSEKEEPING: Role = { reports: 'housekeeping', creates: false, isUrgent: false }
+export const URGENT: Role = { reports: 'housekeeping', creates: false, isUrgent: true }
+
+/** A form that an earlier release gave a command: its first `length` arguments. `apply` gets undefined for the others. */
+export interface OlderForm {
+  readonly level: number
+  readonly length: number
+  /** Converts a decoded command to this form, if it is not enough to drop the later arguments. */
+  convert?(command: CollectionCommand): CollectionCommand
+}
+
+/** What the runtime must know about a command with the arguments `A`. */
+export interface Traits<A extends readonly unknown[]> {
+  readonly role: Role
+  /**
+   * The level that a group needs for the command with all its arguments. A new command or argument takes the level of
+   * the release that adds it (`MAX_LEVEL` of raft), written as a number.
+   */
+  readonly level: number
+  /** The command's earlier forms, oldest first. Logs hold them, and a group below `level` gets one of them instead. */
+  readonly older?: readonly OlderForm[]
+  /** Whether the command would make the current state larger. If so, the sender rejects it at the memory limit. */
+  readonly grows: 'never' | 'always' | ((...args: A) => boolean)
+  /** `stored` if the result is a stored value or entry, to which the caller's schema applies as in a read. */
+  readonly result: 'stored' | 'plain'
+}
+
+/** The declaration of a command. A machine has a table of them, by the name that `CollectionCommand.method` holds. */
+export interface Method extends Required<Traits<readonly unknown[]>> {
   readonly args: readonly Argument<unknown>[]
   readonly apply: (...args: readonly unknown[]) => unknown
-  /** How readers learn of the command. See `method`, `customMethod` and `housekeepingMethod`. */
-  readonly reporting: 'automatic' | 'custom' | 'housekeeping'
-  /** The group's level from which all members know the command in its full form. See `atLevel` and `extended`. */
-  readonly level?: number
-  /** Number of arguments in the form that members know below `level`. Undefined if there is no such form. */
-  readonly olderLength?: number
-  /** See `KindMachine.creates`. By default all methods do, except for housekeeping. */
-  readonly creates?: boolean | ((args: readonly unknown[]) => boolean)
 }
 
-type Arguments<A extends readonly unknown[]> = { readonly [I in keyof A]: Argument<A[I]> }
+export type Arguments<A extends readonly unknown[]> = { readonly [I in keyof A]: Argument<A[I]> }
 
-/** Defines a write method. `apply` must do everything that can throw before it changes the state. */
-export function method<A extends readonly unknown[]>(args: Arguments<A>, apply: (...args: A) => unknown): Method {
-  return { args, apply: apply as unknown as Method['apply'], reporting: 'automatic' }
+const NO_FORMS: readonly OlderForm[] = []
+
+/** Declares a command. `apply` returns its result, and must do everything that can throw before it changes the state. */
+export function command<A extends readonly unknown[]>(
+  args: Arguments<A>,
+  { role, level, older = NO_FORMS, grows, result }: NoInfer<Traits<A>>,
+  apply: NoInfer<(...args: A) => unknown>,
+): Method {
+  return { args, role, level, older, grows, result, apply } as unknown as Method
 }
 
-/** Like `method`, but `changes()` reports only what `apply` passes to `CommandScope.publish`. */
-export function customMethod<A extends readonly unknown[]>(args: Arguments<A>, apply: (...args: A) => unknown): Method {
-  return { ...method(args, apply), reporting: 'custom' }
+/** Returns the older form with `length` arguments, if the command has one. */
+export function olderFormOf({ older }: Method, length: number): OlderForm | undefined {
+  for (const form of older) if (form.length === length) return form
+  return undefined
 }
 
-/** Like `customMethod`, but `version` changes only if `apply` calls `CommandScope.publish` or `CommandScope.touch`. */
-export function housekeepingMethod<A extends readonly unknown[]>(args: Arguments<A>, apply: (...args: A) => unknown): Method {
-  return { ...method(args, apply), reporting: 'housekeeping' }
+/** Returns the level that a group needs for `sent`. A command without a declaration has 0, since every member refuses it. */
+export function commandLevel(method: Method | undefined, sent: CollectionCommand): number {
+  return method === undefined ? 0 : (olderFormOf(method, sent.args.length) ?? method).level
 }
 
-/** Marks a command that members know only from a level on. Its calls wait until the group has that level. */
-export function atLevel(level: number, method: Method): Method {
-  return { ...method, level }
+/** Converts a decoded command to its newest older form that `level` allows, or else to its oldest form. */
+export function commandFallback(method: Method | undefined, decoded: CollectionCommand, level: number): CollectionCommand | undefined {
+  const form = method?.older.findLast((each, i) => each.level <= level || i === 0)
+  if (form === undefined) return undefined
+  const { method: name, args, sent } = decoded
+  return form.convert?.(decoded) ?? { method: name, args: args.slice(0, form.length), sent: sent?.slice(0, 1 + form.length) }
 }
 
-/**
- * Marks a command that had only its first `olderLength` arguments before level 2. A group below that level sends it in
- * the older form, for which `apply` gets undefined as the other arguments.
- */
-export function extended(method: Method, olderLength: number): Method {
-  return { ...method, level: 2, olderLength }
-}
-
-export function creating(creates: NonNullable<Method['creates']>, method: Method): Method {
-  return { ...method, creates }
+export function commandGrows(method: Method | undefined, { args }: CollectionCommand): boolean {
+  return typeof method?.grows === 'function' ? method.grows(...args) : method?.grows === 'always'
 }

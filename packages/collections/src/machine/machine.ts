@@ -8,7 +8,7 @@ import { StampReader, stampSource } from './stamped-state.ts'
 import { codecOfMethods, REFUSED } from './command-codec.ts'
 import { CommandScope } from './command-scope.ts'
 import { type Mergeable, mergingOf } from './merge/context.ts'
-import { method, type Method } from './command.ts'
+import { commandFallback, commandGrows, commandLevel, type Method } from './command.ts'
 import { replyCodec, replyOf, replyText, type ResultElement } from './reply.ts'
 import { receiverWithSections, type Section, sourceWithSections } from './sections.ts'
 import type { Timekeeper } from './time/timekeeper.ts'
@@ -23,26 +23,20 @@ import type {
   PreparedPart,
 } from './types.ts'
 
-export { method, type Method }
-
 /** The parts that each kind of collection passes to `createMachine`. */
 export interface Parts<State> {
   readonly kind: CollectionKind
   /** A setting that is part of the group's id, such as a queue's capacity. */
   readonly variant?: string | undefined
   readonly state: State
+  /** Declares the kind's commands. */
   methods(): Readonly<Record<string, Method>>
   /**
    * The converter that encodes and decodes a write's result, such as the value that `remove` returns. It is not used
    * for results that are numbers or booleans.
    */
   readonly result: ResultElement
-  /**
-   * Names of the write methods whose result is a stored value or entry, such as the value that `remove` returns. The
-   * collection's schema must be applied to these results, as it is in a read.
-   */
-  readonly schemaResults: readonly string[]
-  /** Whether those results need that. Default: `convertsReads(result)`. */
+  /** Whether a schema changes the results that are stored values. Default: `convertsReads(result)`. */
   convertsResults?(): boolean
   /**
    * Records which write stored each entry, for later merges. The write methods in `methods` must use this same
@@ -55,8 +49,6 @@ export interface Parts<State> {
   heapBytes(): number
   /** Returns the bytes that the entries take outside the heap. */
   bufferBytes?(): number
-  /** Whether a decoded command would make the state larger. */
-  grows(command: CollectionCommand): boolean
   source(): SnapshotSource
   /**
    * Returns a receiver that builds a state from a snapshot. The receiver must call `replaced` after it has installed
@@ -71,8 +63,6 @@ export interface Parts<State> {
   sections?(): readonly Section[]
   /** Called after each command that was not refused, housekeeping included. It may use `scope` and `stamper`. */
   afterCommand?(command: CollectionCommand): void
-  /** Whether members of release 0.4.0 do not know a method. Omitted by kinds that this release does not have. */
-  needsUpgrade?(method: string): boolean
   /** The level that the kind needs for its default behaviour. */
   readonly preferredLevel?: number
   /** See `KindMachine`. */
@@ -82,14 +72,13 @@ export interface Parts<State> {
   dropping?(index: number): void
 }
 
+/** Estimated heap of one timer, in bytes. */
 const TIMER_BYTES = 240
-/** Number of machines in a database that keep their methods. The others build them again for their next command. */
+/** Number of machines in a database that keep their table of commands. The others build it again for their next command. */
 const MAX_ACTIVE = 1_024
 
 export function createMachine<State>(options: MachineOptions, parts: Parts<State>): KindMachine<State> {
-  const machine = new Machine(options, parts)
-  // A database has one level for all its collections.
-  return options.shared === undefined ? Object.assign(machine, levelsOf(machine.methods, parts)) : machine
+  return new Machine(options, parts)
 }
 
 export function machineName(kind: CollectionKind, id: string, variant: string | undefined): string {
@@ -99,6 +88,7 @@ export function machineName(kind: CollectionKind, id: string, variant: string | 
 /** A database may hold many thousands of machines, so each builds the parts for snapshots and merges only when it needs them. */
 class Machine<State> implements KindMachine<State> {
   declare readonly version?: number
+  declare readonly preferredLevel?: number
   readonly name: string
   readonly kind: CollectionKind
   readonly state: State
@@ -108,7 +98,7 @@ class Machine<State> implements KindMachine<State> {
   readonly replyText = replyText
   writes = 0
   readonly #shared: MachineOptions['shared']
-  #tools: Tools | undefined
+  #table: CommandTable | undefined
   #merging: CollectionMachine<State>['merging'] | undefined
 
   constructor({ id, version, shared }: MachineOptions, parts: Parts<State>) {
@@ -122,9 +112,10 @@ class Machine<State> implements KindMachine<State> {
     this.scope = scope
     this.#shared = shared
     if (shared !== undefined) time?.follow(shared.time)
+    else if (parts.preferredLevel !== undefined) this.preferredLevel = parts.preferredLevel
   }
 
-  get methods(): Tools['methods'] {
+  get methods(): CommandTable['methods'] {
     return this.#built.methods
   }
   get commands(): Codec<CollectionCommand> {
@@ -158,9 +149,16 @@ class Machine<State> implements KindMachine<State> {
   }
 
   creates({ method: name, args }: CollectionCommand): boolean {
-    const found = this.methods.get(name)
-    if (typeof found?.creates === 'function') return found.creates(args)
-    return found !== undefined && (found.creates ?? found.reporting !== 'housekeeping')
+    const creates = this.methods.get(name)?.role.creates ?? false
+    return typeof creates === 'function' ? creates(args) : creates
+  }
+
+  levelOf(command: CollectionCommand): number {
+    return commandLevel(this.methods.get(command.method), command)
+  }
+
+  fallback(command: CollectionCommand, level: number): CollectionCommand | undefined {
+    return commandFallback(this.methods.get(command.method), command, level)
   }
 
   prepare(commands: readonly CollectionCommand[], index: number): PreparedPart {
@@ -168,7 +166,8 @@ class Machine<State> implements KindMachine<State> {
   }
 
   grows(command: CollectionCommand): boolean {
-    return this.parts.grows(this.commands.decode(this.commands.encode(command)))
+    const decoded = this.commands.decode(this.commands.encode(command))
+    return commandGrows(this.methods.get(decoded.method), decoded)
   }
 
   observe(observer: CommandScope['observer']): void {
@@ -198,9 +197,9 @@ class Machine<State> implements KindMachine<State> {
   }
 
   resultOf(name: string, value: unknown): unknown {
-    const { result, schemaResults, convertsResults } = this.parts
-    const isViewed = value !== undefined && (convertsResults?.() ?? convertsReads(result)) && schemaResults.includes(name)
-    return isViewed ? result.copy(value as never) : value
+    const { result, convertsResults } = this.parts
+    const mayConvert = value !== undefined && (convertsResults?.() ?? convertsReads(result))
+    return mayConvert && this.methods.get(name)?.result === 'stored' ? result.copy(value as never) : value
   }
 
   copyResult(name: string, value: unknown): unknown {
@@ -239,17 +238,18 @@ class Machine<State> implements KindMachine<State> {
     return this.receiver(new StampReader(stamps, isOwn))
   }
 
+  /** Frees the table of commands and the merge functions. The next use builds them again. */
   rest(): void {
-    this.#tools = this.#merging = undefined
+    this.#table = this.#merging = undefined
   }
 
-  get #built(): Tools {
-    if (this.#tools !== undefined) return this.#tools
+  get #built(): CommandTable {
+    if (this.#table !== undefined) return this.#table
     const methods = new Map(Object.entries({ ...this.parts.methods(), ...this.time?.methods(() => this.scope.context.term) }))
     const active = this.#shared?.active
     active?.push(this)
     if (active !== undefined && active.length > MAX_ACTIVE) active.shift()?.rest()
-    return (this.#tools = { methods, commands: codecOfMethods(methods) })
+    return (this.#table = { methods, commands: codecOfMethods(methods) })
   }
 
   #sections(): Section[] {
@@ -257,7 +257,8 @@ class Machine<State> implements KindMachine<State> {
   }
 }
 
-interface Tools {
+/** A machine's table of commands, and the codec that is derived from it. */
+interface CommandTable {
   readonly methods: ReadonlyMap<string, Method>
   readonly commands: Codec<CollectionCommand>
 }
@@ -280,38 +281,15 @@ function stampedMerging(machine: Machine<unknown>): CollectionMachine<unknown>['
   }
 }
 
-interface Levels {
-  needsUpgrade?(command: CollectionCommand): boolean
-  readonly preferredLevel?: number
-  levelOf?(command: CollectionCommand): number
-  fallback?(command: CollectionCommand): CollectionCommand | undefined
-}
-
-function levelsOf(methods: ReadonlyMap<string, Method>, { preferredLevel, needsUpgrade }: Parts<unknown>): Levels {
-  const first = needsUpgrade === undefined ? {} : { needsUpgrade: (command: CollectionCommand) => needsUpgrade(command.method) }
-  if (methods.values().every(({ level }) => level === undefined)) return first
-  return {
-    ...first,
-    ...(preferredLevel !== undefined && { preferredLevel }),
-    levelOf: ({ method: name, args }) => {
-      const found = methods.get(name)
-      return found?.level !== undefined && args.length !== found.olderLength ? found.level : Number(needsUpgrade?.(name) === true)
-    },
-    fallback: ({ method: name, args, sent }) => {
-      const length = methods.get(name)?.olderLength
-      return length === undefined ? undefined : { method: name, args: args.slice(0, length), sent: sent?.slice(0, 1 + length) }
-    },
-  }
-}
-
 function applyTo(machine: Machine<unknown>, command: CollectionCommand, context: ApplyContext): CollectionReply {
   const { method: name, args } = command
   const { methods, scope, parts } = machine
   if (name === REFUSED) return { refused: String(args[0]) }
   const found = methods.get(name)
   if (found === undefined) return { refused: `there is no method '${name}'` }
+  const { reports } = found.role
   scope.context = context
-  scope.isTouched = found.reporting !== 'housekeeping'
+  scope.isTouched = reports !== 'housekeeping'
   let result: unknown
   try {
     result = found.apply(...args)
@@ -319,12 +297,12 @@ function applyTo(machine: Machine<unknown>, command: CollectionCommand, context:
     return { refused: refusalTextOf(cause) } // for example, the user's codec threw
   }
   const { observer } = scope
-  if (found.reporting === 'automatic') observer?.applied?.(() => writeOf(name, found, args, machine.copyResult(name, result)), context)
+  if (reports === 'automatic') observer?.applied?.(() => writeOf(name, found, args, machine.copyResult(name, result)), context)
   parts.afterCommand?.(command)
   if (scope.isTouched) machine.writes++
   const { time } = parts
   if (time !== undefined) {
-    if (found.reporting === 'housekeeping') time.changedAt ??= context.index - 1
+    if (reports === 'housekeeping') time.changedAt ??= context.index - 1
     if (scope.isTouched && (time.changedAt !== undefined || time.timers.size > 0)) time.changedAt = context.index
   }
   if (observer?.misfit !== undefined) inspect(found, args, result, observer.misfit)

@@ -5,24 +5,10 @@ import type { Displaced } from '../types/collection.ts'
 import type { HistoryBudget } from '../kinds/map/logic/history.ts'
 import type { RemovalLog } from '../kinds/map/logic/renewals.ts'
 import type { GateDecision } from '../kinds/locks/state.ts'
+import type { CollectionCommand, Method } from './command.ts'
 import type { Timekeeper } from './time/timekeeper.ts'
 
-/**
- * One write to a collection: the name of the method that was called, such as `insert`, and its arguments. When the
- * group's lineage is absorbed in a merge, the group's `superseded` event reports writes in this form.
- */
-export interface CollectionCommand {
-  readonly method: string
-  readonly args: readonly unknown[]
-  /** The name and the arguments as they were sent. Set for a decoded command that has an older form, and for a held write. */
-  readonly sent?: readonly unknown[] | undefined
-  /** The command's encoding, which then takes the place of `args`. */
-  readonly encoded?: Uint8Array | undefined
-  /** The command's position among those of its collection in one transaction. They all have the same stamp. */
-  readonly ordinal?: number
-  /** Whether the same transaction has a later command for this collection. */
-  readonly isFollowed?: boolean
-}
+export type { CollectionCommand }
 
 /**
  * The outcome of a write. It holds either the `result`, or in `refused` the reason why the command was invalid. A
@@ -36,9 +22,9 @@ export interface Refusal {
   readonly code?: 'ERR_CONFLICT' | 'ERR_FULL' | 'ERR_LEASE_LOST' | 'ERR_MACHINE_MISMATCH'
 }
 
-/** A collection's verdict on its part of a database's transaction. */
+/** The result of checking one collection's commands in a database's transaction, before any command is applied. */
 export interface PreparedPart {
-  /** The commands to apply if no part objects. None of them can be refused. */
+  /** The commands to apply if no collection reports a refusal or a conflict. None of them can be refused. */
   readonly writes?: readonly CollectionCommand[]
   readonly refusal?: Refusal
   /** Whether something that the transaction has read has changed. */
@@ -58,7 +44,7 @@ export interface SharedState {
   /** Whether a restore keeps workers, consumers and schedules waiting. */
   readonly isHeld: boolean
   // The following is not replicated.
-  /** The machines that keep their methods, until `rest` is called. */
+  /** The machines that have built their table of commands, oldest first. `rest` frees that table. */
   readonly active: Fifo<{ rest(): void }>
   readonly history: HistoryBudget
   readonly removals: RemovalLog
@@ -119,6 +105,8 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
    * The readable state, with all commands that this node has applied. The object stays the same as its content changes.
    */
   readonly state: State
+  /** The declarations of the machine's commands, by name. */
+  readonly methods: ReadonlyMap<string, Method>
   /** Number of entries. */
   readonly size: number
   /** The memory that the state takes. `heapBytes` is the part in the JavaScript heap, which is estimated. */
@@ -149,14 +137,15 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   /** Whether the last command has changed what readers see. */
   readonly isTouched: boolean
   readonly isObserved: boolean
-  /** What prevents a drop, such as `a lock is held`. */
+  /** The reason why the collection cannot be dropped now, such as `a lock is held`. Undefined if it can. */
   readonly use: string | undefined
   readonly applyStamped: CollectionMachine<State>['merging']['apply']
-  /** Has the position of the command that is being applied. */
+  /** The log position of the command that is being applied. */
   readonly scope: { readonly context: ApplyContext }
   /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
   beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void
-  /** Whether a command brings a missing collection into existence. */
+  levelOf(command: CollectionCommand): number
+  /** Whether a command creates its collection in a database that lacks it. */
   creates(command: CollectionCommand): boolean
   /** Checks the collection's part of the transaction at `index`, and changes nothing. Throws `ERR_INVALID_DATUM`. */
   prepare(commands: readonly CollectionCommand[], index: number): PreparedPart

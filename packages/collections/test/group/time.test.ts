@@ -12,7 +12,7 @@ import { elementOf } from '../../src/logic/values/element.ts'
 import { CommandScope } from '../../src/machine/command-scope.ts'
 import { createMachine } from '../../src/machine/machine.ts'
 import { mergeableKeyed, treeDraft } from '../../src/machine/merge/by-key.ts'
-import { method } from '../../src/machine/command.ts'
+import { command, WRITE } from '../../src/machine/command.ts'
 import { Timekeeper } from '../../src/machine/time/timekeeper.ts'
 import type { CollectionMachine, MachineOptions } from '../../src/machine/types.ts'
 import { CollectionWorld, type Node } from './world.ts'
@@ -36,29 +36,35 @@ function itemsMachine(options: MachineOptions): CollectionMachine<Items> {
   const dropBefore = (position: number): void => {
     while ((tree.first() ?? Infinity) < position) remove(keyText(tree.first()!))
   }
-  const time = new Timekeeper({ timerFired: remove, aging: { start: () => tree.first() ?? end(), end, maxAge: () => 60_000, dropBefore } })
+  const time = new Timekeeper({
+    level: 0,
+    timerFired: remove,
+    aging: { start: () => tree.first() ?? end(), end, maxAge: () => 60_000, dropBefore },
+  })
   const decode = (_: string, bytes: Uint8Array): number => decodeCanonical(bytes) as number
   const draft = () => treeDraft(tree, (merged) => (tree = merged))
   return createMachine(options, {
     kind: 'set',
     state: { snapshot: () => [...tree.values()] },
     methods: () => ({
-      add: method([countArgument('first'), countArgument('count'), countArgument('ms')], (first, count, ms) => {
-        for (let item = first; item < first + count; item++) {
-          stamper.set(tree, keyText(item), item)
-          if (ms > 0) time.timers.set(keyText(item), ms)
-        }
-      }),
+      add: command(
+        [countArgument('first'), countArgument('count'), countArgument('ms')],
+        { role: WRITE, level: 0, grows: 'never', result: 'plain' },
+        (first, count, ms) => {
+          for (let item = first; item < first + count; item++) {
+            stamper.set(tree, keyText(item), item)
+            if (ms > 0) time.timers.set(keyText(item), ms)
+          }
+        },
+      ),
     }),
     result: elementOf(undefined),
-    schemaResults: [],
     stamper,
     scope,
     time,
     entries: () => mergeableKeyed({ tree: () => tree, draft, encode: (item) => canonical(item), decode, displaced: undefined }),
     size: () => tree.size,
     heapBytes: () => 0,
-    grows: () => false,
     source: () => treeSource(tree, (item) => item),
     receiver: (replaced, _, stamps) =>
       treeReceiver(

@@ -106,7 +106,7 @@ describe('the merge of a counter', () => {
 
 describe('the machine of a Map', () => {
   it('needs the upgrade for every command that release 0.4.0 lacks, and for no other', () => {
-    const needs = (method: string): unknown => empty().machine.needsUpgrade?.({ method, args: [] })
+    const needs = (method: string): unknown => empty().machine.levelOf({ method, args: [] }) > 0
     expect(['insert', 'extend', 'remove', 'removeMany', 'compareExchange', 'clear'].filter(needs)).toEqual([])
     const added = [
       'insertWith',

@@ -37,9 +37,9 @@ describe.each(histories)('as in release 0.6.0: $title', ({ subject, identity, ro
   })
 })
 
-it('the record has every form of every command that a machine knows, and no other', () => {
+it('the forms of commands below level 3 are exactly those that release 0.6.0 has', () => {
   const recorded = histories.flatMap(({ subject, rows }) =>
     rows.filter(([form]) => !form.endsWith('?')).map(([form]) => `${subject.split(':')[0]} ${form}`),
   )
-  expect(new Set(recorded)).toEqual(new Set(knownForms()))
+  expect(new Set(recorded)).toEqual(new Set([...knownForms()].flatMap(([form, level]) => (level >= 3 ? [] : [form]))))
 })

@@ -38,7 +38,7 @@ export class Player {
     const [commands, replies] = [datumCodec(machine.codecs?.command), datumCodec(machine.codecs?.reply)]
     const command = commands.decode(bytes)
     const sent = asSent(commands.decode(bytes), bytes)
-    const older = machine.fallback?.(command)
+    const older = machine.fallback?.(command, 0)
     const before = [
       wordOf(commands.encode(sent)),
       this.#levelOf(command) + (machine.isUrgent?.(command) === true ? '!' : ''),
@@ -71,6 +71,6 @@ export class Player {
   }
 
   #levelOf(command: unknown): number {
-    return this.machine.levelOf?.(command) || Number(this.machine.needsUpgrade?.(command) === true)
+    return this.machine.levelOf?.(command) ?? 0
   }
 }

@@ -1,7 +1,7 @@
 // All that the pinned bytes need of the package's internals. When those move or change their shape, only this file follows.
 import { decodeCanonical } from '@mosaik/core'
 import type { MergingStateMachine } from '@mosaik/raft'
-import { databaseMethods } from '../../src/database/machine/commands.ts'
+import { databaseMethods, partsOf } from '../../src/database/machine/commands.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
 import { addressText } from '../../src/database/machine/slots.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
@@ -39,23 +39,27 @@ export function createSubject(subject: string): Machine {
   return STANDALONE[kind as CollectionKind](capacity === undefined ? undefined : Number(capacity)) as Machine
 }
 
-/** Lists every form of every command in the machines' tables, such as `map insert/2` and `database map.insert/2`. */
-export function knownForms(): string[] {
+/** Returns the level of every form of every command in the machines' tables, such as `map insert/2` and `database map.insert/2`. */
+export function knownForms(): Map<string, number> {
   const { state } = new DatabaseMachine()
   const tableOf = (machine: unknown): [string, Method][] => [...(machine as { methods: Map<string, Method> }).methods]
-  const formsOf = (prefix: string, table: [string, Method][]): string[] =>
-    table.flatMap(([name, { args, olderLength = args.length }]) => [args.length, olderLength].map((length) => `${prefix}${name}/${length}`))
+  const formsOf = (prefix: string, table: [string, Method][]): [string, number][] =>
+    table.flatMap(([name, { args, level, older }]) =>
+      [...older, { level, length: args.length }].map((form): [string, number] => [`${prefix}${name}/${form.length}`, form.level]),
+    )
   const ofKinds = (Object.keys(STANDALONE) as CollectionKind[]).flatMap((kind) => {
     const { machine } = state.slots.at(addressText({ name: kind, kind, version: undefined, capacity: undefined }))
     const logged = tableOf(machine).filter(([name]) => !PASSED_ON.has(name))
     return [...formsOf(`${kind} `, tableOf(createSubject(kind))), ...formsOf(`database ${kind}.`, logged)]
   })
-  return [...new Set([...ofKinds, ...formsOf('database ', Object.entries(databaseMethods(state)))])]
+  return new Map([...ofKinds, ...formsOf('database ', Object.entries(databaseMethods(state)))])
 }
 
 /** Returns a decoded command as its sender has it, so that encoding it converts every argument again. */
 export function asSent(decoded: unknown, bytes: Uint8Array): unknown {
-  const command = { ...(decoded as CollectionCommand), sent: undefined }
+  const command = { ...(decoded as CollectionCommand), sent: undefined, encoded: undefined }
+  const parts = bytes[0] === 0 ? partsOf(command) : undefined
+  if (parts !== undefined) return { ...command, args: [parts.map((part) => ({ ...part, encoded: undefined }))] }
   if (command.method !== 'restore' && command.method !== 'load') return command
   // A queue decodes the items of a backup to jobs, which its codec does not accept. Only a database's command begins with 0.
   const start = bytes[0] === 0 ? 2 + (bytes[1] as number) : 0

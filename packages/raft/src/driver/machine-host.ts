@@ -102,6 +102,10 @@ export class MachineHost {
     this.#snapshots = datumCodec(snapshot, KEPT)
   }
 
+  get minLevel(): number {
+    return minLevelOf(this.#machine)
+  }
+
   /** See `MergingStateMachine.bytes`. */
   get bytes(): number | undefined {
     return this.#levels.bytes
@@ -156,7 +160,7 @@ export class MachineHost {
     let level = 0
     const payloads = given.map((payload) => {
       const command = this.#commands.decode(payload)
-      const older = this.levelOf([command]) > limit ? this.#levels.fallback?.(command) : undefined
+      const older = this.levelOf([command]) > limit ? this.#levels.fallback?.(command, limit) : undefined
       level = Math.max(level, this.levelOf([older ?? command]))
       return older === undefined ? payload : this.#commands.encode(older)
     })
@@ -299,6 +303,11 @@ export class MachineHost {
     const message = cause instanceof Error ? cause.message : String(cause)
     return new MosaikError('ERR_GROUP_FAILED', `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
   }
+}
+
+/** See `MergingStateMachine.minLevel`. */
+export function minLevelOf(machine: AnyMachine): number {
+  return (mergingOf(machine) && (machine as { readonly minLevel?: number }).minLevel) ?? 0
 }
 
 function applying({ index, offset }: ApplyContext): string {

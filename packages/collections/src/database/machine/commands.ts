@@ -5,7 +5,7 @@ import { REFUSALS } from '../../logic/refusals.ts'
 import { type Argument, asArray, checkedArgument, countArgument } from '../../logic/values/argument.ts'
 import { codecOfMethods, REFUSED } from '../../machine/command-codec.ts'
 import { gateMethod } from '../../kinds/locks/machine.ts'
-import { method, type Method } from '../../machine/command.ts'
+import { command, HOUSEKEEPING, type Method, URGENT, WRITE } from '../../machine/command.ts'
 import { leaseArgument, TICK_LIMIT, type Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, CollectionReply, PreparedPart, Refusal } from '../../machine/types.ts'
 import { type Seen, TICK_COLLECTIONS } from './agenda.ts'
@@ -19,6 +19,12 @@ export interface DatabaseCommand extends CollectionCommand {
   readonly to?: Slot | undefined
 }
 
+/** Returns the commands that a transaction consists of. Any other command has none. */
+export function partsOf({ to, method, args }: DatabaseCommand): readonly DatabaseCommand[] | undefined {
+  return to === undefined && method === 'transaction' ? (args[0] as readonly DatabaseCommand[]) : undefined
+}
+
+/** Size of the length in front of an address. */
 const LENGTH_BYTES = 2
 
 /** Puts an address, with its length, in front of a command or a record. */
@@ -41,47 +47,57 @@ export function splitAddressed(bytes: Uint8Array): { readonly address: string; r
 export function databaseCodec(slots: SlotTable, methods: ReadonlyMap<string, Method>): Codec<DatabaseCommand> {
   const own = codecOfMethods(methods)
   return {
-    encode: (command) => addressed(command.to?.address ?? '', (command.to?.machine.commands ?? own).encode(command)),
+    encode: (each) => addressed(each.to?.address ?? '', (each.to?.machine.commands ?? own).encode(each)),
     decode: (bytes) => {
       const end = LENGTH_BYTES + (((bytes[0] as number) << 8) | (bytes[1] as number))
       const to = end === LENGTH_BYTES ? undefined : slots.atBytes(bytes, LENGTH_BYTES, end)
-      const { method: name, args, sent } = (to === undefined ? own : slots.decoderOf(to.kind)).decode(bytes.subarray(end))
+      // A transaction is encoded again if one of its parts needs a fallback. Its other parts then keep these bytes.
+      const encoded = bytes.subarray(end)
+      const { method: name, args, sent } = (to === undefined ? own : slots.decoderOf(to.kind)).decode(encoded)
       if (name === REFUSED && (to === undefined || isUnknownForm(String(args[0])))) throw unknownFeature(`a command (${String(args[0])})`)
-      return { method: name, args, sent, to }
+      return { method: name, args, sent, encoded, to }
     },
   }
 }
 
+/** Whether a command was refused for its name or its number of arguments, which means that a later release has sent it. */
 function isUnknownForm(refusal: string): boolean {
   return refusal === REFUSALS.method || refusal.replace(/\d+/, '0') === REFUSALS.arguments(0)
 }
 
-/** Returns the commands that the database applies itself. Each returns its reply. */
+/** Declares the commands that the database applies itself. Each returns its reply. */
 export function databaseMethods(state: DatabaseState): Record<string, Method> {
   const { time, slots } = state
   const count = countArgument
   const text = (name: string): Argument<string> => checkedArgument(name, 'text', (data) => typeof data === 'string')
   const list = <T extends string | Seen>(name: string): Argument<readonly T[]> => checkedArgument(name, 'a list', Array.isArray)
+  const opening = [leaseArgument(), text('peer'), count('timeout'), text('owner')] as const
+  const grows = (parts: readonly DatabaseCommand[]): boolean => parts.some((part) => part.to?.machine.grows(part))
   return {
     ...time.methods(() => state.context.term),
-    '~tick': method(
+    '~tick': command(
       [count('term'), count('previous'), count('id'), count('elapsed'), list<Seen>('seen'), count('wall')],
+      { role: URGENT, level: 2, grows: 'never', result: 'plain' },
       (...[term, previous, id, elapsed, seen, wall]) =>
         term === state.context.term && time.advance(previous, id, elapsed) && passTime(state, seen, wall),
     ),
-    '~open': method([leaseArgument(), text('peer'), count('timeout'), text('owner')], (id, peer, timeout, owner) => {
+    '~open': command(opening, { role: HOUSEKEEPING, level: 2, grows: 'never', result: 'plain' }, (id, peer, timeout, owner) => {
       const isOpened = time.open(id, { peer: peer as PeerId, timeout, renewals: 0, ...(owner !== '' && { owner }) })
       if (isOpened && owner === '') state.holds++
       return isOpened
     }),
-    '~renew': method([list<string>('leases')], (ids) => ids.filter((id) => time.renew(id)).length > 0),
+    '~renew': command(
+      [list<string>('leases')],
+      { role: URGENT, level: 2, grows: 'never', result: 'plain' },
+      (ids) => ids.filter((id) => time.renew(id)).length > 0,
+    ),
     '~gate': gateMethod((gate, wall) => {
       if (gate.term !== state.context.term) return false
       state.gate = gate
       state.applyToAll('locks', { method: '~gate', args: [gate.term, gate.lineage, gate.isOpen, wall] })
       return true
     }),
-    drop: method([text('identity')], (identity): CollectionReply => {
+    drop: command([text('identity')], { role: WRITE, level: 2, grows: 'never', result: 'plain' }, (identity): CollectionReply => {
       const slot = slots.existing.get(identity)
       if (slot === undefined) return false
       const { use } = slot.machine
@@ -93,10 +109,14 @@ export function databaseMethods(state: DatabaseState): Record<string, Method> {
       state.drop(slot)
       return true
     }),
-    transaction: method([commandsArgument(slots)], (commands) => transact(state, commands)),
+    transaction: command([commandsArgument(slots)], { role: WRITE, level: 2, grows, result: 'plain' }, (parts) => transact(state, parts)),
   }
 }
 
+/**
+ * Passes a tick to the collections: first to those whose new timers the leader has `seen`, and then to those with a
+ * timer that is due, until the tick has done `TICK_LIMIT` items of work.
+ */
 function passTime(state: DatabaseState, seen: readonly Seen[], wall: number): true {
   const { agenda } = state
   let left = TICK_LIMIT
@@ -119,7 +139,7 @@ function commandsArgument(slots: SlotTable): Argument<readonly DatabaseCommand[]
   const { encode, decode } = databaseCodec(slots, new Map())
   return {
     name: 'commands',
-    accept: (commands) => (commands as readonly DatabaseCommand[]).map((command) => encode(command)),
+    accept: (commands) => (commands as readonly DatabaseCommand[]).map((each) => encode(each)),
     receive: (data) => asArray(data, 'commands').map((part) => decode(contentOf(part as unknown as Encoded))),
     layout: () => 'encoded',
     inspect: undefined,
@@ -136,7 +156,7 @@ function contentOf({ bytes, start, end }: Encoded): Uint8Array {
 /** Applies all commands or none. The reply is true, false for a conflict, or a refusal. */
 function transact(state: DatabaseState, commands: readonly DatabaseCommand[]): CollectionReply {
   const bySlot = new Map<Slot, DatabaseCommand[]>()
-  for (const command of commands) if (bySlot.get(command.to as Slot)?.push(command) === undefined) bySlot.set(command.to as Slot, [command])
+  for (const each of commands) if (bySlot.get(each.to as Slot)?.push(each) === undefined) bySlot.set(each.to as Slot, [each])
   const parts: { readonly slot: Slot; readonly part: PreparedPart }[] = []
   const refusals: Refusal[] = []
   for (const [slot, own] of bySlot) {
@@ -164,7 +184,7 @@ function transact(state: DatabaseState, commands: readonly DatabaseCommand[]): C
 }
 
 function prepare({ machine }: Slot, commands: readonly CollectionCommand[], index: number): PreparedPart {
-  const malformed = commands.find((command) => command.method === REFUSED)
+  const malformed = commands.find((each) => each.method === REFUSED)
   if (malformed !== undefined) return { refusal: { refused: String(malformed.args[0]) } }
   try {
     return machine.prepare(commands, index)

@@ -2,31 +2,28 @@ import { type Codec, withoutCopies } from '@mosaik/core'
 import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { elementOf } from '../../logic/values/element.ts'
 import { REFUSED } from '../../machine/command-codec.ts'
-import type { Method } from '../../machine/command.ts'
+import { commandFallback, commandGrows, commandLevel, type Method } from '../../machine/command.ts'
 import { replyCodec, replyText } from '../../machine/reply.ts'
 import type { Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, CollectionMachine, CollectionReply, MachineObserver } from '../../machine/types.ts'
 import type { Displaced } from '../../types/collection.ts'
-import { databaseCodec, type DatabaseCommand, databaseMethods } from './commands.ts'
-import { abridgeRecord, databaseRecords, mergeDatabase } from './merge.ts'
+import { databaseCodec, type DatabaseCommand, databaseMethods, partsOf } from './commands.ts'
+import { abridgeRecord, databaseRecords, lowerRecord, mergeDatabase } from './merge.ts'
 import { databaseReceiver, databaseSource, databaseStamps } from './snapshot.ts'
-import { DatabaseState } from './state.ts'
-
-/** The level of every command of this release. */
-const LEVEL = 2
-const URGENT = new Set(['~renew', '~tick', '~expire', '~gate'])
+import { DATABASE_LEVEL, DatabaseState } from './state.ts'
 
 /** The state machine of a database. It passes each command to the machine of its collection. */
 export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   readonly name = 'mosaik.database'
   readonly isDatabase = true
   readonly replyText: typeof replyText = replyText
-  readonly preferredLevel: number = LEVEL
+  readonly minLevel: number = DATABASE_LEVEL
+  readonly preferredLevel: number = DATABASE_LEVEL
   readonly state: DatabaseState = new DatabaseState()
   readonly time: Timekeeper = this.state.time
-  readonly #methods: ReadonlyMap<string, Method> = new Map(Object.entries(databaseMethods(this.state)))
+  readonly methods: ReadonlyMap<string, Method> = new Map(Object.entries(databaseMethods(this.state)))
   readonly codecs: { readonly command: Codec<DatabaseCommand>; readonly reply: Codec<CollectionReply> } = {
-    command: withoutCopies(databaseCodec(this.state.slots, this.#methods)),
+    command: withoutCopies(databaseCodec(this.state.slots, this.methods)),
     reply: withoutCopies(replyCodec(elementOf(undefined))),
   }
   readonly merging: CollectionMachine<DatabaseState>['merging']
@@ -43,6 +40,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
       receiver: (stamps, isOwn) => this.receiver(stamps, isOwn),
       records: () => databaseRecords(state),
       abridge: (record, winner) => abridgeRecord(state, record, winner),
+      lower: (record, level: number) => lowerRecord(state, record, level),
       merge: (records, coverages) => mergeDatabase(state, records, coverages, (displaced) => this.#replaced(displaced)),
     }
   }
@@ -65,27 +63,40 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
     if (method === REFUSED) return { refused: String(args[0]) }
     if (to?.exists === true) return state.applyTo(to, command)
     if (to !== undefined) return to.machine.creates(command) && (state.refusalOf([to]) ?? state.applyTo(to, command))
-    const reply = this.#methods.get(method)?.apply(...args) as CollectionReply
+    const reply = this.methods.get(method)?.apply(...args) as CollectionReply
     if (reply === true) coverage?.add(session, number)
     return reply
   }
 
   grows(command: DatabaseCommand): boolean {
-    if (command.to !== undefined) return command.to.machine.grows(command)
-    return command.method === 'transaction' && (command.args[0] as readonly DatabaseCommand[]).some((part) => this.grows(part))
+    return command.to?.machine.grows(command) ?? commandGrows(this.methods.get(command.method), command)
   }
 
-  levelOf(): number {
-    return LEVEL
+  /** Returns the highest level among a command and its parts. */
+  levelOf(command: DatabaseCommand): number {
+    const own = command.to?.machine.levelOf(command) ?? commandLevel(this.methods.get(command.method), command)
+    let level = Math.max(DATABASE_LEVEL, own)
+    for (const part of partsOf(command) ?? []) level = Math.max(level, this.levelOf(part))
+    return level
+  }
+
+  fallback(command: DatabaseCommand, groupLevel: number): DatabaseCommand | undefined {
+    const level = Math.max(DATABASE_LEVEL, groupLevel)
+    if (this.levelOf(command) <= level) return undefined
+    const { to, method } = command
+    const parts = partsOf(command)
+    if (parts !== undefined) return { method, args: [parts.map((part) => this.fallback(part, level) ?? part)] }
+    const older = commandFallback((to?.machine ?? this).methods.get(method), command, level)
+    return older && { ...older, to }
   }
 
   isUrgent({ to, method }: DatabaseCommand): boolean {
-    return to === undefined && URGENT.has(method)
+    return to === undefined && this.methods.get(method)?.role.isUrgent === true
   }
 
-  reveal({ to, method, args }: DatabaseCommand): CollectionCommand & { readonly collection?: string } {
-    if (to === undefined)
-      return { method, args: method === 'transaction' ? (args[0] as DatabaseCommand[]).map((part) => this.reveal(part)) : args }
+  reveal(command: DatabaseCommand): CollectionCommand & { readonly collection?: string } {
+    const { to, method, args } = command
+    if (to === undefined) return { method, args: partsOf(command)?.map((part) => this.reveal(part)) ?? args }
     try {
       return { ...(to.machine.reveal?.({ method, args }) as CollectionCommand), collection: to.name }
     } catch {

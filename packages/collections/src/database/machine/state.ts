@@ -12,9 +12,15 @@ import { MAX_COLLECTIONS, type Slot, SlotTable } from './slots.ts'
 const SLOT_KIB: Partial<Record<CollectionKind, number>> = { map: 16, topic: 16, locks: 16, 'priority-queue': 12, 'work-queue': 24 }
 const OTHER_KIB = 8
 
+/** The level of the release that has added databases. No command of a database has a lower one. */
+export const DATABASE_LEVEL = 2
+
 /** The replicated state of a database: its collections, and what they share. */
 export class DatabaseState implements SharedState {
-  readonly time: Timekeeper = new Timekeeper({ leaseEnded: (id, wall, owner) => this.#onLeaseEnded(id, wall, owner) })
+  readonly time: Timekeeper = new Timekeeper({
+    level: DATABASE_LEVEL,
+    leaseEnded: (id, wall, owner) => this.#onLeaseEnded(id, wall, owner),
+  })
   gate: GateDecision = NO_GATE
   token = 0
   attempt = 0

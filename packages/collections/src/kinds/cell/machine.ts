@@ -17,7 +17,8 @@ import {
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { expectedOrNone } from '../../logic/values/lookup.ts'
 import type { StampReader } from '../../machine/stamped-state.ts'
-import { createMachine, method, type Method } from '../../machine/machine.ts'
+import { command, type Method, WRITE } from '../../machine/command.ts'
+import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
 import type { CellState, CollectionKind, KindMachine, MachineOptions } from '../../machine/types.ts'
 
@@ -29,17 +30,23 @@ const KEY_TEXT = keyTextOfBytes(KEY)
  * Creates the state machine of a Cell, which holds one value or none. Throws `ERR_INVALID_OPTION` for an invalid type.
  */
 export function cellMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<CellState<T>> {
-  return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => ({
-    write: method([one('value', element)], (value) => write(state, stamper, value, true)),
-    compareExchange: method([expectedOrNone(element, () => state.value), optionalOne('next', element)], (expected, next) => {
-      const { value } = state
-      const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
-      if (!isExpected) return stamper.refuse()
-      write(state, stamper, next, false)
-      return true
-    }),
-    clear: method([], () => write(state, stamper, undefined, false)),
-  }))
+  return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => {
+    const grows = (value: T | undefined): boolean => heapSizeOf(value) > state.heapBytes
+    const exchange = [expectedOrNone(element, () => state.value), optionalOne('next', element)] as const
+    return {
+      write: command([one('value', element)], { role: WRITE, level: 0, grows, result: 'stored' }, (value) =>
+        write(state, stamper, value, true),
+      ),
+      compareExchange: command(exchange, { role: WRITE, level: 0, grows: (_, next) => grows(next), result: 'plain' }, (expected, next) => {
+        const { value } = state
+        const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
+        if (!isExpected) return stamper.refuse()
+        write(state, stamper, next, false)
+        return true
+      }),
+      clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => write(state, stamper, undefined, false)),
+    }
+  })
 }
 
 /**
@@ -48,11 +55,15 @@ export function cellMachine<T>(options: MachineOptions, type?: ElementType<T>): 
  */
 export function onceMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<CellState<T>> {
   return singleValueMachine('once', options, elementOf(type), (state, stamper, element) => ({
-    write: method([one('value', element)], (value) => {
-      if (state.value !== undefined) return stamper.refuse()
-      write(state, stamper, value, false)
-      return true
-    }),
+    write: command(
+      [one('value', element)],
+      { role: WRITE, level: 0, grows: (v) => heapSizeOf(v) > state.heapBytes, result: 'plain' },
+      (value) => {
+        if (state.value !== undefined) return stamper.refuse()
+        write(state, stamper, value, false)
+        return true
+      },
+    ),
   }))
 }
 
@@ -106,12 +117,10 @@ function singleValueMachine<T>(
     state,
     methods: () => methodsOf(state, stamper, element),
     result: element,
-    schemaResults: kind === 'once' ? [] : ['write', 'clear'],
     stamper,
     entries: () => mergeableKeyed(keyedOf(state, element)),
     size: () => (state.isEmpty ? 0 : 1),
     heapBytes: () => state.heapBytes,
-    grows: ({ args }) => heapSizeOf(args.at(-1)) > state.heapBytes,
     source: () => sourceOf(state.value, element),
     receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })

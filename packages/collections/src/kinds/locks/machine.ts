@@ -3,7 +3,7 @@ import type { PreparedMerge } from '@mosaik/raft'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree, treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
 import { holderOf, type LockRequest } from './logic/lock-table.ts'
-import { type Argument, checkedArgument, countArgument, textArgument } from '../../logic/values/argument.ts'
+import { checkedArgument, countArgument, flagArgument, textArgument } from '../../logic/values/argument.ts'
 import { elementOf } from '../../logic/values/element.ts'
 import type { LockHolder } from './types.ts'
 import { CommandScope } from '../../machine/command-scope.ts'
@@ -11,7 +11,7 @@ import { type GateDecision, LocksState } from './state.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
 import type { MergeContext } from '../../machine/merge/context.ts'
-import { creating, customMethod, housekeepingMethod, type Method } from '../../machine/command.ts'
+import { command, CUSTOM_WRITE, HOUSEKEEPING, type Method, URGENT } from '../../machine/command.ts'
 import { leaseArgument, Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { KindMachine, MachineOptions, PreparedPart, CollectionCommand, SharedState } from '../../machine/types.ts'
 
@@ -51,7 +51,6 @@ export function locksMachine(options: MachineOptions): KindMachine<LocksState> {
     state,
     methods: () => locks.methods(),
     result: elementOf(undefined),
-    schemaResults: [],
     stamper,
     scope,
     time,
@@ -69,8 +68,6 @@ export function locksMachine(options: MachineOptions): KindMachine<LocksState> {
     use: () => (state.table.requests.size > 0 ? 'a lock is held or awaited' : undefined),
     size: () => state.table.heldLocks,
     heapBytes: () => locks.tokens.heapBytes + REQUEST_BYTES * state.table.requests.size,
-    // Requests have a limit of their own, and a program may need a lock to remove data.
-    grows: () => false,
     source: () => treeSource(locks.tokens, (token) => token),
     receiver: (replaced, _, stamps) =>
       treeReceiver(
@@ -85,15 +82,12 @@ export function locksMachine(options: MachineOptions): KindMachine<LocksState> {
   })
 }
 
+/** Declares the command with which a leader says whether locks may be granted in its term. */
 export function gateMethod(decide: (gate: GateDecision, wall: number) => boolean): Method {
-  return housekeepingMethod(
-    [countArgument('term'), textArgument('lineage', 64), flag('isOpen'), countArgument('wall')],
-    (term, lineage, isOpen, wall) => decide({ term, lineage, isOpen }, wall),
+  const args = [countArgument('term'), textArgument('lineage', 64), flagArgument('isOpen'), countArgument('wall')] as const
+  return command(args, { role: URGENT, level: 0, grows: 'never', result: 'plain' }, (term, lineage, isOpen, wall) =>
+    decide({ term, lineage, isOpen }, wall),
   )
-}
-
-function flag(name: string): Argument<boolean> {
-  return checkedArgument<boolean>(name, 'true or false', (data) => typeof data === 'boolean')
 }
 
 /** The rules of Locks. Each `wall` is the wall time of the node that sent the command, ms. */
@@ -102,7 +96,7 @@ class Locks {
   readonly #shared: SharedState | undefined
   readonly stamper = new Stamper()
   readonly scope = new CommandScope()
-  readonly time = new Timekeeper({ leaseEnded: (id, wall) => this.#remove(this.state.table.ofLease(id), wall) })
+  readonly time = new Timekeeper({ level: 0, leaseEnded: (id, wall) => this.#remove(this.state.table.ofLease(id), wall) })
   tokens: KeyTree<number> = createKeyTree()
 
   constructor(shared: SharedState | undefined) {
@@ -119,19 +113,20 @@ class Locks {
   methods(): Record<string, Method> {
     const [lease, number, wall] = [leaseArgument(), countArgument('number'), countArgument('wall')]
     const mode = checkedArgument<LockHolder['mode']>('mode', 'exclusive or shared', (data) => data === 'exclusive' || data === 'shared')
+    const request = [lease, number, textArgument('name', MAX_LOCK_NAME), mode, flagArgument('mayWait'), wall] as const
+    const holds = command([lease, number], { role: HOUSEKEEPING, level: 2, grows: 'never', result: 'plain' }, () => {})
+    const removal = { ...CUSTOM_WRITE, creates: false }
     return {
-      acquire: customMethod([lease, number, textArgument('name', MAX_LOCK_NAME), mode, flag('mayWait'), wall], (...args) =>
+      // The memory limit does not apply: requests have a limit of their own, and a program may need a lock to remove data.
+      acquire: command(request, { role: CUSTOM_WRITE, level: 0, grows: 'never', result: 'plain' }, (...args) =>
         this.#acquire({ lease: args[0], number: args[1], name: args[2], mode: args[3] }, args[4], args[5]),
       ),
-      ...(this.#shared && { holds: housekeepingMethod([lease, number], (_lease, _number) => {}) }),
-      release: creating(
-        false,
-        customMethod([lease, number, wall], (id, n, now) => {
-          const request = this.state.table.find(id, n)
-          if (request !== undefined) this.#remove([request], now)
-          return request !== undefined
-        }),
-      ),
+      ...(this.#shared && { holds }),
+      release: command([lease, number, wall], { role: removal, level: 0, grows: 'never', result: 'plain' }, (id, n, now) => {
+        const found = this.state.table.find(id, n)
+        if (found !== undefined) this.#remove([found], now)
+        return found !== undefined
+      }),
       '~gate': gateMethod((gate, now) => this.#decide(gate, now)),
     }
   }

@@ -18,17 +18,10 @@ import {
 } from '../../logic/values/element.ts'
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { comparand, expectedValue, keyToFind, keyToPut } from '../../logic/values/lookup.ts'
-import { createMachine, method, type Method } from '../../machine/machine.ts'
+import { command, type Method, WRITE } from '../../machine/command.ts'
+import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed } from '../../machine/merge/by-key.ts'
-import type {
-  CollectionCommand,
-  KindMachine,
-  QueueTuple,
-  MachineOptions,
-  PriorityQueueState,
-  PriorityQueueTypes,
-  RangeArgument,
-} from '../../machine/types.ts'
+import type { KindMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from '../../machine/types.ts'
 
 const SLOT_BYTES = 56
 
@@ -57,13 +50,11 @@ export function priorityQueueMachine<P, K, V>(
     state,
     methods: () => ({ ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) }),
     result: entryElement(elements),
-    schemaResults: ['insert', 'remove', 'popMin', 'popMax'],
     convertsResults: () => convertsReads(elements.value) || convertsReads(elements.key),
     stamper,
     entries: () => mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
     heapBytes: () => state.trees.heapBytes,
-    grows: (command) => grows(state, elements, command),
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
       const aside = new QueueIndexes<P, V>()
@@ -130,14 +121,9 @@ class QueueWriter<P, K, V> {
   }
 }
 
-/** Whether a decoded command adds an entry, or makes one larger. */
-function grows<P, K, V>({ trees }: TreeQueue<P, K, V>, { key }: Elements<P, K, V>, { method: name, args }: CollectionCommand): boolean {
-  const isLarger = ([priority, k, value]: readonly unknown[]): boolean => {
-    const old = trees.byKey.get(keyText(key.dataOf(k as K)))
-    return old === undefined || heapSizeOf(priority ?? old.priority) + heapSizeOf(value) > heapSizeOf(old.priority) + heapSizeOf(old.value)
-  }
-  if (name === 'insert' || name === 'extend') return (name === 'insert' ? [args] : (args[0] as unknown[][])).some(isLarger)
-  return ['updateValue', 'compareExchangeValue'].includes(name) && args.at(-1) !== undefined && isLarger([undefined, args[0], args.at(-1)])
+/** Whether a write would add an entry, or make one larger. `priority` is undefined if the entry keeps its own. */
+function enlarges<P, V>(old: QueueSlot<P, V> | undefined, priority: P | undefined, value: V): boolean {
+  return old === undefined || heapSizeOf(priority ?? old.priority) + heapSizeOf(value) > heapSizeOf(old.priority) + heapSizeOf(old.value)
 }
 
 function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
@@ -150,9 +136,12 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
     const lowest = state.size > capacity ? state.trees.lowest() : undefined
     return lowest && writer.take(lowest.text)
   }
+  const grows = (p: P, k: K, v: V): boolean => enlarges(state.trees.byKey.get(text(k)), p, v)
+  const entry = [one('priority', priority), one('key', put), one('value', value)] as const
+  const list = tuples<[P, K, V]>('entries', priority, put, value)
   return {
-    insert: method([one('priority', priority), one('key', put), one('value', value)], (p, k, v) => state.entry(add(p, text(k), v))),
-    extend: method([tuples<[P, K, V]>('entries', priority, put, value)], (entries) => {
+    insert: command(entry, { role: WRITE, level: 0, grows, result: 'stored' }, (p, k, v) => state.entry(add(p, text(k), v))),
+    extend: command([list], { role: WRITE, level: 0, grows: (all) => all.some((each) => grows(...each)), result: 'plain' }, (entries) => {
       const texts = entries.map(([, k]) => text(k))
       entries.forEach(([p, , v], i) => add(p, texts[i] as string, v))
       return entries.length
@@ -163,28 +152,38 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
 function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
   const { state, stamper } = writer
   const find = (k: K): QueueSlot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
-  const found = keyToFind(key, () => state.trees.byKey)
+  const found = one(
+    'key',
+    keyToFind(key, () => state.trees.byKey),
+  )
   const expectation = expectedValue(value, (at) => state.trees.byKey.get(at())?.value)
+  const exchange = [found, expectation, optionalOne('next', value)] as const
+  const grows = (k: K, v: V | undefined): boolean => v !== undefined && enlarges(find(k), undefined, v)
+  const compareExchange = (k: K, expected: V, next: V | undefined): boolean => {
+    const slot = find(k)
+    if (slot === undefined || !sameElement(value, slot.value, expected)) return stamper.refuse()
+    if (next === undefined) writer.take(slot.text)
+    else writer.put(slot.priority, slot.text, next, false)
+    return true
+  }
   return {
-    updatePriority: method([one('key', found), one('priority', priority)], (k, p) => {
+    updatePriority: command([found, one('priority', priority)], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (k, p) => {
       const slot = find(k)
       if (slot === undefined) return stamper.refuse()
       writer.put(p, slot.text, slot.value)
       return true
     }),
-    updateValue: method([one('key', found), one('value', value)], (k, v) => {
+    updateValue: command([found, one('value', value)], { role: WRITE, level: 0, grows, result: 'plain' }, (k, v) => {
       const slot = find(k)
       if (slot === undefined) return stamper.refuse()
       writer.put(slot.priority, slot.text, v)
       return true
     }),
-    compareExchangeValue: method([one('key', found), expectation, optionalOne('next', value)], (k, expected, next) => {
-      const slot = find(k)
-      if (slot === undefined || !sameElement(value, slot.value, expected)) return stamper.refuse()
-      if (next === undefined) writer.take(slot.text)
-      else writer.put(slot.priority, slot.text, next, false)
-      return true
-    }),
+    compareExchangeValue: command(
+      exchange,
+      { role: WRITE, level: 0, grows: (k, _, next) => grows(k, next), result: 'plain' },
+      compareExchange,
+    ),
   }
 }
 
@@ -194,13 +193,16 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
   const found = keyToFind(key, () => state.trees.byKey)
   const pop = (slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
   return {
-    remove: method([one('key', found)], (k) => state.entry(writer.take(text(k)))),
-    removeMany: method([many('keys', found)], (keys) => {
+    remove: command([one('key', found)], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, (k) =>
+      state.entry(writer.take(text(k))),
+    ),
+    removeMany: command([many('keys', found)], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (keys) => {
       let removed = 0
       for (const at of keys.map(text)) if (writer.take(at) !== undefined) removed++
       return removed
     }),
-    removeRange: method([range(comparand(priority))], ({ from, to, fromExclusive = false, toInclusive = false }) => {
+    removeRange: command([range(comparand(priority))], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (bounds) => {
+      const { from, to, fromExclusive = false, toInclusive = false } = bounds
       const low = from === undefined ? '' : fromExclusive ? afterPriority(from) : priorityText(from)
       const high = to === undefined ? undefined : toInclusive ? afterPriority(to) : priorityText(to)
       const slots: QueueSlot<P, V>[] = []
@@ -211,9 +213,9 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
       for (const slot of slots) writer.take(slot.text)
       return slots.length
     }),
-    popMin: method([], () => pop(state.trees.lowest())),
-    popMax: method([], () => pop(state.trees.highest())),
-    clear: method([], () => {
+    popMin: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => pop(state.trees.lowest())),
+    popMax: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => pop(state.trees.highest())),
+    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => {
       const { size } = state
       stamper.dropAll(state.trees.byKey.columns())
       state.trees = new QueueIndexes()

@@ -5,7 +5,8 @@ import { createKeyTree, NO_BYTES, type KeyTree, treeReceiver, treeSource } from 
 import { many, one } from '../../logic/values/argument.ts'
 import { type ElementType, type Element, keyElementOf, receiveElement } from '../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../logic/values/lookup.ts'
-import { createMachine, method, type Method } from '../../machine/machine.ts'
+import { command, type Method, WRITE } from '../../machine/command.ts'
+import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
 import type { KindMachine, MachineOptions, SetState } from '../../machine/types.ts'
 
@@ -28,12 +29,10 @@ export function setMachine<T>(options: MachineOptions, type?: ElementType<T>): K
     state,
     methods: () => methodsOf(state, stamper, element),
     result: element,
-    schemaResults: [],
     stamper,
     entries: () => mergeableKeyed(keyed),
     size: () => state.size,
     heapBytes: () => state.tree.heapBytes,
-    grows: (command) => ['insert', 'extend'].includes(command.method),
     source: () => treeSource(state.tree, undefined),
     receiver: (replaced, misfit, stamps) =>
       treeReceiver(
@@ -59,23 +58,23 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
     return Math.abs(state.tree.size - size)
   }
   return {
-    insert: method([one('value', put)], (value) => {
+    insert: command([one('value', put)], { role: WRITE, level: 0, grows: 'always', result: 'plain' }, (value) => {
       const at = text(value)
       return changed(() => stamper.set(state.tree, at, undefined)) === 1
     }),
-    extend: method([many('values', put)], (values) => {
+    extend: command([many('values', put)], { role: WRITE, level: 0, grows: 'always', result: 'plain' }, (values) => {
       const texts = values.map(text)
       return changed(() => texts.forEach((at) => stamper.set(state.tree, at, undefined)))
     }),
-    remove: method([one('value', found)], (value) => {
+    remove: command([one('value', found)], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (value) => {
       const at = text(value)
       return changed(() => stamper.delete(state.tree, at)) === 1
     }),
-    removeMany: method([many('values', found)], (values) => {
+    removeMany: command([many('values', found)], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (values) => {
       const texts = values.map(text)
       return changed(() => texts.forEach((at) => stamper.delete(state.tree, at)))
     }),
-    clear: method([], () => {
+    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => {
       const { size } = state.tree
       stamper.dropAll(state.tree.columns())
       state.tree = createKeyTree()

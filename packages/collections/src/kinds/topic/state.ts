@@ -52,7 +52,7 @@ export class TopicState<T> {
   constructor(element: StoredElement<T>, dropBefore: (position: number) => void) {
     this.element = element
     const aging = { start: () => this.log.start, end: () => this.log.end, maxAge: () => this.retention[2], dropBefore }
-    this.time = new Timekeeper({ aging })
+    this.time = new Timekeeper({ level: 0, aging })
   }
 
   /** Whether the topic has never had an entry or limits. */

@@ -15,7 +15,8 @@ import {
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { firstIndex, indexKey } from '../../logic/keys/index-key.ts'
 import type { StampReader } from '../../machine/stamped-state.ts'
-import { createMachine, method, type Method } from '../../machine/machine.ts'
+import { command, type Method, WRITE } from '../../machine/command.ts'
+import { createMachine } from '../../machine/machine.ts'
 import { mergeableVec } from './merge.ts'
 import type { KindMachine, MachineOptions, VecState } from '../../machine/types.ts'
 
@@ -31,15 +32,10 @@ export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): K
     state,
     methods: () => ({ ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) }),
     result: element,
-    schemaResults: ['popBack', 'popFront', 'remove', 'set'],
     stamper,
     entries: () => mergeableVec(state, element),
     size: () => state.length,
     heapBytes: () => ELEMENT_BYTES * state.length + state.valueBytes,
-    grows: ({ method: name, args: [index, value] }) =>
-      name === 'set'
-        ? heapSizeOf(value) > heapSizeOf(state.held(index as number))
-        : ['pushBack', 'pushFront', 'extend', 'insert'].includes(name),
     source: () => sourceOf(state.sequence, element),
     receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })
@@ -52,18 +48,20 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
     return state.length
   }
   return {
-    pushBack: method([one('value', element)], (value) => insert(state.length, value)),
-    pushFront: method([one('value', element)], (value) => insert(0, value)),
-    extend: method([many('values', element)], (values) => {
+    pushBack: command([one('value', element)], { role: WRITE, level: 0, grows: 'always', result: 'plain' }, (value) =>
+      insert(state.length, value),
+    ),
+    pushFront: command([one('value', element)], { role: WRITE, level: 0, grows: 'always', result: 'plain' }, (value) => insert(0, value)),
+    extend: command([many('values', element)], { role: WRITE, level: 0, grows: 'always', result: 'plain' }, (values) => {
       const stamps: number[] = []
       for (let offset = 0; offset < values.length; offset++) stamps.push(stamper.stamp(false, offset))
       state.sequence = state.sequence.append(values, stamps)
       for (const value of values) state.valueBytes += heapSizeOf(value)
       return state.length
     }),
-    popBack: method([], () => take(state, stamper, state.length - 1)),
-    popFront: method([], () => take(state, stamper, 0)),
-    truncate: method([integerArgument('length')], (length) => {
+    popBack: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => take(state, stamper, state.length - 1)),
+    popFront: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => take(state, stamper, 0)),
+    truncate: command([integerArgument('length')], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (length) => {
       const excess = length < 0 ? 0 : Math.max(0, state.length - length)
       if (excess === 0) return 0
       stamper.dropAll(state.sequence.columns(length))
@@ -71,7 +69,7 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
       state.sequence = state.sequence.take(length)
       return excess
     }),
-    clear: method([], () => {
+    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => {
       const { length } = state
       stamper.dropAll(state.sequence.columns())
       state.sequence = new Sequence()
@@ -82,15 +80,17 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
 }
 
 function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+  const at = integerArgument('index')
+  const isLarger = (index: number, value: T): boolean => heapSizeOf(value) > heapSizeOf(state.held(index))
   return {
-    insert: method([integerArgument('index'), one('value', element)], (index, value) => {
+    insert: command([at, one('value', element)], { role: WRITE, level: 0, grows: 'always', result: 'plain' }, (index, value) => {
       if (index !== state.length && !state.has(index)) return stamper.refuse()
       state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
       state.valueBytes += heapSizeOf(value)
       return true
     }),
-    remove: method([integerArgument('index')], (index) => take(state, stamper, index)),
-    set: method([integerArgument('index'), one('value', element)], (index, value) => {
+    remove: command([at], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, (index) => take(state, stamper, index)),
+    set: command([at, one('value', element)], { role: WRITE, level: 0, grows: isLarger, result: 'stored' }, (index, value) => {
       const previous = state.held(index)
       if (previous === undefined) return void stamper.refuse()
       stamper.drop(state.sequence.stampAt(index))
@@ -98,7 +98,7 @@ function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Eleme
       state.valueBytes += heapSizeOf(value) - heapSizeOf(previous)
       return previous
     }),
-    swap: method([integerArgument('i'), integerArgument('j')], (i, j) => {
+    swap: command([integerArgument('i'), integerArgument('j')], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (i, j) => {
       const [a, b] = [state.held(i), state.held(j)]
       if (a === undefined || b === undefined) return stamper.refuse()
       const { sequence } = state

@@ -44,7 +44,8 @@ import type {
   WorkQueueReader,
   WorkQueueWriter,
 } from './types.ts'
-import { decodeQueueEntry, needsLevel2 } from './machine/job-records.ts'
+import { RESTORE_COMMANDS } from './machine/commands.ts'
+import { decodeQueueEntry, entryLevel, type FieldLevel } from './machine/job-records.ts'
 import { attachInput, CollectionHandle, type HandleContext } from '../../host/handle.ts'
 
 type Added = Committed<boolean> & { readonly id: string }
@@ -281,8 +282,8 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   async restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
     const { clock, machine } = this.replica
     const entries = items.filter(([key]) => (key[0] ?? 0) < FIRST_SECTION)
-    const isNewer = entries.some(([key, value]) => needsLevel2(decodeQueueEntry(keyTextOfBytes(key), value, machine.state.queue.elements)))
-    return await this.send(isNewer ? 'load' : 'restore', [entries, isFirst, wallTime(clock)], undefined)
+    const levels = entries.map(([key, value]) => entryLevel(decodeQueueEntry(keyTextOfBytes(key), value, machine.state.queue.elements)))
+    return await this.send(RESTORE_COMMANDS[Math.max(0, ...new Set(levels)) as FieldLevel], [entries, isFirst, wallTime(clock)], undefined)
   }
 
   protected override needsLease(): boolean {

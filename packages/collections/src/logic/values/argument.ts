@@ -118,6 +118,21 @@ export function textArgument(name: string, max: number): Argument<string> {
   return checkedArgument(name, `text of 1 to ${max} characters`, (data) => typeof data === 'string' && data !== '' && data.length <= max)
 }
 
+export function flagArgument(name: string): Argument<boolean> {
+  return checkedArgument(name, 'true or false', (data) => typeof data === 'boolean')
+}
+
+/** Lets an argument of plain data be null. */
+export function nullable<T>(argument: Argument<T>): Argument<T | null> {
+  return {
+    name: argument.name,
+    accept: (value) => (value === null ? null : argument.accept(value)),
+    receive: (data) => (data === null ? null : argument.receive(data)),
+    inspect: undefined,
+    copy: (value) => value,
+  }
+}
+
 export function asArray(data: CanonicalValue, name: string, min = 0, max: number = Number.POSITIVE_INFINITY): readonly CanonicalValue[] {
   if (Array.isArray(data) && data.length >= min && data.length <= max) return data as readonly CanonicalValue[]
   throw invalidDatum(REFUSALS.list(name, max === min ? min : undefined), data)

@@ -17,14 +17,17 @@ const STEP_ENTRIES = 2_000
 const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
 
-/** The part of a merge that differs between a Vec (`vec.ts`) and the collections with keys (`by-key.ts`). */
+/** The part of a merge that differs between a Vec (`kinds/vec/merge.ts`) and the collections with keys (`by-key.ts`). */
 export interface Mergeable<V> {
   view(): EntryView<V>
   /** Encodes a value to the same bytes that represent it in a snapshot. */
   encode(value: V): Uint8Array
   restamp(): Steps<void>
-  /** Returns an entry in the form of release 0.5, or undefined if it has no such form. See `StateMerging.lower`. */
-  lower?(entry: RecordEntry): RecordEntry | undefined
+  /**
+   * Returns an entry in the form that a group of `level` reads, or undefined if it has no such form. A kind whose entries
+   * differ between levels must have this method. See `StateMerging.lower`.
+   */
+  lower?(entry: RecordEntry, level: number): RecordEntry | undefined
   /** Rewrites an incoming entry so that `winner` wins a conflict over its key. A kind without conflicts omits it. */
   favour?(winner: WinningSide, entry: RecordEntry): RecordEntry
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
@@ -182,11 +185,11 @@ export function mergingOf<V>(
       return writer.finish()
     },
     ...(entries.lower !== undefined && {
-      lower: (record: Uint8Array) => {
+      lower: (record: Uint8Array, level: number) => {
         const found = readMergeRecord(record)
         if (found === undefined) return { record, isLossy: false }
         const writer = new RecordWriter()
-        for (const entry of found.flatMap((each) => entries.lower?.(each) ?? [])) writer.add(entry)
+        for (const entry of found.flatMap((each) => entries.lower?.(each, level) ?? [])) writer.add(entry)
         return { record: writer.finish(), isLossy: writer.count < found.length }
       },
     }),

@@ -1,7 +1,7 @@
 import type { CanonicalValue, PeerId } from '@mosaik/core'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { type Argument, asArray, checkedArgument, countArgument, textArgument } from '../../logic/values/argument.ts'
-import { extended, housekeepingMethod, type Method } from '../command.ts'
+import { command, HOUSEKEEPING, type Method, URGENT } from '../command.ts'
 import { type Section, treeSection, valueSection } from '../sections.ts'
 import { type AgeMark, Ages, type Aging } from './ages.ts'
 import { type Timer, Timers } from './timers.ts'
@@ -31,6 +31,8 @@ export interface TimeView extends Pick<Timekeeper, 'now' | 'tickId' | 'nextDue' 
 
 /** What a kind of collection does when time passes. The callbacks run inside a command, and must be deterministic. */
 export interface TimeHooks {
+  /** The level that a group of this kind needs for ticks and leases. */
+  readonly level: number
   /** Called when a timer fires. The timer has been removed by then. `due` is the replicated time for which it was set. */
   timerFired?(key: string, due: number): void
   /**
@@ -133,35 +135,35 @@ export class Timekeeper {
     return Math.min(this.timers.nextDue, this.ages?.nextDue ?? Infinity)
   }
 
-  /** Returns the housekeeping commands. `term` returns the term of the entry that is being applied. */
+  /** Declares the commands of time and leases. `term` returns the term of the entry that is being applied. */
   methods(term: () => number): Record<string, Method> {
-    const [lease, count] = [leaseArgument(), countArgument]
-    // A database applies the commands of the log itself, and passes on these two.
+    const [lease, count, wall] = [leaseArgument(), countArgument, countArgument('wall')]
+    const ordinary = { role: HOUSEKEEPING, level: this.#hooks.level, grows: 'never', result: 'plain' } as const
+    // A database applies ticks and the commands of leases itself, and passes their effects to its collections with these two.
     if (this.#source !== this)
       return {
-        '~pass': housekeepingMethod([count('serial'), count('end'), count('wall')], (serial, end, wall) => this.#pass(serial, end, wall)),
-        '~ended': housekeepingMethod([lease, count('wall')], (id, wall) => this.#hooks.leaseEnded?.(id, wall)),
+        '~pass': command([count('serial'), count('end'), wall], ordinary, (serial, end, now) => this.#pass(serial, end, now)),
+        '~ended': command([lease, wall], ordinary, (id, now) => this.#hooks.leaseEnded?.(id, now)),
       }
-    const ofTick = [count('term'), count('previous'), count('id'), count('elapsed'), count('serial'), count('end')] as const
-    const tick = (
-      ...[sentIn, previous, id, elapsed, serial, end, wall]: [number, number, number, number, number, number, number?]
-    ): boolean => {
-      return sentIn === term() && this.advance(previous, id, elapsed) && this.#pass(serial, end, wall)
+    const urgent = { ...ordinary, role: URGENT }
+    const ofTick = ['term', 'previous', 'id', 'elapsed', 'serial', 'end'].map(count)
+    const tick = (...args: number[]): boolean => {
+      const [sentIn, previous, id, elapsed, serial, end, now] = args as [number, number, number, number, number, number, number?]
+      return sentIn === term() && this.advance(previous, id, elapsed) && this.#pass(serial, end, now)
     }
     return {
       '~tick':
         this.#hooks.ticking === undefined
-          ? housekeepingMethod<Parameters<typeof tick>>([...ofTick], tick)
-          : extended(housekeepingMethod<Required<Parameters<typeof tick>>>([...ofTick, count('wall')], tick), ofTick.length),
-      '~open': housekeepingMethod([lease, textArgument('peer', 128), count('timeout')], (id, peer, timeout) =>
+          ? command(ofTick, urgent, tick)
+          : command([...ofTick, wall], { ...urgent, level: 2, older: [{ level: urgent.level, length: ofTick.length }] }, tick),
+      '~open': command([lease, textArgument('peer', 128), count('timeout')], ordinary, (id, peer, timeout) =>
         this.open(id, { peer: peer as PeerId, timeout, renewals: 0 }),
       ),
-      '~renew': housekeepingMethod([lease], (id) => this.renew(id)),
-      '~revoke': housekeepingMethod([lease, count('wall')], (id, wall) => this.leases.has(id) && this.#end(id, wall)),
-      '~expire': housekeepingMethod(
-        [lease, count('renewals'), count('wall')],
-        (id, renewals, wall) => this.leases.get(id)?.renewals === renewals && this.#end(id, wall),
-      ),
+      '~renew': command([lease], urgent, (id) => this.renew(id)),
+      '~revoke': command([lease, wall], ordinary, (id, now) => this.leases.has(id) && this.#end(id, now)),
+      '~expire': command([lease, count('renewals'), wall], urgent, (id, renewals, now) => {
+        return this.leases.get(id)?.renewals === renewals && this.#end(id, now)
+      }),
     }
   }
 

@@ -262,7 +262,8 @@ export class Contributor {
     for (let staged = 0; !merger.isMerged(id) && merger.piecesOf(id) >= staged;) {
       staged = merger.piecesOf(id)
       for (; (window.pieces[0]?.number ?? staged) < staged; window.sent = Math.max(0, window.sent - 1)) window.pieces.shift()
-      if (level > gate.level && (level === 1 || env.host.merging?.lower === undefined)) gate.request('merge', level)
+      const needed = level === 1 || env.host.merging?.lower === undefined ? level : Math.min(level, env.host.minLevel)
+      if (needed > gate.level) gate.request('merge', needed)
       else if (this.#maySend()) this.#flush(window)
       const hasRoom = window.pieces.reduce((bytes, { record }) => bytes + record.length, 0) < WINDOW_BYTES
       const piece = hasRoom && merger.hasStamps ? pieces.next().value : undefined
@@ -286,7 +287,8 @@ export class Contributor {
    */
   async #fitted(record: Uint8Array, level: number, signal: AbortSignal): Promise<Uint8Array> {
     const { env, gate, state } = this.#context
-    const lowered = level > gate.level ? env.host.merging?.lower?.(record) : undefined
+    const target = Math.max(gate.level, env.host.minLevel)
+    const lowered = level > target ? env.host.merging?.lower?.(record, target) : undefined
     if (lowered === undefined) return record
     while (level > gate.level) {
       if (lowered.isLossy ? state !== undefined && knowsOlderMember(state, level) : gate.wasRefused(level)) {

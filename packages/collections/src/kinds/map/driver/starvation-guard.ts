@@ -1,6 +1,7 @@
 import type { CallOptions } from '@mosaik/raft'
 import { findKeyText } from '../../../logic/keys/key-text.ts'
 import type { Contender, MapEntries } from '../machine/entries.ts'
+import type { MapMethod } from '../machine/commands.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
 import { HeldWrites } from '../../../host/held-writes.ts'
 import type { CollectionReplica, Execution } from '../../../host/replica.ts'
@@ -9,7 +10,6 @@ import type { CollectionReplica, Execution } from '../../../host/replica.ts'
 const MAX_HOLD_MS = 2_000
 /** Maximum number of claims. Beyond it the oldest is forgotten, which can only cause a conflict. */
 const MAX_CLAIMS = 256
-const SINGLE_KEY_METHODS = new Set(['insert', 'insertWith', 'remove', 'compareExchange', 'compareExchangeWith', 'increment'])
 
 /** A transaction that has had a conflict, and will probably be sent again. */
 interface Claim {
@@ -37,7 +37,7 @@ export class StarvationGuard<K, V> {
     this.#held = new HeldWrites(replica, () => Math.min(this.#since + MAX_HOLD_MS, Math.max(...this.#awaited.map(({ until }) => until))))
   }
 
-  /** The log does not name transactions, so a claim stands for all those of its node that read its keys. */
+  /** Records an applied transaction. Transactions have no ids, so a claim covers all transactions of its node that read its keys. */
   applied({ node, patience, reads, changed }: Contender, isCommitted: boolean, now: number): void {
     const claims = this.#claims
     if (reads[0] === undefined || (isCommitted && claims.size === 0)) return
@@ -78,9 +78,11 @@ export class StarvationGuard<K, V> {
   }
 
   #beginsToWait({ method, args }: CollectionCommand): boolean {
-    if (method === 'transaction' || method === 'expire') return false // the first take turns, and the second changes no value
-    const { key, tree } = this.#replica.machine.state
-    const text = SINGLE_KEY_METHODS.has(method) ? findKeyText(key, args[0] as K, tree) : undefined
+    const { machine } = this.#replica
+    const keys = (machine.methods.get(method) as MapMethod | undefined)?.key
+    if (keys === 'none') return false
+    const { key, tree } = machine.state
+    const text = keys === 'first' ? findKeyText(key, args[0] as K, tree) : undefined
     const awaited: Claim[] = []
     this.#since = this.#replica.clock.monotonic()
     for (const claim of this.#claims) {

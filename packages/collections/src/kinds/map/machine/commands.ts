@@ -1,3 +1,4 @@
+import type { KeyInterval } from '../logic/key-range.ts'
 import { keyText } from '../../../logic/keys/key-text.ts'
 import {
   type Argument,
@@ -12,7 +13,16 @@ import {
 import { appliesCodec } from '../../../logic/values/element.ts'
 import { expectedOrNone, keyToExchange } from '../../../logic/values/lookup.ts'
 import { isSameStored, type Stored, StoredBytes, type StoredElement, storedSizeOf } from '../../../logic/values/stored.ts'
-import { atLevel, creating, customMethod, housekeepingMethod, method, type Method } from '../../../machine/command.ts'
+import {
+  type Arguments,
+  command,
+  CUSTOM_WRITE,
+  HOUSEKEEPING,
+  type Method,
+  type Role,
+  type Traits,
+  WRITE,
+} from '../../../machine/command.ts'
 import type { CollectionCommand, PreparedPart } from '../../../machine/types.ts'
 import {
   addendArgument,
@@ -31,60 +41,100 @@ import { within } from './tree-map.ts'
 /** The `node` of a transaction that only announces removed keys. Mosaik's own transactions all begin with `~`. */
 export const ANNOUNCER = '~removed'
 
-/** Whether release 0.4.0 has a method. All others need the group's upgrade. */
-export function isReleasedMethod(name: string): boolean {
-  return ['insert', 'extend', 'remove', 'removeMany', 'compareExchange', 'clear'].includes(name)
+/** A command of a Map. */
+export interface MapMethod extends Method {
+  /**
+   * The keys whose values the command may change: its `first` argument, or `many`. With `none`, `StarvationGuard` never
+   * holds the command back for a transaction.
+   */
+  readonly key: 'first' | 'many' | 'none'
 }
 
-/** Returns the write methods of a Map. docs/protocol/map.md describes their commands. */
-export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, Method> {
-  const { key, keyToPut: put, keyToFind: found, value, stamper } = entries
+type Pairs<K, V> = readonly (readonly [K, Stored<V>])[]
+
+/** A write that `changes()` reports as one `insert` or `remove` for each key that it changes. */
+const PER_KEY: Role = CUSTOM_WRITE
+
+/** Declares the commands of a Map. docs/protocol/map.md describes them. */
+export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+  return { ...storingMethods(entries), ...removingMethods(entries), ...conditionalMethods(entries) }
+}
+
+/** Returns a function like `command` that also takes the command's `key`. */
+function declarerOf<K, V>(entries: MapEntries<K, V>) {
+  return <A extends readonly unknown[]>(
+    args: Arguments<A>,
+    traits: NoInfer<Traits<A>> & Pick<MapMethod, 'key'>,
+    apply: NoInfer<(...args: A) => unknown>,
+  ): MapMethod => {
+    const reporting = traits.role.reports === 'custom' ? (...values: A) => entries.perKey('write', () => apply(...values)) : apply
+    return Object.assign(command<A>(args, traits, reporting), { key: traits.key })
+  }
+}
+
+function storingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+  const { key, keyToPut: put, value, stamper } = entries
+  const write = declarerOf(entries)
   const text = (k: K): string => keyText(key.dataOf(k))
   const entry = [one('key', put), one('value', value)] as const
   const list = tuples<readonly [K, Stored<V>]>('entries', put, value)
   const expectation = expectedOrNone(value, (at) => value.asRead(entries.tree.get(at()) as Stored<V>))
   const exchange = [keyToExchange(key, () => entries.tree), expectation, optionalOne('next', value)] as const
   const lifetime = endingArgument()
+  const sum = [one('key', put), addendArgument(value.typing), lifetime] as const
 
-  const extend = (pairs: readonly (readonly [K, Stored<V>])[], ending: EntryEnding = NEVER): number => {
+  const ofEntry = (k: K, v: unknown): boolean => growthOf(entries, text(k), v) > 0
+  const ofList = (pairs: Pairs<K, V>): boolean => pairs.reduce((all, [k, v]) => all + growthOf(entries, text(k), v), 0) > 0
+  const ofNext = (k: K, _expected: unknown, next: unknown): boolean => ofEntry(k, next)
+
+  const insert = (k: K, v: Stored<V>, ending: EntryEnding = NEVER): unknown => resultOf(value, entries.put(text(k), v, true, ending))
+  const extend = (pairs: Pairs<K, V>, ending: EntryEnding = NEVER): number => {
     const texts = pairs.map(([k]) => text(k))
     for (let i = 0; i < texts.length; i++) entries.put(texts[i] as string, (pairs[i] as readonly [K, Stored<V>])[1], true, ending)
     return pairs.length
   }
-  const removeAll = (texts: readonly string[]): number => {
-    const { size } = entries
-    for (const at of texts) entries.remove(at)
-    return size - entries.size
-  }
-  const compareExchange = (k: K, expected: Stored<V> | undefined, next: Stored<V> | undefined, ending: EntryEnding = NEVER): boolean => {
+  const swap = (k: K, expected: Stored<V> | undefined, next: Stored<V> | undefined, ending: EntryEnding = NEVER): boolean => {
     const at = text(k)
     if (!isSameStored(entries.tree.get(at), expected)) return stamper.refuse()
     if (next === undefined) entries.remove(at)
     else entries.put(at, next, false, ending)
     return true
   }
-  const perKey = perKeyMethods(entries)
+  const increment = (k: K, by: number, ending: EntryEnding): number => entries.increment(text(k), by, ending)
   return {
-    insert: method<[K, Stored<V>]>(entry, (k, v) => resultOf(value, entries.put(text(k), v, true, NEVER))),
-    extend: method([list], (pairs) => extend(pairs)),
-    remove: method([one('key', found)], (k) => resultOf(value, entries.remove(text(k)))),
-    removeMany: method([many('keys', found)], (keys) => removeAll(keys.map(text))),
-    compareExchange: method<[K, Stored<V> | undefined, Stored<V> | undefined]>(exchange, compareExchange),
-    clear: method([], () => entries.clear()),
-    insertWith: perKey([...entry, lifetime], (k, v, ending) => resultOf(value, entries.put(text(k), v, true, ending))),
-    extendWith: perKey<[readonly (readonly [K, Stored<V>])[], EntryEnding]>([list, lifetime], extend),
-    compareExchangeWith: perKey<[K, Stored<V> | undefined, Stored<V> | undefined, EntryEnding]>([...exchange, lifetime], compareExchange),
-    removeInterval: perKey([intervalArgument()], (interval) => removeAll(Array.from(within(entries.tree, interval), ([at]) => at))),
-    expire: perKey([one('key', found), countArgument('ttl')], (k, ttl) => entries.setTtl(text(k), ttl)),
-    increment: perKey([one('key', put), addendArgument(value.typing), lifetime], (k, by, ending) => entries.increment(text(k), by, ending)),
-    ...conditionalMethods(entries),
-    limit: creating(
-      true,
-      atLevel(
-        2,
-        housekeepingMethod([limitArgument('entries'), limitArgument('bytes')], (...limits) => entries.limit(...limits)),
-      ),
-    ),
+    insert: write(entry, { role: WRITE, level: 0, key: 'first', grows: ofEntry, result: 'stored' }, insert),
+    insertWith: write([...entry, lifetime], { role: PER_KEY, level: 1, key: 'first', grows: ofEntry, result: 'stored' }, insert),
+    extend: write([list], { role: WRITE, level: 0, key: 'many', grows: ofList, result: 'plain' }, extend),
+    extendWith: write([list, lifetime], { role: PER_KEY, level: 1, key: 'many', grows: ofList, result: 'plain' }, extend),
+    compareExchange: write(exchange, { role: WRITE, level: 0, key: 'first', grows: ofNext, result: 'plain' }, swap),
+    compareExchangeWith: write([...exchange, lifetime], { role: PER_KEY, level: 1, key: 'first', grows: ofNext, result: 'plain' }, swap),
+    increment: write(sum, { role: PER_KEY, level: 1, key: 'first', grows: ofEntry, result: 'plain' }, increment),
+  }
+}
+
+/** Declares the commands that remove entries, at once or later. */
+function removingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+  const write = declarerOf(entries)
+  const text = (k: K): string => keyText(entries.key.dataOf(k))
+  const [key, keys] = [one('key', entries.keyToFind), many('keys', entries.keyToFind)]
+  const limits = [limitArgument('entries'), limitArgument('bytes')] as const
+  const setting = { ...HOUSEKEEPING, creates: true }
+
+  const remove = (k: K): unknown => resultOf(entries.value, entries.remove(text(k)))
+  const removeAll = (texts: readonly string[]): number => {
+    const { size } = entries
+    for (const at of texts) entries.remove(at)
+    return size - entries.size
+  }
+  const removeWithin = (interval: KeyInterval): number => removeAll(Array.from(within(entries.tree, interval), ([at]) => at))
+  const expire = (k: K, ttl: number): unknown => entries.setTtl(text(k), ttl)
+  return {
+    remove: write([key], { role: WRITE, level: 0, key: 'first', grows: 'never', result: 'stored' }, remove),
+    removeMany: write([keys], { role: WRITE, level: 0, key: 'many', grows: 'never', result: 'plain' }, (all) => removeAll(all.map(text))),
+    clear: write([], { role: WRITE, level: 0, key: 'many', grows: 'never', result: 'plain' }, () => entries.clear()),
+    removeInterval: write([intervalArgument()], { role: PER_KEY, level: 1, key: 'many', grows: 'never', result: 'plain' }, removeWithin),
+    expire: write([key, countArgument('ttl')], { role: PER_KEY, level: 1, key: 'none', grows: 'never', result: 'plain' }, expire),
+    limit: write(limits, { role: setting, level: 2, key: 'many', grows: 'never', result: 'plain' }, (...both) => entries.limit(...both)),
   }
 }
 
@@ -96,15 +146,10 @@ function limitArgument(name: string): Argument<number | null> {
   )
 }
 
-/** Returns by how many bytes a decoded command would grow the keys and values, if it succeeded. */
-export function growthOf<K, V>({ key, tree }: MapEntries<K, V>, { method: name, args }: CollectionCommand): number {
-  const sizeOf = (text: string, value: unknown): number => (value === undefined ? 0 : text.length + storedSizeOf(value))
-  const ofText = (text: string, value: unknown): number => sizeOf(text, value) - sizeOf(text, tree.get(text))
-  const ofKey = (k: unknown, value: unknown): number => ofText(keyText(key.dataOf(k as K)), value)
-  if (name.startsWith('insert') || name === 'increment') return ofKey(args[0], args[1])
-  if (name.startsWith('compareExchange')) return ofKey(args[0], args[2])
-  if (name.startsWith('extend')) return (args[0] as [K, unknown][]).reduce((sum, [k, value]) => sum + ofKey(k, value), 0)
-  return name === 'transaction' ? (args[1] as KeyWrite<V>[]).reduce((sum, { text, value }) => sum + ofText(text, value), 0) : 0
+/** Returns by how many bytes the keys and values would grow if the key `text` got `value`. Undefined stands for a removal. */
+function growthOf<K, V>({ tree }: MapEntries<K, V>, text: string, value: unknown): number {
+  const sizeOf = (stored: unknown): number => (stored === undefined ? 0 : text.length + storedSizeOf(stored))
+  return sizeOf(value) - sizeOf(tree.get(text))
 }
 
 /** Checks a Map's part of a database's transaction: a `transaction`, and then increments of keys that it does not write. */
@@ -126,38 +171,35 @@ function resultOf<V>(element: StoredElement<V>, stored: Stored<V> | undefined): 
   return stored instanceof StoredBytes && (appliesCodec(element) || stored.isText) ? element.open(stored) : stored
 }
 
-/** Returns the methods whose keys and values the handle has already converted to their stored form. */
-function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Method> {
-  const [perKey, writeList] = [perKeyMethods(entries), writesArgument(entries)]
+/** Declares the commands whose keys and values the handle has already converted to their stored form. */
+function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+  const [write, writeList, leases] = [declarerOf(entries), writesArgument(entries), leasesArgument()]
+  const commit = [readsArgument(), writeList, textArgument('node', 64), countArgument('patience')] as const
+  const role: Role = { ...PER_KEY, creates: ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~') }
+  const grows = (_: unknown, writes: readonly KeyWrite<V>[]): boolean =>
+    writes.reduce((sum, { text, value }) => sum + growthOf(entries, text, value), 0) > 0
   return {
-    transaction: creating(
-      ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~'),
-      perKey([readsArgument(), writeList, textArgument('node', 64), countArgument('patience')], (reads, writes, node, patience) => {
-        const changed = firstChanged(entries, reads)
-        const isValid = changed === undefined
-        if (node === ANNOUNCER) entries.onAnnounced?.(reads)
-        else entries.onTransaction?.({ node, patience, reads, changed }, isValid, entries.scope.context.index)
-        if (!isValid) return entries.stamper.refuse()
-        for (const { text, value, ending } of writes) {
-          if (value === undefined) entries.remove(text)
-          else entries.put(text, value, false, ending)
-        }
-        return true
-      }),
-    ),
-    // Inserts the entries of lost leases again. An entry that one of these leases still holds moves to the new one.
-    reinsert: perKey([writeList, leasesArgument()], (writes, lost) => {
-      const { tree, leased } = entries
+    // Competing transactions take turns through `FairQueues`, so none is held back for another.
+    transaction: write(commit, { role, level: 1, key: 'none', grows, result: 'plain' }, (reads, writes, node, patience) => {
+      const changed = firstChanged(entries, reads)
+      const isValid = changed === undefined
+      if (node === ANNOUNCER) entries.onAnnounced?.(reads)
+      else entries.onTransaction?.({ node, patience, reads, changed }, isValid, entries.scope.context.index)
+      if (!isValid) return entries.stamper.refuse()
       for (const { text, value, ending } of writes) {
+        if (value === undefined) entries.remove(text)
+        else entries.put(text, value, false, ending)
+      }
+      return true
+    }),
+    // Inserts the entries of lost leases again, also at the memory limit. An entry that one of these leases still holds
+    // moves to the new lease.
+    reinsert: write([writeList, leases], { role: PER_KEY, level: 1, key: 'many', grows: 'never', result: 'plain' }, (all, lost) => {
+      const { tree, leased } = entries
+      for (const { text, value, ending } of all) {
         if (value !== undefined && (!tree.has(text) || lost.includes(leased.leaseOf(text) ?? '')))
           entries.put(text, tree.has(text) ? (tree.get(text) as Stored<V>) : value, false, ending)
       }
     }),
   }
-}
-
-/** Returns a function like `method`, for methods that `changes()` reports as one `insert` or `remove` for each key. */
-function perKeyMethods<K, V>(entries: MapEntries<K, V>) {
-  return <A extends readonly unknown[]>(args: { readonly [I in keyof A]: Argument<A[I]> }, apply: (...args: A) => unknown): Method =>
-    customMethod<A>(args, (...values) => entries.perKey('write', () => apply(...values)))
 }

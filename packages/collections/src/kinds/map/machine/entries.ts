@@ -57,6 +57,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   readonly scope: CommandScope = new CommandScope()
   /** An entry's `ttl` is the timer with the entry's key. */
   readonly time: Timekeeper = new Timekeeper({
+    level: 1,
     timerFired: (text) => this.perKey('ttl', () => this.remove(text)),
     leaseEnded: (id) => this.#endLease(id),
   })

@@ -8,7 +8,7 @@ import type { Stored } from '../../../logic/values/stored.ts'
 import { decodeNote } from './notes.ts'
 import { createMachine } from '../../../machine/machine.ts'
 import { MapEntries } from './entries.ts'
-import { growthOf, isReleasedMethod, mapMethods, prepareMapPart } from './commands.ts'
+import { mapMethods, prepareMapPart } from './commands.ts'
 import { decodeMapEntry, mergeableMap } from './merge.ts'
 import { type Section, treeSection, valueSection } from '../../../machine/sections.ts'
 import { leaseArgument } from '../../../machine/time/timekeeper.ts'
@@ -26,7 +26,6 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
     kind: 'map',
     state,
     methods: () => mapMethods(state),
-    needsUpgrade: (method) => !isReleasedMethod(method),
     dropping: (index) => {
       state.coverNotes()
       for (const listener of state.history.listeners) listener.dropping?.(index)
@@ -35,7 +34,6 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
     // An eviction in the middle of a transaction could take a number that the transaction still increments.
     afterCommand: ({ isFollowed }) => (isFollowed === true ? undefined : state.afterCommand()),
     result: value,
-    schemaResults: ['insert', 'insertWith', 'remove'],
     stamper,
     scope,
     time,
@@ -46,7 +44,6 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
       (state.bounds === undefined ? ENTRY_BYTES : CHARGED_BYTES.entry) * state.size +
       NOTED_BYTES * (state.counters.size + state.leased.byKey.size),
     bufferBytes: () => state.tree.bytes,
-    grows: (command) => growthOf(state, command) > 0,
     source: () => treeSource(state.tree, value.dataOf),
     receiver: (replaced, misfit, stamps) => {
       const counters = createKeyTree<MapCounter>()

@@ -14,13 +14,30 @@ import {
 import { retentionAfter } from '../logic/settings.ts'
 import { keyTextOfBytes } from '../../../logic/keys/key-text.ts'
 import { type GivenRetention, givenRetentionArgument, retentionArgument, type RetentionLimits } from '../../../logic/retention.ts'
-import { type Argument, asArray, checkedArgument, countArgument, textArgument } from '../../../logic/values/argument.ts'
+import {
+  type Argument,
+  asArray,
+  checkedArgument,
+  countArgument,
+  flagArgument,
+  nullable,
+  textArgument,
+} from '../../../logic/values/argument.ts'
 import type { JobState } from '../types.ts'
-import { controlsArgument, decodeQueueEntry, type JobElements, reportsArgument, specArgument, timesArgument } from './job-records.ts'
-import { atLevel, creating, customMethod, extended, housekeepingMethod, type Method } from '../../../machine/command.ts'
+import {
+  controlsArgument,
+  decodeQueueEntry,
+  type FieldLevel,
+  type JobElements,
+  reportsArgument,
+  specArgument,
+  timesArgument,
+} from './job-records.ts'
+import { command, CUSTOM_WRITE, HOUSEKEEPING, type Method, type OlderForm } from '../../../machine/command.ts'
 import { leaseArgument } from '../../../machine/time/timekeeper.ts'
 import type { CollectionCommand, PreparedPart } from '../../../machine/types.ts'
 import { FULL, type JobQueue } from './queue.ts'
+import { findJob } from './state.ts'
 
 // The commands of a WorkQueue. docs/protocol/work-queue.md describes them.
 
@@ -34,6 +51,9 @@ const METADATA = nullable(textArgument('metadata', MAX_METADATA))
 const WALL: Argument<number | undefined> = countArgument('wall') as Argument<number | undefined>
 /** The limits that the sender's definition names. From level 2 on, they take the place of a command's whole retention. */
 const GIVEN = nullable(givenRetentionArgument())
+
+/** The command that restores a batch of entries, by the highest level among their fields. */
+export const RESTORE_COMMANDS: Readonly<Record<FieldLevel, string>> = { 0: 'restore', 2: 'load' }
 
 export function queueCommands(queue: JobQueue): Record<string, Method> {
   const all = { ...jobCommands(queue), ...operatorCommands(queue), ...driverCommands(queue) }
@@ -69,6 +89,11 @@ export function prepareQueuePart(queue: JobQueue, commands: readonly CollectionC
   return { writes }
 }
 
+/** Returns the older forms of a command that release 0.5 has sent with its first `length` arguments. */
+function firstForm(length: number): OlderForm[] {
+  return [{ level: 0, length }]
+}
+
 /** Makes a command set the queue's wall-clock time first, if it carries one. */
 function timed(queue: JobQueue, method: Method): Method {
   const position = method.args.indexOf(WALL as Argument<unknown>)
@@ -93,30 +118,29 @@ function jobCommands(queue: JobQueue): Record<string, Method> {
     else if (given !== null) queue.retention = retentionAfter(given, queue.retention)
     return reply
   }
+  const role = CUSTOM_WRITE
   const named = (name: Argument<string>, write: (name: string) => boolean): Method =>
-    extended(
-      customMethod([name, ...tail], (text, limits, given, _wall) => wrote(write(text), limits, given)),
-      2,
+    command([name, ...tail], { role, level: 2, older: firstForm(2), grows: 'never', result: 'plain' }, (text, limits, given) =>
+      wrote(write(text), limits, given),
     )
-  const add = customMethod(
-    [ID, spec, countArgument('delay'), capacity, ...tail, flag('isCheckable'), nullable(countArgument('at')), METADATA],
-    (id, spec, delay, capacity, ...[limits, given, _wall, isCheckable, at, metadata]) =>
-      wrote(queue.add(id, { ...spec, isCheckable, metadata: metadata ?? undefined }, delay, capacity, at ?? undefined), limits, given),
-  )
-  const schedule = customMethod(
-    [NAME, timesArgument(), spec, capacity, ...tail, flag('isCheckable')],
-    (name, times, spec, capacity, ...[limits, given, _wall, isCheckable]) =>
-      wrote(
-        queue.schedule({ name, ...times, spec: { ...spec, isCheckable }, capacity, lastJob: undefined, handledUntil: undefined }),
-        limits,
-        given,
-      ),
-  )
   return {
-    add: extended(add, 5),
+    add: command(
+      [ID, spec, countArgument('delay'), capacity, ...tail, flagArgument('isCheckable'), nullable(countArgument('at')), METADATA],
+      { role, level: 2, older: firstForm(5), grows: (id) => findJob(queue.entries, id) === undefined, result: 'plain' },
+      (id, spec, delay, capacity, ...[limits, given, _wall, isCheckable, at, metadata]) =>
+        wrote(queue.add(id, { ...spec, isCheckable, metadata: metadata ?? undefined }, delay, capacity, at ?? undefined), limits, given),
+    ),
     retry: named(ID, (id) => queue.retry(id)),
     remove: named(ID, (id) => queue.remove(id)),
-    schedule: extended(schedule, 5),
+    // A service sets its schedules at every start, so this command must work at the memory limit.
+    schedule: command(
+      [NAME, timesArgument(), spec, capacity, ...tail, flagArgument('isCheckable')],
+      { role, level: 2, older: firstForm(5), grows: 'never', result: 'plain' },
+      (name, times, spec, capacity, ...[limits, given, _wall, isCheckable]) => {
+        const schedule = { name, ...times, spec: { ...spec, isCheckable }, capacity, lastJob: undefined, handledUntil: undefined }
+        return wrote(queue.schedule(schedule), limits, given)
+      },
+    ),
     unschedule: named(NAME, (name) => queue.unschedule(name)),
   }
 }
@@ -128,36 +152,29 @@ function operatorCommands(queue: JobQueue): Record<string, Method> {
     checkedArgument<JobState>('state', 'the state of a job', (data) => JOB_STATES.includes(data as JobState)),
     nullable(countArgument('before')),
   ] as const
+  const role = CUSTOM_WRITE
   const bulk = (write: (id: string) => boolean): Method =>
-    customMethod(
-      [...selection, WALL],
-      (ids, state, before, _wall) => ids.filter((id) => isSelected(queue.job(id), state, before) && write(id)).length,
-    )
-  const configure = customMethod([controlsArgument(), WALL], (controls, _wall) =>
-    controls.map((control) => queue.setControl(control)).includes(true),
-  )
-  const complement = customMethod([controlsArgument(), WALL], (controls, _wall) =>
-    controls.map((each) => queue.index.controls[each.control] === undefined && queue.setControl(each)).includes(true),
-  )
-  const resume = customMethod([WALL], (_wall) => queue.resume())
-  const restore = customMethod([itemsArgument(queue.elements), flag('isFirst'), WALL], (entries, isFirst, _wall) => {
+    command([...selection, WALL], { role, level: 2, grows: 'never', result: 'plain' }, (ids, state, before) => {
+      return ids.filter((id) => isSelected(queue.job(id), state, before) && write(id)).length
+    })
+  const batch = [itemsArgument(queue.elements), flagArgument('isFirst'), WALL] as const
+  const hasEntries = (entries: readonly QueueEntry[]): boolean => entries.length > 0
+  const restore = (entries: readonly QueueEntry[], isFirst: boolean): void => {
     if (isFirst) queue.clear()
     for (const entry of entries) queue.restore(entry)
-  })
+  }
   return {
-    retryMany: atLevel(
-      2,
-      bulk((id) => queue.retry(id)),
+    retryMany: bulk((id) => queue.retry(id)),
+    removeMany: bulk((id) => queue.remove(id)),
+    configure: command([controlsArgument(), WALL], { role, level: 2, grows: 'never', result: 'plain' }, (controls) =>
+      controls.map((control) => queue.setControl(control)).includes(true),
     ),
-    removeMany: atLevel(
-      2,
-      bulk((id) => queue.remove(id)),
+    complement: command([controlsArgument(), WALL], { role, level: 2, grows: 'never', result: 'plain' }, (controls) =>
+      controls.map((each) => queue.index.controls[each.control] === undefined && queue.setControl(each)).includes(true),
     ),
-    configure: atLevel(2, configure),
-    complement: atLevel(2, complement),
-    resume: atLevel(2, resume),
-    restore: extended(restore, 2),
-    load: atLevel(2, restore),
+    resume: command([WALL], { role, level: 2, grows: 'never', result: 'plain' }, () => queue.resume()),
+    restore: command(batch, { role, level: 2, older: firstForm(2), grows: hasEntries, result: 'plain' }, restore),
+    load: command(batch, { role, level: 2, grows: hasEntries, result: 'plain' }, restore),
   }
 }
 
@@ -165,51 +182,42 @@ function operatorCommands(queue: JobQueue): Record<string, Method> {
 function driverCommands(queue: JobQueue): Record<string, Method> {
   const worker = { ...leaseArgument(), name: 'worker' } // the ids of workers and leases have the same form
   const time = (name: string): Argument<number> => checkedArgument(name, 'a finite number', Number.isFinite)
-  const work = housekeepingMethod([worker, leaseArgument(), countArgument('places'), WALL], (id, lease, places, _wall) =>
-    queue.work(id, lease, Math.min(places, MAX_CONCURRENCY)),
-  )
-  const leave = housekeepingMethod([worker, WALL], (id, _wall) => queue.leave(id))
-  const report = housekeepingMethod(
-    [
-      worker,
-      reportsArgument(queue.elements.result),
-      retentionArgument(),
-      GIVEN,
-      WALL,
-      checkedArgument<readonly string[]>('stacks', 'a list of texts', isTexts),
-    ],
-    (id, reports, limits, ...[given, wall, stacks]) => {
-      queue.retention = wall === undefined ? limits : retentionAfter(given, queue.retention)
-      let failures = 0
-      for (const each of reports) queue.report(id, each, (each[2] === 'fail' && stacks?.[failures++]) || undefined)
-    },
-  )
-  const takeBack = housekeepingMethod(
-    [worker, ID, countArgument('serial'), checkedArgument<ReturnReason>('reason', 'a known reason or a delay', isReturnReason), WALL],
-    (id, job, serial, reason, _wall) => queue.takeBack(id, job, serial, reason),
-  )
-  const clear = housekeepingMethod(
-    [checkedArgument<Clearance>('clearance', 'two lists of peers around a count', isClearance), countArgument('lostWorkers'), WALL],
-    (clearance, lostWorkers, _wall) => {
-      if (lostWorkers === queue.lostWorkers) queue.clearance = clearance
-    },
-  )
+  const stacks = checkedArgument<readonly string[]>('stacks', 'a list of texts', isTexts)
+  const reason = checkedArgument<ReturnReason>('reason', 'a known reason or a delay', isReturnReason)
+  const clearance = checkedArgument<Clearance>('clearance', 'two lists of peers around a count', isClearance)
+  const lostWorkers = countArgument('lostWorkers')
+  const role = HOUSEKEEPING
   return {
-    work: creating(true, extended(work, 3)),
-    pause: housekeepingMethod([worker], (id) => queue.pause(id)),
-    leave: extended(leave, 1),
-    report: extended(report, 3),
-    return: atLevel(2, takeBack),
-    clearance: atLevel(2, clear),
-    cron: housekeepingMethod(
+    work: command(
+      [worker, leaseArgument(), countArgument('places'), WALL],
+      { role: { ...role, creates: true }, level: 2, older: firstForm(3), grows: 'never', result: 'plain' },
+      (id, lease, places) => queue.work(id, lease, Math.min(places, MAX_CONCURRENCY)),
+    ),
+    pause: command([worker], { role, level: 0, grows: 'never', result: 'plain' }, (id) => queue.pause(id)),
+    leave: command([worker, WALL], { role, level: 2, older: firstForm(1), grows: 'never', result: 'plain' }, (id) => queue.leave(id)),
+    report: command(
+      [worker, reportsArgument(queue.elements.result), retentionArgument(), GIVEN, WALL, stacks],
+      { role, level: 2, older: firstForm(3), grows: 'never', result: 'plain' },
+      (id, reports, limits, ...[given, wall, traces]) => {
+        queue.retention = wall === undefined ? limits : retentionAfter(given, queue.retention)
+        let failures = 0
+        for (const each of reports) queue.report(id, each, (each[2] === 'fail' && traces?.[failures++]) || undefined)
+      },
+    ),
+    return: command(
+      [worker, ID, countArgument('serial'), reason, WALL],
+      { role, level: 2, grows: 'never', result: 'plain' },
+      (id, job, serial, why) => queue.takeBack(id, job, serial, why),
+    ),
+    clearance: command([clearance, lostWorkers, WALL], { role, level: 2, grows: 'never', result: 'plain' }, (given, lost) => {
+      if (lost === queue.lostWorkers) queue.clearance = given
+    }),
+    cron: command(
       [NAME, timesArgument(), nullable(time('from')), time('until'), nullable(time('due'))],
+      { role, level: 0, grows: 'never', result: 'plain' },
       (name, times, from, until, due) => queue.cron({ name, ...times }, from, until, due),
     ),
   }
-}
-
-function flag(name: string): Argument<boolean> {
-  return checkedArgument(name, 'true or false', (data) => typeof data === 'boolean')
 }
 
 function isTexts(data: unknown): boolean {
@@ -222,16 +230,6 @@ function isReturnReason(data: unknown): boolean {
 
 function isClearance(data: unknown): boolean {
   return Array.isArray(data) && data.length === 3 && isTexts(data[0]) && Number.isSafeInteger(data[1]) && isTexts(data[2])
-}
-
-function nullable<T>(argument: Argument<T>): Argument<T | null> {
-  return {
-    name: argument.name,
-    accept: (value) => (value === null ? null : argument.accept(value)),
-    receive: (data) => (data === null ? null : argument.receive(data)),
-    inspect: undefined,
-    copy: (value) => value,
-  }
 }
 
 /** The snapshot items of a queue's entries, as a backup holds them. */

@@ -30,6 +30,25 @@ export interface JobElements {
   readonly result: StoredElement<unknown>
 }
 
+/**
+ * The fields of a job's spec and of a job, in the order of their encoding, each with the level that has added it. A new
+ * field goes to the end. A record leaves out the absent fields above level 0 at its end.
+ */
+const SPEC_FIELDS = { data: 0, priority: 0, key: 0, attempts: 0, backoff: 0, isCheckable: 2, metadata: 2 } as const
+// prettier-ignore
+const JOB_FIELDS = {
+  spec: 0, order: 0, state: 0, attempt: 0, serial: 0, worker: 0, isOffered: 0, delay: 0, progress: 0, result: 0, error: 0, bytes: 0,
+  addedAt: 2, readyAt: 2, startedAt: 2, finishedAt: 2, dueAt: 2, stack: 2, agedFrom: 2, losses: 2, lostBy: 2, rejectedBy: 2,
+} as const
+const CONTROL_LEVEL = 2
+
+/** The levels of the fields. This type does not compile while a field of `JobSpec` or `Job` is missing in its table. */
+export type FieldLevel = (typeof SPEC_FIELDS & typeof JOB_FIELDS)[keyof JobSpec | Exclude<keyof Job, 'id'>]
+
+const [SPEC_LEVELS, JOB_LEVELS] = [Object.values(SPEC_FIELDS), Object.values(JOB_FIELDS)]
+const LATER_FIELDS = (Object.keys(JOB_FIELDS) as (keyof typeof JOB_FIELDS)[]).filter((name) => JOB_FIELDS[name] > 0)
+const [STATE_AT, BYTES_AT] = ['state', 'bytes'].map((name) => Object.keys(JOB_FIELDS).indexOf(name)) as [number, number]
+
 /** A job's data is the first item of its spec, and its result the only item of a list. */
 const FIRST: Layout = (index) => (index === 0 ? 'encoded' : undefined)
 const REPORT: Layout = (index) => (index === 3 ? FIRST : undefined)
@@ -103,49 +122,35 @@ export function entryData(entry: QueueEntry, { data, result }: JobElements): Can
   if (!isJob(entry)) return [spec, timesData(entry), entry.capacity, entry.lastJob ?? null, entry.handledUntil ?? null]
   const { order, state, attempt, serial, worker = null, isOffered, delay, progress = null, error = null, bytes } = entry
   const results = entry.result === undefined ? [] : [result.dataOf(entry.result)]
-  return [
-    spec,
-    order,
-    JOB_STATES.indexOf(state),
-    attempt,
-    serial,
-    worker,
-    isOffered,
-    delay,
-    progress,
-    results,
-    error,
-    bytes,
-    ...laterFields(entry),
-  ]
+  const stateNumber = JOB_STATES.indexOf(state)
+  return [spec, order, stateNumber, attempt, serial, worker, isOffered, delay, progress, results, error, bytes, ...laterFields(entry)]
 }
 
-/** Whether an entry has parts that members below level 2 cannot read. */
-export function needsLevel2(entry: QueueEntry): boolean {
-  return (
-    isControl(entry) ||
-    entry.spec.isCheckable === true ||
-    entry.spec.metadata !== undefined ||
-    (isJob(entry) && laterFields(entry).length > 0)
-  )
+/** Returns the level that a member needs to read an entry. */
+export function entryLevel(entry: QueueEntry): FieldLevel {
+  if (isControl(entry)) return CONTROL_LEVEL
+  const last = isJob(entry) ? LATER_FIELDS[laterFields(entry).length - 1] : undefined
+  return Math.max(SPEC_LEVELS[specData(entry.spec, null).length - 1] ?? 0, last === undefined ? 0 : JOB_FIELDS[last]) as FieldLevel
 }
 
-/** Returns the snapshot item of an entry without the parts of level 2, or undefined for a control. */
-export function itemBelowLevel2(key: string, bytes: Uint8Array): Uint8Array | undefined {
+/** Returns the snapshot item of an entry without the fields above `level`, or undefined if that level has no such entries. */
+export function itemAtLevel(key: string, bytes: Uint8Array, level: number): Uint8Array | undefined {
   const name = keyOfText(key)
-  if (typeof name === 'number') return undefined
-  const [spec = null, ...fields] = asArray(decodeCanonical(bytes), 'an entry')
-  const olderSpec = asArray(spec, 'a job').slice(0, 5)
-  if (typeof name !== 'string') return canonicalPooled([olderSpec, ...fields.slice(0, 4)])
-  const size = fields[1] === JOB_STATES.indexOf('completed') ? count(fields[10]) : 0
-  return canonicalPooled([olderSpec, ...fields.slice(0, 10), size])
+  if (typeof name === 'number') return level < CONTROL_LEVEL ? undefined : bytes
+  const known = (data: CanonicalValue, levels: readonly number[]): CanonicalValue[] =>
+    asArray(data, 'an entry').filter((_, i) => (levels[i] ?? Infinity) <= level)
+  // A schedule has five fields, all of level 0, as the first five of a job are.
+  const fields = known(decodeCanonical(bytes), JOB_LEVELS)
+  fields[0] = known(fields[0] ?? null, SPEC_LEVELS)
+  // Below level 2, only a completed job has a size.
+  if (typeof name === 'string' && level < 2 && fields[STATE_AT] !== JOB_STATES.indexOf('completed')) fields[BYTES_AT] = 0
+  return canonicalPooled(fields)
 }
 
-/** Returns the fields that level 2 has added to a job, without the absent ones at the end. */
+/** Returns a job's fields above level 0, without the absent ones at the end. */
 function laterFields(job: Job): CanonicalValue[] {
-  const { addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, losses, lostBy, rejectedBy } = job
-  const fields = [addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, lostBy && losses, lostBy, rejectedBy]
-  return fields.slice(0, fields.findLastIndex((field) => field !== undefined) + 1).map((field) => field ?? null)
+  const fields = LATER_FIELDS.map((name) => (name === 'losses' ? job.lostBy && job.losses : job[name]) ?? null) as CanonicalValue[]
+  return fields.slice(0, fields.findLastIndex((field) => field !== null) + 1)
 }
 
 /** Decodes the snapshot item of an entry. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` if it is malformed. */
@@ -175,12 +180,8 @@ export function decodeWorker(id: string, data: CanonicalValue): Worker {
 }
 
 function jobOf(id: string, data: CanonicalValue, elements: JobElements): Job {
-  const [spec, order, state, attempt, serial, worker, isOffered, delay, progress, result, error, bytes, ...later] = asArray(
-    data,
-    'a job',
-    12,
-    22,
-  )
+  const fields = asArray(data, 'a job', JOB_LEVELS.length - LATER_FIELDS.length, JOB_LEVELS.length)
+  const [spec, order, state, attempt, serial, worker, isOffered, delay, progress, result, error, bytes, ...later] = fields
   const [addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, losses, lostBy, rejectedBy] = later
   return {
     id,
@@ -231,7 +232,7 @@ function scheduleOf(name: string, data: CanonicalValue, elements: JobElements): 
   }
 }
 
-function specData({ priority, key, attempts, backoff, isCheckable, metadata }: JobSpec, data: CanonicalValue): CanonicalValue {
+function specData({ priority, key, attempts, backoff, isCheckable, metadata }: JobSpec, data: CanonicalValue): CanonicalValue[] {
   const waits = backoff === undefined ? null : [backoff.initial, backoff.factor, backoff.max, backoff.jitter]
   const fields = [data, priority, key ?? null, attempts, waits]
   if (metadata !== undefined) return [...fields, isCheckable === true, metadata]
@@ -239,7 +240,7 @@ function specData({ priority, key, attempts, backoff, isCheckable, metadata }: J
 }
 
 function specOf(given: Data, element: Element<unknown>): JobSpec {
-  const [data = null, priority, key, attempts, waits = null, isCheckable, metadata] = asArray(given ?? null, 'a job', 5, 7)
+  const [data = null, priority, key, attempts, waits = null, isCheckable, metadata] = asArray(given ?? null, 'a job', 5, SPEC_LEVELS.length)
   const backoff =
     waits === null ? undefined : (asArray(waits, 'backoff', 4, 4).map((each) => finite(each)) as [number, number, number, number])
   return {

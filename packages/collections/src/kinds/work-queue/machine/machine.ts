@@ -14,7 +14,7 @@ import type { KindMachine, MachineOptions } from '../../../machine/types.ts'
 import { prepareQueuePart, queueCommands } from './commands.ts'
 import { mergeableQueue } from './merge.ts'
 import { JobQueue } from './queue.ts'
-import { findJob, infoOf, assignedWorker, WorkQueueState } from './state.ts'
+import { infoOf, assignedWorker, WorkQueueState } from './state.ts'
 
 export interface WorkQueueTypes<T, R> {
   readonly data?: ElementType<T>
@@ -45,7 +45,6 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     methods: () => queueCommands(queue),
     preferredLevel: 2,
     result: elements.result,
-    schemaResults: [],
     stamper: queue.stamper,
     // Readers get a `reset` for a merge, instead of the changes of the jobs that the merge assigns.
     entries: () => mergeableQueue(queue, () => changed.clear()),
@@ -61,11 +60,6 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     use: () => (queue.workers.byId.size > 0 ? 'a worker is registered' : undefined),
     size: () => queue.index.uncompleted + queue.index.count('completed'),
     heapBytes: () => queue.entries.heapBytes + queue.index.memory,
-    // A service sets its schedules at every start, so `schedule` must work while it is full.
-    grows: ({ method, args }) =>
-      method === 'add'
-        ? findJob(queue.entries, args[0]) === undefined
-        : ['restore', 'load'].includes(method) && (args[0] as unknown[]).length > 0,
     source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
     receiver: (replaced, misfit, stamps) => {
       const index = new JobIndex()

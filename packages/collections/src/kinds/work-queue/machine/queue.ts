@@ -78,6 +78,7 @@ export class JobQueue {
   readonly workers: WorkerTable = new WorkerTable((id) => this.index.heldBy(id).size)
   readonly stamper: Stamper = new Stamper()
   readonly time: Timekeeper = new Timekeeper({
+    level: 0,
     timerFired: (key, due) => this.#onTimer(key, due),
     leaseEnded: (lease, wall) => this.#onLeaseEnded(lease, wall),
     ticking: (wall) => (this.wall = wall),

@@ -1,0 +1,70 @@
+import { canonical, decodeCanonical } from '@mosaik/core'
+import { simWorld } from '@mosaik/core/testing'
+import { createDiscovery } from '@mosaik/discovery'
+import { createGroups } from '@mosaik/raft'
+import { expect, it } from 'vitest'
+import { addressed, splitAddressed } from '../../src/database/machine/commands.ts'
+import { DatabaseMachine } from '../../src/database/machine/machine.ts'
+import { addressText } from '../../src/database/machine/slots.ts'
+import { createCollections, defineMap, openDatabase } from '../../src/index.ts'
+import { readMergeRecord } from '../../src/machine/merge/records.ts'
+import { SetCoverage } from '../machines/stamped.ts'
+
+const [MAP, QUEUE] = [addressText({ name: 'm', kind: 'map' }), addressText({ name: 'q', kind: 'work-queue' })]
+const commandTo = (address, ...command) => addressed(address, canonical(command))
+const transaction = (...parts) => commandTo('', 'transaction', parts)
+
+const INSERT = commandTo(MAP, 'insert', 'k', 1)
+const CLEAR = commandTo(MAP, 'clear')
+const RETRY = commandTo(QUEUE, 'retry', 'id', null, null, 7)
+const OLDER_RETRY = commandTo(QUEUE, 'retry', 'id', null)
+
+/** Returns a database in which `clear` and the full form of `retry` need level 3, as if a later release had added them. */
+function laterDatabase() {
+  const machine = new DatabaseMachine()
+  const [map, queue] = [MAP, QUEUE].map((address) => machine.state.slots.at(address).machine)
+  Object.assign(map.methods.get('clear'), { level: 3 })
+  Object.assign(queue.methods.get('retry'), { level: 3 })
+  return { machine, ...machine.codecs.command }
+}
+
+it('a command needs the highest level among its parts, and at least level 2', () => {
+  const { machine, decode } = laterDatabase()
+  const levelsOf = (...commands) => commands.map((bytes) => machine.levelOf(decode(bytes)))
+  expect(levelsOf(INSERT, OLDER_RETRY, transaction(INSERT), transaction())).toEqual([2, 2, 2, 2])
+  expect(levelsOf(CLEAR, RETRY, transaction(INSERT, CLEAR, INSERT))).toEqual([3, 3, 3])
+})
+
+it('a fallback replaces the parts above the level, and keeps the bytes of the others', () => {
+  const { machine, decode, encode } = laterDatabase()
+  const sentAt = (level, bytes) => Buffer.from(encode(machine.fallback(decode(bytes), level) ?? decode(bytes)))
+  const current = commandTo(QUEUE, 'remove', 'id', null, null, 7)
+  expect(sentAt(2, RETRY)).toEqual(OLDER_RETRY)
+  expect(sentAt(3, RETRY)).toEqual(RETRY)
+  expect(sentAt(0, transaction(INSERT, current, RETRY, CLEAR))).toEqual(transaction(INSERT, current, OLDER_RETRY, CLEAR))
+})
+
+it('each collection lowers its own records for a merge', () => {
+  const machine = new DatabaseMachine()
+  const add = commandTo(QUEUE, 'add', 'id', [1, 0, null, 1, null], 0, 9, null, null, 7, true, null, null)
+  machine.apply(machine.codecs.command.decode(add), { index: 1, term: 1 }, 's', 1, new SetCoverage())
+  const [record] = machine.merging.records()
+  const lengthsAt = (level) => {
+    const { address, rest } = splitAddressed(machine.merging.lower(record, level).record)
+    const job = decodeCanonical(readMergeRecord(rest)[0].value)
+    return [address, job.length, job[0].length]
+  }
+  expect([lengthsAt(2), lengthsAt(1)]).toEqual([
+    [QUEUE, 14, 6],
+    [QUEUE, 12, 5],
+  ])
+})
+
+it.each(['0.5', '0.6'])('a database works with compatibleWith %s', async (compatibleWith) => {
+  await using sim = simWorld({ seed: 1 })
+  const groups = createGroups(await createDiscovery(await sim.endpoint('levels')), { compatibleWith })
+  const db = openDatabase(createCollections(groups), 'shop', { consensus: 'fast' })
+  const map = db.writer(defineMap('m'))
+  await sim.run(map.insert('k', 1))
+  expect([map.get('k'), db.group.level]).toEqual([1, 2])
+})
