@@ -32,7 +32,6 @@ export interface ChatRoom {
 /** Enters a room without waiting, and calls `notify` for each event from then on. */
 export function enterRoom(network: Network, room: string, name: string, notify: (event: RoomEvent) => void): ChatRoom {
   const definitions = definitionsOf(room)
-  // The member list is opened first. A chat of 0.5 opens a second list if it sees a node with only the messages open.
   const presence = new Presence(network, definitions.present, name)
   const messages = network.collections.writer(definitions.messages)
   const { clock } = network.discovery.endpoint

@@ -125,7 +125,7 @@ export interface PeerEntry {
   readonly hints?: ReadonlyMap<GroupId, string>
   /** The functions that the node serves. Missing if it serves none. */
   readonly functions?: ReadonlySet<FunctionId>
-  /** @internal The streams that the node consumes. Missing if there are none, and before release 0.6. */
+  /** @internal The streams that the node consumes. Missing if there are none. */
   readonly consumed?: ReadonlySet<StreamId>
   readonly tickets: readonly Ticket[]
   /**

@@ -9,7 +9,8 @@ import { MAX_TICKETS } from '../src/wire/limits.ts'
 test.each([
   { what: 'release 0.1.0', version: '0.1.0', warnings: 1 },
   { what: 'release 0.4.0', version: '0.4.0', mosaik: '0.1.0', warnings: 1 },
-  { what: 'release 0.5.0', version: '0.5.0', mosaik: '0.5.0', warnings: 0 },
+  { what: 'release 0.5.0', version: '0.5.0', mosaik: '0.5.0', warnings: 1 },
+  { what: 'version 0.6.0', mosaik: '0.6.0', warnings: 0 },
   { what: 'no version', warnings: 0 },
   { what: '`about: false`', mosaik: '0.6.0', options: { about: false } as const, warnings: 0 },
   { what: 'no room for its version', mosaik: '0.6.0', tickets: MAX_TICKETS, warnings: 0 },
@@ -29,5 +30,6 @@ test.each([
   await world.run('1m')
   expect(catalog.value.get(peer.id)?.tickets).toHaveLength(tickets)
   expect(logged).toHaveLength(warnings)
-  for (const line of logged) expect(line).toMatch(new RegExp(`${peer.id} runs a release of Mosaik before 0.5.*upgrade it to 0.5.1`))
+  for (const line of logged)
+    expect(line).toMatch(new RegExp(`${peer.id} runs a release of Mosaik before 0.6.*upgrade it one release at a time`))
 })

@@ -102,8 +102,12 @@ const content = fc.oneof(
   fc.constant({ type: 'timeout-now' as const }),
   fc.record({ type: fc.constant('departure' as const), isLeaving: fc.boolean() }),
   fc.constant({ type: 'departure-answer' as const }),
-  fc.record({ type: fc.constant('upgrade-request' as const), cause: fc.constantFrom('write' as const, 'merge' as const) }),
-  fc.record({ type: fc.constant('upgrade-refusal' as const), older: fc.constantFrom(...peers) }),
+  fc.record({
+    type: fc.constant('upgrade-request' as const),
+    cause: fc.constantFrom('write' as const, 'merge' as const),
+    level: fc.constantFrom(1, 2),
+  }),
+  fc.record({ type: fc.constant('upgrade-refusal' as const), older: fc.constantFrom(...peers), level: fc.constantFrom(1, 2) }),
   fc.record({
     type: fc.constant('absences' as const),
     voters: fc.array(

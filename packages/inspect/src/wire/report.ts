@@ -269,7 +269,6 @@ function readDetails(details: ReportFields, kind: CollectionReport['kind']): Col
   return { topic: { ...amounts(topic, ['start', 'end', 'cursorCount', 'maxLag']), ...numbers(topic, ['appendedAt']), cursors } }
 }
 
-/** Release 0.5 reports no `queue`. */
 function readQueue(details: ReportFields): CollectionReport['details'] {
   if (!details.has('queue')) return undefined
   const queue = details.record('queue')

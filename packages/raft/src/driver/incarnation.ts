@@ -86,10 +86,13 @@ class RunningIncarnation implements Incarnation {
   #isObserver: boolean
   #mayLackWrites = false
   #isCalm = true
-  readonly #admission = new PeerAdmission((peerId) => {
-    this.#context.env.logger.error('%s', explainRefusal([peerId]))
-    this.runner.submit({ type: 'peer-refused', peerId })
-  })
+  readonly #admission = new PeerAdmission(
+    (peerId) => {
+      this.#context.env.logger.error('%s', explainRefusal([peerId]))
+      this.runner.submit({ type: 'peer-refused', peerId })
+    },
+    (peerId) => this.#context.env.catalog.value.get(peerId)?.about?.mosaik,
+  )
   readonly #processes: ProcessWatch
   #lastAppend: { readonly message: Message & AppendRequest; readonly bytes: Uint8Array } | undefined
   #tickedAt: number

@@ -17,11 +17,11 @@ export function versionOfLevel(level: number): number {
   return 3 + level
 }
 
-/** The protocol version of the previous release, which is the oldest that a member admits. */
+/** The oldest protocol version that a member admits: that of a member with `compatibleWith: '0.5'`. */
 export const OLDEST_VERSION = 4
 
-/** Says what to do about the first of the members that are below `OLDEST_VERSION`. Returns undefined if there is none. */
+/** Says what to do about the first of the members whose release is too old. Returns undefined if there is none. */
 export function explainRefusal([peerId]: Iterable<PeerId>): string | undefined {
   if (peerId === undefined) return undefined
-  return `the member ${peerId} is refused, because it runs a release of Mosaik before 0.5; upgrade it to 0.5.1 first, or stop all members and start them with this release`
+  return `the member ${peerId} is refused, because it runs a release of Mosaik before 0.6; upgrade it one release at a time, or stop all members and start them with this release`
 }

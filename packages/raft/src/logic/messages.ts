@@ -358,18 +358,15 @@ export interface Upgrade {
 }
 
 /** Asks the leader to append an `upgrade` entry. */
-export interface UpgradeRequest {
+export interface UpgradeRequest extends Upgrade {
   readonly type: 'upgrade-request'
-  /** Default 1. */
-  readonly level?: number
-  readonly cause: UpgradeCause
 }
 
 /** The leader's response to an `upgrade-request`, if the member `older` runs a release that would stop at the entry. */
 export interface UpgradeRefusal {
   readonly type: 'upgrade-refusal'
-  /** The requested level. Default 1. */
-  readonly level?: number
+  /** The requested level. */
+  readonly level: number
   /** Absent if the leader declines a `preference` because the group is not new. */
   readonly older?: PeerId
 }

@@ -13,7 +13,7 @@ export interface PeerStatus {
    * its lineage before it had met all members.
    */
   readonly mayLackWrites: boolean
-  /** Whether the peer's event loop runs without stalls. Releases up to 0.5 never say so. */
+  /** Whether the peer's event loop runs without stalls. */
   readonly isCalm?: boolean
   /** Releases up to 0.6 say only whether they are full. */
   readonly memoryUse?: MemoryUse

@@ -212,7 +212,7 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'upgrade-request':
       return onUpgradeRequest(s, peer, m)
     case 'upgrade-refusal':
-      return isFromLeader(s, peer) ? s.out.emit({ type: 'upgrade-refused', older: m.older, level: m.level ?? 1 }) : undefined
+      return isFromLeader(s, peer) ? s.out.emit({ type: 'upgrade-refused', older: m.older, level: m.level }) : undefined
     case 'departure-answer':
       return isFromLeader(s, peer) ? onDepartureResponse(s) : undefined
     case 'hello':

@@ -25,7 +25,7 @@ export function requestUpgrade(s: State, { cause, level }: Upgrade): void {
   if (refusal !== undefined) s.out.emit({ type: 'upgrade-refused', older: refusal.older, level })
 }
 
-export function onUpgradeRequest(s: State, peer: Peer, { cause, level = 1 }: UpgradeRequest): void {
+export function onUpgradeRequest(s: State, peer: Peer, { cause, level }: UpgradeRequest): void {
   const refusal = appendUpgrade(s, { cause, level })
   if (refusal !== undefined) s.out.send(peer.id.peerId, { type: 'upgrade-refusal', ...refusal, level }, 'nothing')
 }

@@ -57,7 +57,7 @@ const summaryShape: Shape<LineageSummary> = struct<LineageSummary>({
   durable: flag,
   handover: struct<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) }),
   canUpgrade: optional(flag),
-  maxLevel: optional(count),
+  maxLevel: count,
 })
 
 export const snapshotShape: Shape<SnapshotMeta> = struct<SnapshotMeta>({
@@ -145,8 +145,8 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     hops: count,
   }),
   sighting: struct<Of<'sighting'>>({ other: uniqueIdShape }),
-  'upgrade-request': struct<Of<'upgrade-request'>>({ cause: oneOf('write', 'merge', 'preference'), level: optional(count) }),
-  'upgrade-refusal': struct<Of<'upgrade-refusal'>>({ older: optional(peerIdShape), level: optional(count) }),
+  'upgrade-request': struct<Of<'upgrade-request'>>({ cause: oneOf('write', 'merge', 'preference'), level: count }),
+  'upgrade-refusal': struct<Of<'upgrade-refusal'>>({ older: optional(peerIdShape), level: count }),
   'state-request': struct<Of<'state-request'>>({}),
   'state-offer': struct<Of<'state-offer'>>({
     line: listOf(lineageShape, MAX_LINEAGES),

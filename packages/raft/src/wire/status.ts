@@ -12,7 +12,7 @@ const MEMORY_FLAGS = [
 
 /** The status that a member announces in the heartbeats of its bonds. */
 export interface AnnouncedStatus extends PeerStatus {
-  /** Whether the member's state has stamps. A leader of release 0.5 merges states only if all voters announce that. */
+  /** Whether the member's state has stamps. It is unused since release 0.6. */
   readonly hasStamps: boolean
   /** The member's `quorum` option, or 0 for an observer. */
   readonly quorum: number

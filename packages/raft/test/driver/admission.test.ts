@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { PeerAdmission } from '../../src/driver/admission.ts'
 
-function bonded() {
+function bonded(releaseOf = () => undefined) {
   const refused = []
-  const admission = new PeerAdmission((peerId) => refused.push(peerId))
+  const admission = new PeerAdmission((peerId) => refused.push(peerId), releaseOf)
   admission.onBondUp('a', 0)
   return { admission, refused }
 }
@@ -32,4 +32,15 @@ test('a peer whose frames were dropped is admitted only on a new bond', () => {
   admission.onBondDown('a')
   admission.onBondUp('a', 0)
   expect(admission.admit('a', 5)).toEqual([])
+})
+
+test('a peer that an outdated entry shows as release 0.5 gets a new bond once its entry is current', () => {
+  let release = '0.5.1'
+  const { admission, refused } = bonded(() => release)
+  expect([admission.admit('a', 4), admission.passes('a', Uint8Array.of(1)), refused]).toEqual([undefined, false, ['a']])
+  release = '0.6.0'
+  expect(() => admission.passes('a', Uint8Array.of(1))).toThrow('outdated catalog entry')
+  admission.onBondDown('a')
+  admission.onBondUp('a', 0)
+  expect([admission.passes('a', Uint8Array.of(1)), admission.admit('a', 4)]).toEqual([false, [Uint8Array.of(1)]])
 })

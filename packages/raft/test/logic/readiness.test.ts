@@ -95,7 +95,7 @@ const TABLE = {
     [{ unbonded: [], peers: { a: OURS, x: SILENT } }, 'merging', 'waiting for x', 'founds'],
     [{ peers: { a: OURS, x: OURS } }, 'ready'],
   ],
-  'a founder waits for a refused member': [[{ leader: 'me', refused: ['x'] }, 'merging', 'upgrade it to 0.5.1', 'founds']],
+  'a founder waits for a refused member': [[{ leader: 'me', refused: ['x'] }, 'merging', 'upgrade it one release at a time', 'founds']],
   'a founder waits for a node without a ticket only while it is alone': [
     [{ leader: 'me', unbonded: STRANGER, peers: {} }, 'merging', 'connect or merge with x'],
     [{ peers: { a: OURS } }, 'ready'],

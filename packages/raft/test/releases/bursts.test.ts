@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { JournalGroup } from '../group/world.ts'
 import { KINDS } from './kinds.ts'
-import { current, journal, upgrading } from './mixed.ts'
+import { current, journal, previous } from './mixed.ts'
 import type { Part, Place } from './mixed.ts'
 import { diverge, play, running } from './upgrade.ts'
 
@@ -24,8 +24,8 @@ async function burst(place: Place, round: string): Promise<number[]> {
 }
 
 describe.each([
-  ['0.5.0', upgrading, current],
-  ['this version, beside 0.5.0,', current, upgrading],
+  ['0.6.0', previous, current],
+  ['this version, beside 0.6.0,', current, previous],
 ])('a member of %s leads members of both versions', (what, leading, other) => {
   it('each call of a burst has its own index and reply, also if the leader is killed', () =>
     play<Part>(what, 'disk', journal, async (group) => {

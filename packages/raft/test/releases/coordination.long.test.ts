@@ -2,7 +2,7 @@ import type { MapWriter, TopicWriter, WorkQueueWriter } from '@mosaik/collection
 import { sleep } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
-import { current, type Join, levelOne, type Part, type Place, RETAINED } from './mixed.ts'
+import { current, heldBack, type Join, levelOne, type Part, type Place, RETAINED } from './mixed.ts'
 import { MANY, play, running, type Upgrade } from './upgrade.ts'
 
 // Members take a snapshot every few entries and compare its hash, so any difference between the releases' states shows.
@@ -55,11 +55,11 @@ describe.each<[string, Join]>([
   ['WorkQueue', jobs],
   ['Topic', events],
   ['Map with ttl', links],
-])('a %s of 0.5.1', (kind, join) => {
+])('a %s of 0.6.0 at level 1', (kind, join) => {
   it.each(sized(['disk'], ['memory', 'disk']))('is upgraded and rolled back member by member, %s', (storage) =>
     play(kind, storage, join, async (group) => {
-      const places = await group.begin(levelOne)
-      for (const program of [current, levelOne]) {
+      const places = await group.begin(heldBack)
+      for (const program of [current, heldBack]) {
         for (const place of places) {
           await group.replace(place, program, 'closed')
           await group.write(place, `at ${group.world.now}`, MANY)
@@ -74,7 +74,7 @@ describe.each<[string, Join]>([
 
   it('is merged with the larger one that a new node has begun alone, and can still be rolled back', () =>
     play(kind, 'disk', join, async (group) => {
-      await group.begin(levelOne)
+      await group.begin(heldBack)
       const lone = await group.place()
       const heal = group.cut([lone])
       await group.start(lone, current)
@@ -82,7 +82,7 @@ describe.each<[string, Join]>([
       heal()
       await group.merged()
       await group.write(lone, 'together', MANY)
-      await group.replace(lone, levelOne, 'closed')
+      await group.replace(lone, heldBack, 'closed')
       await group.merged()
       expectNoDivergence(group)
     }))
@@ -121,9 +121,9 @@ it('the stores of a Map open with running periods', () =>
 
 it('consumers of both releases continue one cursor', () =>
   play('cursor', 'disk', events, async (group) => {
-    const places = await group.begin(levelOne)
+    const places = await group.begin(heldBack)
     const seen: string[] = []
-    for (const program of [levelOne, current, levelOne]) {
+    for (const program of [heldBack, current, heldBack]) {
       const { topic } = await group.replace(places[0], program, 'closed')
       const consumer = topic.consume('reader', ({ value }) => void seen.push(value))
       await group.write(places[0], `at ${group.world.now}`, MANY)
@@ -142,7 +142,7 @@ it.each([
   ['disk', 'killed'],
 ] as const)('an upgrade and a rollback under running jobs lose none: %s, %s', (storage, how) =>
   play('running', storage, jobs, async (group) => {
-    const places = await group.begin(levelOne)
+    const places = await group.begin(heldBack)
     const work = (place: Place<Jobs>): void => {
       const { queue, endpoint } = running(place)
       queue.work(
@@ -157,7 +157,7 @@ it.each([
     places.forEach(work)
     for (const place of [...places, ...places]) {
       if (how === 'closed') await running(place).queue.close()
-      const { queue } = await group.replace(place, running(place).program === current ? levelOne : current, how)
+      const { queue } = await group.replace(place, running(place).program === current ? heldBack : current, how)
       work(place)
       await group.settled()
       await queue.schedule('often', { every: '1s' }, 'scheduled')
@@ -172,9 +172,9 @@ it.each([
   }),
 )
 
-it('pause() waits for the last member of 0.5.1, while a running job keeps its lease', () =>
+it('pause() waits for the last member at level 1, while a running job keeps its lease', () =>
   play('pause', 'disk', jobs, async (group) => {
-    const [a, b, old] = await group.begin(levelOne)
+    const [a, b, old] = await group.begin(heldBack)
     for (const place of [a, b]) await group.replace(place, current, 'closed').then(() => group.settled())
     const { queue, endpoint } = running(a)
     queue.work(() => sleep(endpoint.clock, 15_000))
@@ -188,7 +188,7 @@ it('pause() waits for the last member of 0.5.1, while a running job keeps its le
 
 it.each([false, true])('the pause of a queue that began alone survives a merge only if all are upgraded: %s', (isUpgraded) =>
   play('lone pause', 'disk', jobs, async (group) => {
-    const places = await group.begin(levelOne)
+    const places = await group.begin(heldBack)
     if (isUpgraded) await group.roll(places, current, 'closed')
     const lone = await group.place()
     const heal = group.cut([lone])

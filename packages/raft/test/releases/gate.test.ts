@@ -2,7 +2,7 @@ import type { MosaikError } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import type { JoinOptions } from '../../src/index.ts'
 import { KINDS, type Lines } from './kinds.ts'
-import { current, type Join, levelOne, type Place, ungathered, upgrading } from './mixed.ts'
+import { current, heldBack, type Join, levelOne, type Place, ungathered, upgrading } from './mixed.ts'
 import { MANY, play, running, type Upgrade } from './upgrade.ts'
 
 const isNew = (line: unknown): boolean => String(line).startsWith('new')
@@ -71,7 +71,7 @@ it('an older voter that is cut off delays new writes', () =>
   play('cut off', 'disk', join, async (group) => {
     const a = await group.add(current)
     await group.settled()
-    const [, old] = [await group.add(current), await group.add(levelOne)]
+    const [, old] = [await group.add(current), await group.add(heldBack)]
     await group.settled()
     group.cut([old])
     await group.until('cut off', () => running(a).group.bonds.value.length === 1)
@@ -91,7 +91,7 @@ it.each([1, 2, 3])('current members that start together never see a refusal, see
 it('an absent voter does not delay the first new write, and a store of 0.5.1 takes it', () =>
   play('absent', 'disk', join, async (group) => {
     const places = await group.begin(levelOne)
-    await group.roll(places, current, 'closed')
+    for (const program of [heldBack, current]) await group.roll(places, program, 'closed')
     const leader = await group.settled()
     const [absent, writer] = places.filter(({ run }) => run !== leader) as [Place<Lines>, Place<Lines>]
     await group.stop(absent, 'killed')
@@ -127,7 +127,7 @@ describe('a fork with new writes on the side that ends', () => {
     play('merge voter', 'disk', join, async (group) => {
       const { side, rest, heal } = await fork(group)
       const old = rest[0] as Place<Lines>
-      await group.replace(old, levelOne, 'closed')
+      await group.replace(old, heldBack, 'closed')
       await group.settled(rest)
       heal()
       await group.until('warned', () => side.warnings.some((warning) => warning.includes('The writes are kept')))

@@ -3,7 +3,7 @@ import { createGroups, type JoinOptions } from '../../src/index.ts'
 import { MAX_LEVEL } from '../../src/logic/level.ts'
 import { decodeEntryData, encodeEntryData } from '../../src/wire/entry-codec.ts'
 import { KINDS, type Lines } from './kinds.ts'
-import { current, type Join, levelOne, type Place } from './mixed.ts'
+import { current, heldBack, type Join, levelOne, type Place } from './mixed.ts'
 import type { Release } from './released.ts'
 import { MANY, play, running, Upgrade } from './upgrade.ts'
 
@@ -53,13 +53,13 @@ it.each(['log', 'snapshot'])('a new group takes first calls in full, and 0.5.1 s
 )
 
 it.each([
-  ['an older leader', levelOne, 0],
-  ['an older follower', levelOne, 2],
+  ['an older leader', heldBack, 0],
+  ['an older follower', heldBack, 2],
   ['a leader with compatibleWith', held, 0],
   ['a follower with compatibleWith', held, 2],
 ])('a new call waits aside for %s', (name, program, position) =>
   play(name, 'disk', join, async (group) => {
-    const places = await group.begin(levelOne)
+    const places = await group.begin(heldBack)
     const older = places[position] as Place<Lines>
     const writer = places[1]
     for (const place of places) {
@@ -88,7 +88,7 @@ it.each([
 
 it('a call that raises the level keeps its order', () =>
   play('order', 'memory', join, async (group) => {
-    const places = await group.begin(levelOne)
+    const places = await group.begin(heldBack)
     await group.roll(places, current, 'closed')
     await writeAll(places[0], 'full 1', 'a', 'new', 'b', 'full 2')
     expect(running(places[0]).lines().slice(-5)).toEqual(['short 1', 'a', 'new', 'b', 'full 2'])
@@ -101,7 +101,7 @@ it('a group of 0.5.1 rises an hour after its last older member has left', async 
     await writeAll(place, 'a')
     await group.replace(place, current, 'closed')
     await group.world.run('5m')
-    const reader = await group.add(levelOne, true)
+    const reader = await group.add(heldBack, true)
     await group.world.run('2s')
     await group.stop(reader, 'closed')
     return running(place)

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { KINDS } from './kinds.ts'
-import { current, levelOne, released, ungathered, unstamped } from './mixed.ts'
+import { current, levelOne, previous, released, ungathered, unstamped } from './mixed.ts'
 import { diverge, MANY, play, running } from './upgrade.ts'
 
-const ADVICE = /runs a release of Mosaik before 0\.5; upgrade it to 0\.5\.1 first/
+const ADVICE = /runs a release of Mosaik before 0\.6; upgrade it one release at a time/
 
 async function restartAll(group, how) {
   await Promise.all(group.places.map((place) => group.stop(place, how)))
@@ -31,7 +31,7 @@ describe.each([
       expect(run.group.leader).toBeUndefined()
       expect(c.warnings.filter((text) => ADVICE.test(text) && text.includes('lines: the member'))).toHaveLength(2)
       await group.write(a, 'meanwhile', 1)
-      for (const program of [levelOne, current]) {
+      for (const program of [levelOne, previous, current]) {
         for (const place of [c, b, a]) {
           await group.replace(place, program, 'closed')
           await group.settled()
@@ -60,6 +60,18 @@ describe.each([
     }),
   )
 })
+
+it('a member whose entry names release 0.5.1 gets nothing from a group of this release, and does not disturb it', () =>
+  play('0.5.1 late', 'memory', KINDS.Map, async (group) => {
+    const places = await group.begin(current)
+    const late = await group.place()
+    Object.assign(late.endpoint, { program: { mosaik: '0.5.1' } })
+    await group.start(late, levelOne)
+    await group.until('refused', () => places.every(({ warnings }) => warnings.some((text) => ADVICE.test(text))))
+    await group.write(places[0], 'meanwhile', 1)
+    await group.merged(places)
+    expect(running(late).lines()).toEqual([])
+  }))
 
 it('lineages that forked under 0.2.0 merge when all members start with this release', () =>
   play('forked', 'disk', KINDS.Vec, async (group) => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { KINDS } from './kinds.ts'
-import { current, journal, levelOne, previous } from './mixed.ts'
+import { current, heldBack, journal, previous } from './mixed.ts'
 import { diverge, play } from './upgrade.ts'
 import { Writers } from './writers.ts'
 
@@ -8,9 +8,9 @@ import { Writers } from './writers.ts'
 const LONGEST = { closed: 250, killed: 1_000 }
 
 it.each([
-  ['a raw group of 0.5.1', 'memory', 'closed', journal, levelOne],
+  ['a raw group of 0.6.0 at level 1', 'memory', 'closed', journal, heldBack],
   ['a Vec of 0.6.0', 'memory', 'killed', KINDS.Vec, previous],
-  ['a Map of 0.5.1', 'disk', 'closed', KINDS.Map, levelOne],
+  ['a Map of 0.6.0 at level 1', 'disk', 'closed', KINDS.Map, heldBack],
 ] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', (what, storage, how, join, old) =>
   play(what, storage, join, async (group) => {
     await group.begin(old)
@@ -27,7 +27,7 @@ it.each([
 )
 
 it.each([
-  ['the parent', current, levelOne],
+  ['the parent', current, heldBack],
   ['the child', previous, current],
 ])('the sides of a fork merge their states when only %s is upgraded', (what, parent, child) =>
   play(what, 'disk', KINDS.Vec, async (group) => {

@@ -1,15 +1,15 @@
 import type { MapWriter, Retention, TopicWriter } from '@mosaik/collections'
 import { expect, it } from 'vitest'
-import { current, type Join, levelOne, MixedGroup, type Part } from './mixed.ts'
+import { current, heldBack, type Join, MixedGroup, type Part } from './mixed.ts'
 
 const NO_LINES = { write: () => Promise.resolve(true), lines: () => [] }
 
-/** Only the programs of 0.5.1 name the retention. */
+/** Only the programs of 0.6.0 name the retention. */
 function topicWith(retention: Retention): Join<Part & { readonly topic: TopicWriter<string> }> {
   return (program, groups, storage) => {
     const definition = program.defineTopic<string>('events', undefined, {
       consensus: 'fast',
-      ...(program === levelOne && { retention }),
+      ...(program === heldBack && { retention }),
     })
     const topic = program.createCollections(groups).writer(definition, { storage })
     return { ...NO_LINES, group: topic.group, topic }
@@ -22,10 +22,10 @@ const logins: Join<Part & { readonly map: MapWriter<string, string> }> = (progra
   return { ...NO_LINES, group: map.group, map }
 }
 
-it('a script that appends before it has caught up keeps the retention of 0.5.1', async () => {
+it('a script that appends before it has caught up keeps the retention of a topic at level 1', async () => {
   await using group = new MixedGroup('script', 'memory', topicWith({ entries: 2 }))
   await group.world.run(async () => {
-    await (await group.add(levelOne)).run!.topic.append('a')
+    await (await group.add(heldBack)).run!.topic.append('a')
     const { topic } = (await group.add(current)).run!
     await Promise.all(['b', 'c', 'd'].map((value) => topic.append(value)))
     await group.settled()
@@ -44,10 +44,10 @@ it("a topic's times outlast a restart from disk", async () => {
   })
 })
 
-it.each([0, 1])('a renewal on side %d of a fork revives no entry on a member of 0.5.1, and raises no level', async (side) => {
+it.each([0, 1])('a renewal on side %d of a fork revives no entry on a member at level 1, and raises no level', async (side) => {
   await using group = new MixedGroup('logout', 'memory', logins)
   await group.world.run(async () => {
-    for (const program of [current, current, levelOne]) await group.add(program)
+    for (const program of [current, current, heldBack]) await group.add(program)
     await (await group.settled()).map.insert('token', 'ann', { ttl: '1h' })
     await group.settled()
     const heal = group.cut(group.places.slice(0, 1))

@@ -203,7 +203,7 @@ export class CatalogState {
     else if (!this.#unsupported.has(peerId)) {
       this.#unsupported.add(peerId)
       this.#log.warn(
-        '%s runs a release of Mosaik before 0.5, which does not work with this one; upgrade it to 0.5.1 first, or stop all nodes and start them with this release',
+        '%s runs a release of Mosaik before 0.6, which does not work with this one; upgrade it one release at a time, or stop all nodes and start them with this release',
         peerId,
       )
     }

@@ -55,10 +55,10 @@ export interface LineageSummary {
   readonly durable: boolean
   /** How this lineage can pass on its writes if it is absorbed: as a whole state, or as the commands in its log. */
   readonly handover: Handover
-  /** Always true. Release 0.5 postpones a merge without it. */
+  /** Always true, and unused since release 0.6. */
   readonly canUpgrade?: boolean
-  /** Highest level that the lineage has or that its voters allow. Default 1. */
-  readonly maxLevel?: number
+  /** Highest level that the lineage has or that its voters allow. */
+  readonly maxLevel: number
 }
 
 export interface Handover {

@@ -189,7 +189,7 @@ function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
 function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
-  if ((s.holdings?.level ?? 0) > (claim.maxLevel ?? 1)) merge.older.add(other)
+  if ((s.holdings?.level ?? 0) > claim.maxLevel) merge.older.add(other)
   else merge.older.delete(other)
   const isRelated = log.binding.line.some(({ id }) => id === other) || claim.ancestors.some((id) => id === lineage?.id)
   if (claim.durable || isRelated) merge.strangers.delete(other)
