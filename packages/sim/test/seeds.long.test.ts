@@ -46,8 +46,8 @@ const KEPT = {
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
 const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter((seed) => isFleet(String(seed)))
-/** Seeds that keep their collections in a database. Every second one also places orders. */
-const FIRST_IN_DATABASES = Array.from({ length: sized(2, 10) }, (_, i) => 1_001 + 2 * i)
+/** Seeds that keep their collections in a database. The first and every second one also place orders. */
+const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 + 2 * i)
 /** The worlds that have no collections, or only a database. */
 const WITH_ONE_FORM = new Set(['database', 'functions', 'groups', 'network'])
 

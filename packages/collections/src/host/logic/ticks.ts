@@ -10,8 +10,8 @@
  * - Only wall clocks can measure a time in which this member was away. The leader takes the earliest of them, and needs
  *   two if the collection has had several members. Time that they do not confirm is not counted.
  * - After a time without a leader, calls wait while the new leader *catches up*: it adds that time before a new period can
- *   begin. It starts the waiting timers as of `START_MS` after the last tick. A write that sets a timer later than that is
- *   not acknowledged before the next tick (see `deadlineOfWrite`).
+ *   begin. It starts the waiting timers as of `START_MS` after the last tick. That relies on writers: a write that sets a
+ *   timer later than that waits for the next tick, though at most `TICK_TIMEOUT_MS` (see `deadlineOfWrite`).
  *
  * All times are in ms. They are monotonic unless they are called replicated or wall times.
  */
