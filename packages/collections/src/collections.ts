@@ -1,18 +1,17 @@
-import { check, type GroupId, metricsScope, type MetricsScope, MosaikError, shortId, uniqueId } from '@mosaik/core'
+import { check, type GroupId, metricsScope, type MetricsScope, MosaikError, shortId, uniqueId, warnUnknownOptions } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
 import { NodeDatabase } from './database/database.ts'
-import { assertSameOptions } from './database/options.ts'
-import { checkName, replicaOptionsOf } from './definition.ts'
-import { machineDetailsOf } from './kinds/details.ts'
-import { GroupReplica, replicaLoggerOf, replicaInit } from './host/group-replica.ts'
-import { TickDriver } from './host/time/tick-driver.ts'
-import { driveGate } from './host/time/lock-gate.ts'
-import { type JoinedGroup, Membership } from './host/membership.ts'
+import { assertSameOptions, DATABASE, joinOptionsOf } from './database/options.ts'
+import { standaloneWarner } from './database/standalone-warning.ts'
+import { checkName, type DefinitionParts, replicaOptionsOf } from './definition.ts'
+import { GroupLog, type JoinedGroup } from './host/group-log.ts'
+import { Host } from './host/host.ts'
 import { MemoryBudget, type MemoryLimits } from './host/memory-budget.ts'
-import type { LocksState } from './kinds/locks/state.ts'
+import { type Attachment, describeMachine, OpenHandles } from './host/open-handles.ts'
+import { replicaLoggerOf } from './host/replica.ts'
+import { COLLECTION_KINDS } from './kinds/index.ts'
 import type { KindMachine } from './machine/types.ts'
-import { type Attachment, OpenHandles, type HandleParts } from './host/open-handles.ts'
 import type { CollectionDescription, Collections, DatabaseDescription, OpenOptions } from './types/collections.ts'
 import type { Database, DatabaseOptions } from './types/database.ts'
 import type { Definition } from './types/definition.ts'
@@ -43,11 +42,12 @@ export function openDatabase(collections: Collections, name: string, options?: D
   throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of openDatabase must be a result of createCollections')
 }
 
-interface Shared {
+/** A standalone collection that is open on this node. All its handles share the host. */
+interface Standalone {
   readonly definition: Definition<unknown, unknown>
-  readonly parts: HandleParts
-  readonly replica: GroupReplica<unknown>
-  readonly tickDriver: TickDriver | undefined
+  readonly parts: DefinitionParts
+  readonly machine: KindMachine<unknown>
+  readonly host: Host<unknown>
   handles: number
 }
 
@@ -55,7 +55,7 @@ class NodeCollections extends OpenHandles {
   readonly #groups: Groups
   readonly #metrics: MetricsScope
   readonly #memory: MemoryBudget
-  readonly #shared = new Map<GroupId, Shared>()
+  readonly #standalone = new Map<GroupId, Standalone>()
   readonly #databases = new Map<string, NodeDatabase>()
 
   constructor(groups: Groups, limits: MemoryLimits) {
@@ -70,19 +70,15 @@ class NodeCollections extends OpenHandles {
   }
 
   describe(): readonly CollectionDescription[] {
-    return [...this.#shared.values()].map(({ definition, parts: { kind, options }, replica }) => ({
+    return [...this.#standalone.values()].map(({ definition, parts, machine, host: { log, root } }) => ({
       id: definition.id,
       name: definition.name,
-      kind,
-      group: replica.group.id,
-      size: replica.machine.size,
-      bytes: replica.machine.bytes,
-      writes: (replica.machine as KindMachine<unknown>).writes,
-      version: replica.version,
-      isOnline: replica.isOnline,
-      ...(replica.displaced !== undefined && { displaced: replica.displaced }),
-      options,
-      ...machineDetailsOf(kind, replica.machine.state),
+      ...describeMachine(machine),
+      group: log.id,
+      version: root.version,
+      isOnline: root.isOnline,
+      ...(root.displaced !== undefined && { displaced: root.displaced }),
+      options: parts.options,
     }))
   }
 
@@ -103,10 +99,21 @@ class NodeCollections extends OpenHandles {
       return known
     }
     known?.leave()
-    const database: NodeDatabase = new NodeDatabase(this.#groups, this.#memory, name, options, () => {
-      this.dependents.delete(database)
-      if (this.#databases.get(id) === database) this.#databases.delete(id)
+    const groups = this.#groups
+    const { endpoint } = groups
+    const own = { ...check.options('options', options) }
+    warnUnknownOptions(endpoint.logger, DATABASE, options)
+    const database: NodeDatabase = new NodeDatabase(name, own, {
+      endpoint,
+      memory: this.#memory,
+      openLog: (machine) => new GroupLog(groups.join({ ...joinOptionsOf(name, own), machine }), endpoint.clock),
+      onOpened: (slot, replica) => warn(slot, replica.publicName),
+      onClosed: () => {
+        this.dependents.delete(database)
+        if (this.#databases.get(id) === database) this.#databases.delete(id)
+      },
     })
+    const warn = standaloneWarner(groups, database.host.root, own)
     this.#databases.set(id, database)
     this.adopt(database)
     return database
@@ -117,9 +124,9 @@ class NodeCollections extends OpenHandles {
     opened.delete(this.#groups)
   }
 
-  protected attach(definition: Definition<unknown, unknown>, parts: HandleParts, isWriter: boolean, options: OpenOptions): Attachment {
+  protected attach(definition: Definition<unknown, unknown>, parts: DefinitionParts, isWriter: boolean, options: OpenOptions): Attachment {
     const { storage = parts.joining.storage, preference = isWriter ? 'normal' : 'observer', retention } = options
-    const machine = parts.machine({ id: definition.id })
+    const machine = parts.machine()
     // A collection with a secret does not publish its name.
     const shown = { name: parts.options.secret === undefined && definition.name, kind: parts.kind }
     const local = {
@@ -128,53 +135,36 @@ class NodeCollections extends OpenHandles {
       ...replicaOptionsOf(options),
     }
     const group = this.#groups.join({ ...parts.joining, ...local, ...shown, preference, resubmit: true, machine })
-    const shared = this.#share(group) ?? this.#begin(definition, parts, machine, group)
-    const { replica, tickDriver } = shared
-    shared.handles++
+    const open = this.#reuse(group) ?? this.#open(definition, parts, machine, group)
+    open.handles++
     const release = async (): Promise<void> => {
-      if (--shared.handles > 0) return
-      if (this.#shared.get(group.id) === shared) this.#shared.delete(group.id)
-      await replica.close()
+      if (--open.handles > 0) return
+      if (this.#standalone.get(group.id) === open) this.#standalone.delete(group.id)
+      await open.host.close()
     }
-    return {
-      replica,
-      types: shared.parts.types,
-      release,
-      saveTime: () => tickDriver?.saveTime(),
-      dated: () => tickDriver?.timersStarted(),
-      now: () => tickDriver?.now ?? 0,
-    }
+    return { replica: open.host.root, types: open.parts.types, release }
   }
 
   /**
-   * Lets all handles of one collection on this node share one replica. Returns the existing replica, or undefined if
-   * the caller must create one.
-   *
-   * `group` is the Raft group handle that the caller has just opened. An existing replica already has such a handle, so
-   * in that case `group` is not needed and is closed.
+   * Returns the collection if it is already open on this node, and then closes `group`, the handle that the caller has just
+   * joined with. The node stays a member through the host's own handle, and keeps the `preference` of both.
    */
-  #share(group: JoinedGroup): Shared | undefined {
-    const shared = this.#shared.get(group.id)
-    if (shared === undefined || shared.replica.group.position !== group.position) return undefined
-    // The collection is already open on this node, so keep its existing group handle and close the new one. The node
-    // stays in the group, because the existing handle is still open. Closing the new handle does not undo the
-    // `preference` option with which it joined.
+  #reuse(group: JoinedGroup): Standalone | undefined {
+    const open = this.#standalone.get(group.id)
+    if (open?.host.log.group?.position !== group.position) return undefined // an earlier membership may have failed
     void group.close()
-    return shared
+    return open
   }
 
-  #begin(definition: Definition<unknown, unknown>, parts: HandleParts, machine: KindMachine<unknown>, group: JoinedGroup): Shared {
+  #open(definition: Definition<unknown, unknown>, parts: DefinitionParts, machine: KindMachine<unknown>, group: JoinedGroup): Standalone {
     const { endpoint } = this.#groups
     const { kind, options } = parts
-    const replica = new GroupReplica(
-      replicaInit(endpoint, new Membership(group, endpoint.clock), { ...definition, kind, options, machine }),
-      this.#memory,
-    )
-    const tickDriver = machine.time && new TickDriver(replica, machine.time)
-    if (kind === 'locks') driveGate(replica as GroupReplica<LocksState>)
-    parts.driver?.(replica)
-    const shared: Shared = { definition, parts, replica, tickDriver, handles: 0 }
-    this.#shared.set(group.id, shared)
-    return shared
+    const { metricName, hasGate = false, driver } = COLLECTION_KINDS[kind]
+    const log = new GroupLog(group, endpoint.clock)
+    const host = new Host({ ...definition, kind, metricName, options, machine, endpoint, log, memory: this.#memory, hasGate })
+    driver?.(host.root)
+    const open: Standalone = { definition, parts, machine, host, handles: 0 }
+    this.#standalone.set(group.id, open)
+    return open
   }
 }

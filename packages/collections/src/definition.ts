@@ -1,11 +1,10 @@
-import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
-import type { Duration, StoreId } from '@mosaik/core'
+import { check, deriveId, MosaikError, otherCopyError, type StoreId, uniqueId } from '@mosaik/core'
 import { MOSAIK_VERSION } from '@mosaik/core/internal'
 import { groupKey } from '@mosaik/raft'
 import type { GroupKey, JoinOptions, ReplicaOptions } from '@mosaik/raft'
-import type { CollectionReplica } from './host/replica.ts'
 import type { HandleContext } from './host/handle.ts'
-import type { CollectionKind, KindMachine, MachineOptions } from './machine/types.ts'
+import { COLLECTION_KINDS } from './kinds/index.ts'
+import type { CollectionKind, KindMachine } from './machine/types.ts'
 import type { Definition } from './types/definition.ts'
 import type { CollectionOptions } from './types/index.ts'
 
@@ -16,35 +15,16 @@ import type { CollectionOptions } from './types/index.ts'
 const PARTS: unique symbol = Symbol.for('mosaik.collection') as never
 const MAX_NAME = 1_024
 /** Identifies this evaluation of the package. */
-export const THIS_COPY: { readonly release: string } = { release: MOSAIK_VERSION }
+const THIS_COPY: { readonly release: string } = { release: MOSAIK_VERSION }
 
-/** Creates the state machine and the handles of one kind of collection. */
-export interface KindFactory<State, Reader, Writer> {
-  /**
-   * The schemas or codecs of the collection's priority, key and value. Only the parts that this kind has are listed.
-   */
-  readonly types: readonly unknown[]
-  /**
-   * The `{ priority, key, value }` argument that the caller passed to define a Map or PriorityQueue. It is kept to
-   * detect options that the caller put there by mistake.
-   */
-  readonly named?: object | undefined
-  /** Names of the definition's options that only this kind has. */
-  readonly optionNames?: readonly string[]
-  /** The names allowed in `named`. Default: `priority`, `key` and `value`. */
-  readonly typeNames?: readonly string[]
-  /** The highest `leaseTimeout` that a handle may have. Default 1 h. */
-  readonly maxLeaseTimeout?: Duration
-  /** Starts the kind's work for one replica, such as its metrics. The work must end when `replica.signal` aborts. */
-  driver?(replica: CollectionReplica<State>): void
-  machine(options: MachineOptions): KindMachine<State>
-  reader(context: HandleContext<State>): Reader
-  writer(context: HandleContext<State>): Writer
-}
-
-/** The factories and options of a definition. */
-export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFactory<State, Reader, Writer> {
+/** What a definition holds besides its id and name. */
+export interface DefinitionParts {
   readonly kind: CollectionKind
+  /** The second argument of the `define…` function, and the schemas or codecs in it, in the order of `Kind.types`. */
+  readonly given: unknown
+  readonly types: readonly unknown[]
+  readonly machine: () => KindMachine<unknown>
+  readonly writer: (context: HandleContext<unknown>) => object
   /** Missing before release 0.6. */
   readonly copy?: typeof THIS_COPY
   /** The options as the caller passed them. */
@@ -59,22 +39,29 @@ export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFa
  * `deriveId(uniqueId(name), 'v' + version)`. Throws `ERR_INVALID_OPTION` for an invalid argument. The options for the
  * collection's Raft group are not validated until the collection is opened.
  */
-export function define<State, Reader, Writer>(
+export function defineKind<Reader, Writer>(
+  kind: CollectionKind,
   name: string,
+  given: unknown,
   options: CollectionOptions | undefined,
-  kind: KindFactory<State, Reader, Writer>,
 ): Definition<Reader, Writer> {
+  const { types: shape, machine, settings, writer } = COLLECTION_KINDS[kind]
+  const ofWriters = settings?.(options)
+  const named = (shape === 'single' ? {} : (given ?? {})) as Readonly<Record<string, unknown>>
   checkName(name)
   const checked = check.options('options', options)
   check.guard(checked, 'secret')
   check.guard(checked, 'requireTicket')
-  for (const guard of ['secret', 'requireTicket']) if (Object.hasOwn(kind.named ?? {}, guard)) throw misplaced(guard)
-  const { version: given, secret, consensus, requireTicket, storage, sync } = checked
-  const version = check.integer('version', given, { min: 0, default: undefined })
+  for (const guard of ['secret', 'requireTicket']) if (Object.hasOwn(named, guard)) throw misplaced(guard)
+  const { secret, consensus, requireTicket, storage, sync, capacity } = checked as CollectionOptions & { capacity?: number }
+  const version = check.integer('version', checked.version, { min: 0, default: undefined })
   const id = storeIdOf(name, version)
-  const parts: CollectionDefinitionParts<State, Reader, Writer> = {
-    ...kind,
-    kind: kind.machine({ id }).kind, // this throwaway machine makes invalid types throw now and not at first use
+  const parts: DefinitionParts = {
+    kind,
+    given,
+    types: shape === 'single' ? [given] : shape.map((part) => named[part]),
+    machine: () => machine({ id, capacity }, given as never),
+    writer: (context) => writer(context, ofWriters),
     copy: THIS_COPY,
     options: checked,
     joining: {
@@ -86,6 +73,7 @@ export function define<State, Reader, Writer>(
       ...(sync !== undefined && { sync }),
     },
   }
+  parts.machine() // invalid types throw now, and not at first use
   const definition: Definition<Reader, Writer> = { id, name }
   Object.defineProperty(definition, PARTS, { value: parts })
   return Object.freeze(definition)
@@ -99,15 +87,26 @@ export function storeIdOf(name: string, version: number | undefined): StoreId {
   return version === undefined ? uniqueId(name) : deriveId(uniqueId(name), `v${version}`)
 }
 
-/** Returns the factories and options of a definition. Throws `ERR_INVALID_OPTION` if `define` did not create it. */
-export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): CollectionDefinitionParts<unknown, Reader, Writer> {
-  const parts = (definition as { [PARTS]?: CollectionDefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
+/** Throws `ERR_INVALID_OPTION` if the argument is not a definition. */
+export function partsOf(definition: Definition<unknown, unknown>): DefinitionParts {
+  const parts = (definition as { [PARTS]?: DefinitionParts } | null | undefined)?.[PARTS]
   if (parts === undefined)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
       'the argument is not a collection definition; create one with defineMap(name) or another define function',
     )
   return parts
+}
+
+/**
+ * Like `partsOf`, but the parts always use this copy's classes. A bundler may evaluate one release twice in a process,
+ * and a definition of the other evaluation is then made again. Throws for one of another release.
+ */
+export function ownPartsOf(definition: Definition<unknown, unknown>): DefinitionParts {
+  const parts = partsOf(definition)
+  if (parts.copy === THIS_COPY) return parts
+  if (parts.copy?.release !== THIS_COPY.release) throw otherCopyError(`the definition of ${definition.name}`)
+  return partsOf(defineKind(parts.kind, definition.name, parts.given, parts.options))
 }
 
 /**

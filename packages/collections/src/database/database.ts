@@ -1,26 +1,20 @@
-import { check, explained, closedError, showAs, uniqueId, waitNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
-import type { CallOptions, Groups, SnapshotItem } from '@mosaik/raft'
-import { checkName, partsOf, storeIdOf } from '../definition.ts'
-import { machineDetailsOf } from '../kinds/details.ts'
-import { replicaInit } from '../host/group-replica.ts'
-import { TickDriver } from '../host/time/tick-driver.ts'
-import { driveGate } from '../host/time/lock-gate.ts'
-import { Membership } from '../host/membership.ts'
-import type { MemoryBudget } from '../host/memory-budget.ts'
-import { groupView, ofWrite } from '../host/handle.ts'
-import { type Attachment, OpenHandles, type HandleParts } from '../host/open-handles.ts'
+import { closedError, explained, showAs, uniqueId, waitNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
+import type { CallOptions, SnapshotItem } from '@mosaik/raft'
+import { checkName, type DefinitionParts, partsOf, storeIdOf } from '../definition.ts'
+import { ofWrite } from '../host/handle.ts'
+import { type Attachment, describeMachine, OpenHandles } from '../host/open-handles.ts'
+import type { Replica } from '../host/replica.ts'
+import { LeaseKeeper } from '../host/time/lease-keeper.ts'
 import type { CollectionDescription, DatabaseDescription, OpenOptions } from '../types/collections.ts'
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
 import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
-import { Hosting } from './hosting.ts'
-import { DatabaseMachine } from './machine/machine.ts'
+import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './host.ts'
 import { addressText, type CollectionAddress, identityOf, type Slot } from './machine/slots.ts'
-import { addressOfDefinition, checkNameInDatabase, DATABASE, databaseIdOf, joinOptionsOf } from './options.ts'
-import { LeaseKeeper } from '../host/time/lease-keeper.ts'
-import { namesakeWarner } from './standalone-warning.ts'
+import type { DatabaseState } from './machine/state.ts'
+import { addressOfDefinition, checkNameInDatabase } from './options.ts'
 import { answerQuestion } from './questions.ts'
-import { DatabaseReplica } from './replicas.ts'
+import { SlotReplicas } from './slot-replicas.ts'
 import { DatabaseTransactions } from './transaction.ts'
 
 /** Time after which the hold of a restore that has died ends, ms. */
@@ -28,7 +22,7 @@ const HOLD_MS = 30_000
 
 /** Keeps the workers, consumers and schedules of a database waiting, until the result is disposed of or its signal aborts. */
 export async function holdDatabase(database: Database): Promise<AsyncDisposable & { readonly signal: AbortSignal }> {
-  const keeper = new LeaseKeeper(NodeDatabase.replicaOf(database as NodeDatabase), HOLD_MS, () => true)
+  const keeper = new LeaseKeeper((database as NodeDatabase).host.root, HOLD_MS, () => true)
   const lease = keeper.take()
   await lease.ready()
   return { signal: lease.signal, [Symbol.asyncDispose]: async () => await keeper.close(closedError('the hold')) }
@@ -44,53 +38,51 @@ export interface StoredCollection extends CollectionAddress {
 
 /** Returns the collection with this name and version, if it exists. */
 export function storedCollection(database: Database, name: string, version: number | undefined): StoredCollection | undefined {
-  const { slots, time } = NodeDatabase.replicaOf(database as NodeDatabase).state
+  const { slots, time } = (database as NodeDatabase).host.root.state
   const slot = slots.existing.get(identityOf(name, version))
   if (slot === undefined) return undefined
   const { kind, capacity, machine } = slot
   return { name, version, kind, capacity, size: machine.size, bytes: machine.bytes, now: time.now, items: () => machine.source().items() }
 }
 
+interface DatabaseInit extends DatabaseEnvironment {
+  /** Called each time that a handle is opened. */
+  onOpened?(slot: Slot, replica: Replica<unknown>): void
+  onClosed?(): void
+}
+
 export class NodeDatabase extends OpenHandles implements Database {
   readonly name: string
-  readonly group: CollectionGroup
   readonly #options: DatabaseOptions
+  readonly #host: DatabaseHost
+  readonly #init: DatabaseInit
   /** The options that decide who may see the data. */
   readonly #guards: CollectionOptions
-  readonly #replica: DatabaseReplica
-  readonly #tickDriver: TickDriver
-  readonly #hosting: Hosting
+  readonly #replica: Replica<DatabaseState>
+  readonly #slotReplicas: SlotReplicas
   readonly #transactions: DatabaseTransactions
-  readonly #warnOfNamesake: ReturnType<typeof namesakeWarner>
-  readonly #onClosed: () => void
 
-  static replicaOf(database: NodeDatabase): DatabaseReplica {
-    return database.#replica
-  }
-
-  constructor(groups: Groups, memory: MemoryBudget, name: string, given: DatabaseOptions | undefined, onClosed: () => void) {
-    const { endpoint } = groups
-    super(endpoint, `the database ${name} is closed`)
-    const options = { ...check.options('options', given) }
-    warnUnknownOptions(endpoint.logger, DATABASE, given)
+  constructor(name: string, options: DatabaseOptions, init: DatabaseInit) {
+    super(init.endpoint, `the database ${name} is closed`)
     const { secret, requireTicket } = options
-    const machine = new DatabaseMachine()
-    const group = groups.join({ ...joinOptionsOf(name, options), machine })
     this.name = name
-    this.group = groupView(group)
     this.#options = options
+    this.#init = init
     this.#guards = { ...(secret !== undefined && { secret }), ...(requireTicket !== undefined && { requireTicket }) }
-    this.#onClosed = onClosed
-    const subject = { id: databaseIdOf(name), name, kind: 'database', options: this.#guards, machine } as const
-    const replica = (this.#replica = new DatabaseReplica(replicaInit(endpoint, new Membership(group, endpoint.clock), subject), memory))
-    this.#tickDriver = new TickDriver(replica, machine.time, machine.state.agenda)
-    driveGate(replica)
-    group.leadership.onQuestion = (question) => answerQuestion(replica, this.#hosting, question)
-    this.#warnOfNamesake = namesakeWarner(groups, replica, options)
-    this.#hosting = new Hosting(endpoint, replica, this.#guards)
-    this.#transactions = new DatabaseTransactions(replica, this.#tickDriver)
+    const host = (this.#host = hostDatabase(name, this.#guards, init))
+    this.#replica = host.root
+    this.#slotReplicas = new SlotReplicas(host, this.#guards)
+    this.#transactions = new DatabaseTransactions(host)
+    if (host.log.group !== undefined)
+      host.log.group.leadership.onQuestion = (question) => answerQuestion(host, this.#slotReplicas, question)
   }
 
+  get host(): DatabaseHost {
+    return this.#host
+  }
+  get group(): CollectionGroup {
+    return this.#host.group
+  }
   get version(): Version {
     return this.#replica.version
   }
@@ -106,13 +98,13 @@ export class NodeDatabase extends OpenHandles implements Database {
 
   get description(): DatabaseDescription {
     const { name, version, isOnline } = this
-    const { group, machine, displaced } = this.#replica
+    const { log, machine, displaced } = this.#replica
     const writes = (): number => this.#slots().reduce((sum, slot) => sum + slot.machine.writes, 0)
     const { size, bytes } = machine
     return {
       id: uniqueId(name),
       name,
-      group: group.id,
+      group: log.id,
       size,
       bytes,
       get writes() {
@@ -129,7 +121,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   async ready(options?: WaitOptions): Promise<void> {
     const replica = this.#replica
     warnUnknownOptions(replica.logger, waitNames, options)
-    const missing = (): string => `waited for the database ${this.name}; ${this.group.status().missing ?? 'it is catching up'}`
+    const missing = (): string => `waited for the database ${this.name}; ${replica.log.missing ?? 'it is catching up'}`
     await explained(
       replica.until(() => replica.isOnline, options),
       options?.signal,
@@ -148,7 +140,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   describe(): readonly CollectionDescription[] {
-    return this.#hosting.opened().map((slot) => this.#describe(slot))
+    return this.#slotReplicas.opened().map((slot) => this.#describe(slot))
   }
 
   drop(collection: Definition<unknown, unknown> | CollectionInfo | string, options?: CallOptions): Write<boolean> {
@@ -167,40 +159,33 @@ export class NodeDatabase extends OpenHandles implements Database {
 
   override finish(timeout: number): Promise<void> | undefined {
     const finished = super.finish(timeout)
-    return this.#tickDriver.saveTime()?.then(() => finished) ?? finished
+    return this.#host.ticks?.saveTime()?.then(() => finished) ?? finished
   }
 
   /** Leaves the group at once, so that the database can be opened again while this object still closes. */
   leave(): void {
-    void this.#replica.close()
+    void this.#host.close()
     void this.close()
   }
 
   protected async end(): Promise<void> {
-    await this.#tickDriver.saveTime()
-    await this.#replica.close()
-    this.#onClosed()
+    await this.#host.ticks?.saveTime()
+    await this.#host.close()
+    this.#init.onClosed?.()
   }
 
-  protected attach({ name }: Definition<unknown, unknown>, parts: HandleParts, _: boolean, options: OpenOptions): Attachment {
+  protected attach({ name }: Definition<unknown, unknown>, parts: DefinitionParts, _: boolean, options: OpenOptions): Attachment {
     this.#replica.signal.throwIfAborted()
     const slot = this.#replica.state.slots.at(addressText(addressOfDefinition(name, parts, options, this.name)))
-    const hosted = this.#hosting.attach(slot, parts)
-    this.#warnOfNamesake(hosted.replica)
-    return {
-      replica: hosted.replica,
-      types: (hosted.parts ?? parts).types,
-      release: () => Promise.resolve(this.#hosting.release(hosted)),
-      saveTime: () => undefined,
-      now: () => this.#tickDriver.now,
-      dated: () => (slot.machine.time?.isTimed === true ? this.#tickDriver.timersStarted() : undefined),
-    }
+    const used = this.#slotReplicas.attach(slot, parts)
+    this.#init.onOpened?.(slot, used.replica)
+    return { replica: used.replica, types: (used.parts ?? parts).types, release: () => Promise.resolve(this.#slotReplicas.release(used)) }
   }
 
   /** Returns the collections that exist, and then those that are only open here. */
   #slots(): Slot[] {
     const { existing } = this.#replica.state.slots
-    return [...existing.values(), ...this.#hosting.opened().filter(({ exists }) => !exists)]
+    return [...existing.values(), ...this.#slotReplicas.opened().filter(({ exists }) => !exists)]
   }
 
   /** Collections that are open with another kind or capacity come first, so that `doctor` sees them. */
@@ -216,16 +201,13 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   #describe(slot: Slot): CollectionDescription {
-    const { name, kind, version, capacity, machine } = slot
-    const { parts, replica } = this.#hosting.of(slot) ?? {}
+    const { name, version, capacity, machine } = slot
+    const { parts, replica } = this.#slotReplicas.of(slot) ?? {}
     return {
       id: storeIdOf(name, version),
       name,
-      kind,
-      group: this.group.id,
-      size: machine.size,
-      bytes: machine.bytes,
-      writes: machine.writes,
+      ...describeMachine(machine),
+      group: this.#host.log.id,
       version: replica?.version ?? { ...this.version, index: Math.min(slot.changedAt, this.version.index) },
       isOnline: this.isOnline,
       ...(replica?.displaced && { displaced: replica.displaced }),
@@ -235,7 +217,6 @@ export class NodeDatabase extends OpenHandles implements Database {
         ...parts?.options,
         ...this.#guards,
       },
-      ...machineDetailsOf(kind, machine.state),
     }
   }
 }

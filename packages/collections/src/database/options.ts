@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { check, deriveId, isUniqueId, MosaikError, optionNames, type OptionNames, type StoreId, uniqueId } from '@mosaik/core'
 import type { GroupKey, JoinOptions } from '@mosaik/raft'
-import { groupKeyOf } from '../definition.ts'
-import type { HandleParts } from '../host/open-handles.ts'
+import { type DefinitionParts, groupKeyOf } from '../definition.ts'
+import { COLLECTION_KINDS } from '../kinds/index.ts'
 import type { OpenOptions } from '../types/collections.ts'
 import type { DatabaseOptions } from '../types/database.ts'
 import type { CollectionAddress } from './machine/slots.ts'
@@ -65,7 +65,7 @@ export function assertSameOptions(name: string, first: DatabaseOptions, given: D
 /** Returns the address of a definition's collection. Throws if the definition or the handle's options do not fit a database. */
 export function addressOfDefinition(
   name: string,
-  { kind, options, types }: HandleParts,
+  { kind, options, types }: DefinitionParts,
   open: OpenOptions,
   database: string,
 ): CollectionAddress {
@@ -76,12 +76,7 @@ export function addressOfDefinition(
     throw invalid(
       `the collection ${name} sets ${option}, which applies to a whole database; move it to network.database(${JSON.stringify(database)}, { ${option}: … })`,
     )
-  const isOrdered = kind === 'priority-queue'
-  if (isOrdered && types[0] !== undefined && !('~standard' in (types[0] as object)))
-    throw invalid(
-      `the priorities of ${name} have a codec, but the members of a database order them without it; use numbers, bigints or text`,
-    )
-  return { name, version: options.version, kind, capacity: isOrdered ? (options as { capacity?: number }).capacity : undefined }
+  return { name, version: options.version, kind, capacity: COLLECTION_KINDS[kind].addressCapacity?.(name, types, options) }
 }
 
 /** A database knows its collections by name. Elsewhere, 64 hex digits stand for the collection with that id. */

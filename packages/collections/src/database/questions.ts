@@ -7,11 +7,11 @@ import { latin1 } from '../logic/keys/latin1.ts'
 import { NO_BYTES } from '../logic/structures/key-tree.ts'
 import { FIRST_SECTION } from '../machine/sections.ts'
 import type { CollectionDescription } from '../types/collections.ts'
-import type { Hosting } from './hosting.ts'
+import type { DatabaseHost } from './host.ts'
 import { splitAddressed } from './machine/commands.ts'
 import type { DatabaseMachine } from './machine/machine.ts'
 import { databaseSource } from './machine/snapshot.ts'
-import type { DatabaseReplica } from './replicas.ts'
+import type { SlotReplicas } from './slot-replicas.ts'
 
 /** The first entries come with those of `keys`, so that the command line can guess types and suggest keys. */
 const SAMPLE = { entries: 100, valueBytes: 1_024 }
@@ -39,12 +39,12 @@ export type CommandResponse =
   | { readonly code: `ERR_${string}`; readonly message: string }
 
 /** Responds to a node that is not a member. */
-export async function answerQuestion(database: DatabaseReplica, hosting: Hosting, bytes: Uint8Array): Promise<SnapshotSource> {
+export async function answerQuestion(host: DatabaseHost, replicas: SlotReplicas, bytes: Uint8Array): Promise<SnapshotSource> {
   const question = decodeCanonical(bytes) as Question
-  if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(database, question.command))]])
-  if ('opened' in question) return sourceOf([[NO_BYTES, canonical(listOpened(hosting, question.opened) as unknown as CanonicalValue)]])
+  if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(host, question.command))]])
+  if ('opened' in question) return sourceOf([[NO_BYTES, canonical(listOpened(replicas, question.opened) as unknown as CanonicalValue)]])
   const { name, keys } = question
-  const { state } = database
+  const { state } = host.root
   const slots = state.slots.existing.values().filter((slot) => name === undefined || slot.name === name)
   return databaseSource(state, slots, ({ machine, kind }) => {
     if (keys === 'none') return sourceOf([])
@@ -52,21 +52,21 @@ export async function answerQuestion(database: DatabaseReplica, hosting: Hosting
   })
 }
 
-function listOpened(hosting: Hosting, only: string | null): OpenedCollection[] {
-  const slots = hosting.opened().filter(({ name }) => only === null || name === only)
+function listOpened(replicas: SlotReplicas, only: string | null): OpenedCollection[] {
+  const slots = replicas.opened().filter(({ name }) => only === null || name === only)
   return slots.map((slot) => {
-    const given: CollectionDescription['options'] = hosting.of(slot)?.parts?.options ?? {}
+    const given: CollectionDescription['options'] = replicas.of(slot)?.parts?.options ?? {}
     return { name: slot.name, kind: slot.kind, options: scalarOptions(Object.fromEntries(OPTIONS.map((name) => [name, given[name]]))) }
   })
 }
 
-async function execute(database: DatabaseReplica, bytes: Uint8Array): Promise<CommandResponse> {
-  const { codecs } = database.machine as DatabaseMachine
+async function execute(host: DatabaseHost, bytes: Uint8Array): Promise<CommandResponse> {
+  const { codecs } = host.root.machine as DatabaseMachine
   try {
     // Decoding throws for a command of a later release, which would stop every member.
     const command = { ...codecs.command.decode(bytes), encoded: splitAddressed(bytes).rest }
-    database.assertRoom(command)
-    const { index, reply } = await database.group.execute(command)
+    host.assertRoom(command)
+    const { index, reply } = await host.log.execute(command)
     return { index, reply: codecs.reply.encode(reply) }
   } catch (error) {
     return { code: MosaikError.is(error) ? (error.code as `ERR_${string}`) : 'ERR_PROTOCOL', message: failureMessage(error) }

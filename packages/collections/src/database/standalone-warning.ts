@@ -1,10 +1,10 @@
 import { Alarm } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
 import { groupKeyOf, storeIdOf } from '../definition.ts'
+import type { Replica } from '../host/replica.ts'
 import { machineName } from '../machine/machine.ts'
 import type { DatabaseOptions } from '../types/database.ts'
-import type { CollectionAddress } from './machine/slots.ts'
-import type { DatabaseReplica, HostedReplica } from './replicas.ts'
+import type { CollectionAddress, Slot } from './machine/slots.ts'
 
 /** Number of a database's collections for which a node looks. Each look costs a few hashes. */
 const MAX_CHECKED = 256
@@ -14,12 +14,11 @@ const APPEAR_MS = 3_000
 type Opened = CollectionAddress & { readonly publicName: string }
 
 /** Returns a function that warns once for each collection of a database that also exists as a standalone one. */
-export function namesakeWarner(
+export function standaloneWarner(
   groups: Groups,
-  database: DatabaseReplica,
+  database: Replica<unknown>,
   { secret, consensus, sync, requireTicket }: DatabaseOptions,
-): (replica: HostedReplica) => void {
-  // A command's copy of a database has no groups to look at.
+): (slot: Slot, publicName: string) => void {
   if (groups.traceOf === undefined) return () => {}
   const { clock, logger, signal } = database
   const known = new Set<string>()
@@ -51,8 +50,8 @@ export function namesakeWarner(
   })
   const checkSoon = (): void => alarm.ringBy((lastDue = clock.monotonic() + APPEAR_MS))
   // A peer that connects later may run an earlier release of the service.
-  database.follow(database.connections, () => unwarned.size > 0 && checkSoon())
-  return ({ slot: { identity, name, version, kind, capacity }, publicName }) => {
+  database.follow(groups.endpoint.connections, () => unwarned.size > 0 && checkSoon())
+  return ({ identity, name, version, kind, capacity }, publicName) => {
     if (known.size >= MAX_CHECKED || known.has(identity)) return
     const opened = { name, version, kind, capacity, publicName }
     known.add(identity)

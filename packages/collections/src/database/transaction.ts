@@ -1,57 +1,47 @@
 import { callSite, check, MosaikError, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { TickDriver } from '../host/time/tick-driver.ts'
 import { HandlerJob, type JobAttempt, reportedResult } from '../kinds/work-queue/driver/attempt.ts'
 import { GrantedLock } from '../kinds/locks/requests.ts'
-import type { CollectionReplica } from '../host/replica.ts'
-import { Attempt, type Drafts, type TransactionPart } from '../host/transaction-attempt.ts'
-import { Transactions } from '../host/transactions.ts'
+import type { Replica } from '../host/replica.ts'
+import type { Attempt, Drafts, TransactionPart } from '../host/transaction-attempt.ts'
+import { TRANSACTION, Transactions } from '../host/transactions.ts'
 import { attachInput, CollectionHandle } from '../host/handle.ts'
-import { TRANSACTION } from '../kinds/map/options.ts'
 import { attemptEnded } from '../kinds/work-queue/machine/commands.ts'
 import type { Transaction } from '../types/database.ts'
 import type { Write } from '../types/index.ts'
-import { type DatabaseReplica, HostedReplica } from './replicas.ts'
-
-const TIMEOUT = { default: 15_000 } as const
+import type { DatabaseHost } from './host.ts'
+import type { Slot } from './machine/slots.ts'
 
 /** Runs the transactions of one database on this node. */
 export class DatabaseTransactions {
-  readonly #database: DatabaseReplica
-  readonly #tickDriver: TickDriver
+  readonly #database: Replica<unknown>
   readonly #runner: Transactions
 
-  constructor(database: DatabaseReplica, tickDriver: TickDriver) {
-    this.#database = database
-    this.#tickDriver = tickDriver
-    this.#runner = new Transactions(database, 'database')
+  constructor({ root }: DatabaseHost) {
+    this.#database = root
+    this.#runner = new Transactions(root, 'database')
   }
 
-  async run<R>(body: (tx: Transaction) => R, options: CallOptions | undefined): Write<R> {
-    const database = this.#database
-    const { signal, timeout } = check.options('options', options)
+  async run<R>(body: (tx: Transaction) => R, given: CallOptions | undefined): Write<R> {
+    const options = check.options('options', given)
     check.callback('body', body ?? null)
-    warnUnknownOptions(database.logger, TRANSACTION, options)
+    warnUnknownOptions(this.#database.logger, TRANSACTION, given)
     const completions = new Completions()
-    let attempt: Attempt<R>
     try {
       const committed = await this.#runner.run({
-        timeout: check.duration('timeout', timeout, TIMEOUT),
-        signal,
+        options,
         site: callSite(this.run),
-        attempt: () => {
-          database.signal.throwIfAborted()
-          signal?.throwIfAborted()
+        body: (drafts) => {
           completions.beginRun()
-          return (attempt = new Attempt((drafts) => body(this.#view(drafts, completions))))
+          return body(this.#view(drafts, completions))
         },
-        commit: (parts, limits, isRetry) => this.#commitBehind(isRetry ? [] : attempt.maps, parts, limits),
+        commit: (parts, limits, isRetry, { maps }) => this.#commitBehind(isRetry ? [] : maps, parts, limits),
       })
       completions.committed()
       completions.end()
       return committed
     } catch (error) {
-      if (MosaikError.is(error, 'ERR_UNKNOWN') || signal?.aborted === true) void completions.decided().then(() => completions.end())
+      if (MosaikError.is(error, 'ERR_UNKNOWN') || options.signal?.aborted === true) void completions.decided().then(() => completions.end())
       else completions.end()
       throw error
     }
@@ -66,22 +56,22 @@ export class DatabaseTransactions {
 
   async #commit(parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
     const database = this.#database
-    const command = { method: 'transaction', args: [parts.map((part) => (part.replica as HostedReplica).addressed(part.command))] }
+    const command = { method: 'transaction', args: [parts.map((part) => part.replica.addressed(part.command))] }
     database.assertRoom(command)
     const { index, reply } = await database.submit(command, limits).catch((error: unknown) => {
       // The error's `commands` are in an internal form.
       throw error === limits.signal?.reason ? error : attachInput(error, undefined)
     })
     const committed = database.committed<boolean>(command.method, index, reply)
-    const dated = this.#tickDriver.timersStarted()
-    if (dated !== undefined) await dated
+    const started = database.timersStarted()
+    if (started !== undefined) await started
     return committed
   }
 
   #view(drafts: Drafts, completions: Completions): Transaction {
     return {
       in: (handle: unknown): never => {
-        const { slot } = this.#own(CollectionHandle.replicaOf(handle), 'tx.in needs a handle')
+        const slot = this.#own(CollectionHandle.replicaOf(handle), 'tx.in needs a handle').slot as Slot
         const view = CollectionHandle.viewOf(handle as never, drafts)
         if (view !== undefined) return view as never
         const what = slot.kind === 'topic' || slot.kind === 'work-queue' ? 'a reader' : `of the kind ${slot.kind}`
@@ -111,11 +101,13 @@ export class DatabaseTransactions {
     }
   }
 
-  #own(replica: CollectionReplica<unknown> | undefined, need: string): HostedReplica {
-    if (replica instanceof HostedReplica && replica.database === this.#database) return replica
-    if (replica instanceof HostedReplica && replica.database.ended !== undefined)
-      throw new MosaikError('ERR_CLOSED', `${need} of an open database, but that of ${replica.name} was closed; open the collection again`)
-    const place = replica instanceof HostedReplica ? `is in another database (${replica.database.name})` : 'is a standalone collection'
+  /** Returns `replica` if it is in this database. Otherwise it throws an error that begins with `need`. */
+  #own(replica: Replica<unknown> | undefined, need: string): Replica<unknown> {
+    if (replica?.host === this.#database.host) return replica
+    const other = replica?.slot && (replica.host as DatabaseHost).root
+    if (other?.ended !== undefined)
+      throw new MosaikError('ERR_CLOSED', `${need} of an open database, but that of ${replica?.name} was closed; open the collection again`)
+    const place = other === undefined ? 'is a standalone collection' : `is in another database (${other.name})`
     throw invalid(
       `${need} of the database ${this.#database.name}${replica === undefined ? '' : `, but ${replica.name} ${place}; open it in this database`}`,
     )

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import type { CollectionOptions, Displaced } from '../types/index.ts'
-import type { JoinedGroup } from './membership.ts'
+import type { MemberGroup } from './log.ts'
 
 /**
  * Maximum number of displaced values (values that lost a conflict in a merge) to show in a warning or a summary. Older
@@ -59,12 +59,18 @@ export interface DisplacedSummary {
 export class DisplacedLog {
   summary: DisplacedSummary | undefined
   readonly #logger: Logger
-  readonly #group: JoinedGroup
+  readonly #group: MemberGroup | undefined
   readonly #name: string
   readonly #isProtected: boolean
   readonly #warning: string
 
-  constructor(logger: Logger, group: JoinedGroup, publicName: string, { secret, requireTicket }: CollectionOptions, isDatabase: boolean) {
+  constructor(
+    logger: Logger,
+    group: MemberGroup | undefined,
+    publicName: string,
+    { secret, requireTicket }: CollectionOptions,
+    isDatabase: boolean,
+  ) {
     this.#logger = logger
     this.#group = group
     this.#warning = isDatabase ? OF_DATABASE : OF_COLLECTION
@@ -92,8 +98,9 @@ export class DisplacedLog {
 }
 
 /** Returns what would have prevented the fork. It names no setting that this member already has. */
-function remedyOf({ leadership }: JoinedGroup): string {
-  const { replicas, hasDisk, existing } = leadership.situation()
+function remedyOf(group: MemberGroup | undefined): string {
+  if (group === undefined) return 'the logs of the replicas say how to prevent that'
+  const { replicas, hasDisk, existing } = group.leadership.situation()
   if (replicas === undefined) return 'set `replicas` to prevent conflicting writes'
   if (!hasDisk) return 'give the replicas a `dataDir` to prevent conflicting writes'
   const afterRecovery = 'call recover() only if the missing members will not return'

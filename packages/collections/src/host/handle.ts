@@ -16,9 +16,10 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import { allPending } from '@mosaik/core/internal'
-import type { CallOptions, Group } from '@mosaik/raft'
+import type { CallOptions } from '@mosaik/raft'
 import { LeaseKeeper } from './time/lease-keeper.ts'
-import type { CollectionReplica, Execution } from './replica.ts'
+import type { Execution } from './log.ts'
+import type { Replica } from './replica.ts'
 import type { Drafts } from './transaction-attempt.ts'
 import type { CollectionCommand } from '../machine/types.ts'
 import type { Change, Collection, CollectionConditions, CollectionGroup, Committed, Lagged, Version } from '../types/index.ts'
@@ -33,18 +34,12 @@ export interface HandleContext<State> {
   readonly id: StoreId
   /** The collection's name, for error messages. */
   readonly name: string
-  readonly replica: CollectionReplica<State>
+  readonly replica: Replica<State>
   readonly isWriter: boolean
   /** The option `leaseTimeout`, ms. */
   readonly leaseTimeout: number
   /** Returns the time that `close` gives running handlers, ms. While the node closes, that is the rest of its timeout. */
   drainTimeout(): number
-  /** Calls `TickDriver.saveTime`, if the collection has timers. */
-  saveTime(): Promise<void> | undefined
-  /** Calls `TickDriver.timersStarted`, if the collection has timers. */
-  dated(): Promise<void> | undefined
-  /** Returns `TickDriver.now`, if the collection has timers. */
-  now(): number
   /**
    * Callbacks that the handle calls at most once each. It calls `release` when it closes, to stop using the shared
    * replica. It calls `readAfterClose` to log a warning if it is read after it has closed.
@@ -61,7 +56,6 @@ export interface HandleContext<State> {
  */
 export abstract class CollectionHandle<State extends { snapshot(): S }, S, C extends Change> implements Collection<S, C> {
   readonly id: StoreId
-  readonly group: CollectionGroup
   readonly when: CollectionConditions
   readonly #context: HandleContext<State>
   readonly #closed = new AbortController()
@@ -101,7 +95,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   /** Returns the replica of a handle. Throws if the handle has closed. Undefined for anything but a handle. */
-  static replicaOf(handle: unknown): CollectionReplica<unknown> | undefined {
+  static replicaOf(handle: unknown): Replica<unknown> | undefined {
     if (!(handle instanceof CollectionHandle)) return undefined
     handle.#assertOpen()
     return handle.#context.replica
@@ -115,10 +109,12 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   constructor(context: HandleContext<State>) {
     this.id = context.id
     this.#context = context
-    this.group = groupView(context.replica.group)
     this.when = this.#conditions(context.replica)
   }
 
+  get group(): CollectionGroup {
+    return this.#context.replica.host.group
+  }
   get version(): Version {
     return this.#context.replica.version
   }
@@ -155,7 +151,10 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   #finish(): Promise<void> | undefined {
     if (this.#finishing !== undefined) return this.#finishing.done
     this.#finishing = {}
-    return (this.#finishing.done = allPending([this.#leases?.close(this.#closedError()), this.#context.saveTime()]))
+    const { host, slot } = this.#context.replica
+    // A database saves the time once, after all its handles have finished.
+    const steps = [this.#leases?.close(this.#closedError()), slot === undefined ? host.ticks?.saveTime() : undefined]
+    return (this.#finishing.done = allPending(steps))
   }
 
   #end(): Promise<void> {
@@ -200,12 +199,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     return (this.#leases = new LeaseKeeper(this.replica, this.#context.leaseTimeout, (id) => this.needsLease(id)))
   }
 
-  protected get replica(): CollectionReplica<State> {
+  protected get replica(): Replica<State> {
     return this.#context.replica
-  }
-
-  protected get now(): number {
-    return this.#context.now()
   }
 
   /** Aborts with `ERR_CLOSED` when this handle has closed. */
@@ -241,7 +236,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   /** Called before a write is checked against the memory limit. */
   protected beforeWrite(): void {}
 
-  /** Passes the command of a write to the group. */
+  /** Passes the command of a write to the log. */
   protected submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
     return this.#context.replica.submit(command, options)
   }
@@ -255,8 +250,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       replica.assertRoom(command)
       const { index, reply } = await this.submit(command, options)
       const committed = replica.committed<R>(method, index, reply)
-      const dated = this.#context.dated()
-      if (dated !== undefined) await dated
+      const started = replica.timersStarted()
+      if (started !== undefined) await started
       return committed
     } catch (error) {
       throw located(attachInput(MosaikError.is(error, 'ERR_CLOSED') ? this.#closedError() : error, given), site)
@@ -288,17 +283,17 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   #explained(what: string, wait: Promise<void>, { signal }: WaitOptions): Promise<void> {
-    const { group } = this.#context.replica
-    return explained(wait, signal, () => `waited for ${what}; ${group.status().missing ?? `the leader ${group.leader} is known`}`)
+    const { log } = this.#context.replica
+    return explained(wait, signal, () => `waited for ${what}; ${log.missing ?? `the leader ${log.leader} is known`}`)
   }
 
-  #conditions(replica: CollectionReplica<State>): CollectionConditions {
+  #conditions(replica: Replica<State>): CollectionConditions {
     return {
       online: (wait) => this.until('the collection to be current', () => replica.isOnline, wait),
       offline: (wait) => this.until('the collection to be offline', () => !replica.isOnline, wait),
       current: async (options) => {
         this.#assertOpen()
-        await replica.group.query(null, { ...check.options('options', options), consistency: 'strong' })
+        await replica.log.read(check.options('options', options))
         this.#assertOpen()
       },
       updated: (wait) => {
@@ -311,7 +306,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       },
       reaches: async (given, wait = {}) => {
         const version = checkVersion(given instanceof Promise ? await given : given)
-        await this.#explained(`version ${version.index}`, replica.membership.reaches(version, this.#bounded(wait)), wait)
+        await this.#explained(`version ${version.index}`, replica.reaches(version, this.#bounded(wait)), wait)
       },
     }
   }
@@ -396,42 +391,6 @@ class ChangeReader implements AsyncIterableIterator<Change> {
     this.#hasLeft = true
     this.#source.left()
     this.#onLeft()
-  }
-}
-
-/** Returns a view of a group without the methods that execute commands, query it or close it. */
-export function groupView<Command, Query, Result, Reply>(group: Group<Command, Query, Result, Reply>): CollectionGroup {
-  return {
-    get id() {
-      return group.id
-    },
-    get lineage() {
-      return group.lineage
-    },
-    get leader() {
-      return group.leader
-    },
-    get isLeader() {
-      return group.isLeader
-    },
-    get isOnline() {
-      return group.isOnline
-    },
-    get term() {
-      return group.term
-    },
-    get level() {
-      return group.level
-    },
-    committed: group.committed,
-    position: group.position,
-    members: group.members,
-    bonds: group.bonds,
-    when: group.when,
-    status: () => group.status(),
-    transferLeadership: (peer) => group.transferLeadership(peer),
-    recover: () => group.recover(),
-    events: (options) => group.events(options),
   }
 }
 

@@ -2,7 +2,8 @@ import { abortable, check, type Codec, decodeCanonical } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { CollectionCommand } from '../machine/types.ts'
-import type { CollectionReplica, Execution } from './replica.ts'
+import type { Execution } from './log.ts'
+import type { Replica } from './replica.ts'
 
 /** Number and size of held writes at which all of them are sent. */
 const MAX_WRITES = 32_768
@@ -11,7 +12,7 @@ const TIMEOUT = { default: '15s' } as const
 
 /** Writes of one replica that wait before they are sent. They keep their order, and wait for at most half of their timeout. */
 export class HeldWrites {
-  readonly #replica: CollectionReplica<unknown>
+  readonly #replica: Replica<unknown>
   readonly #alarm: Alarm
   readonly #until: () => number
   #sends: (() => void)[] = []
@@ -20,7 +21,7 @@ export class HeldWrites {
   #deadline = Infinity
 
   /** `until` returns the monotonic time up to which the writes should wait. It is called again whenever the replica changes. */
-  constructor(replica: CollectionReplica<unknown>, until: () => number) {
+  constructor(replica: Replica<unknown>, until: () => number) {
     this.#replica = replica
     this.#until = until
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#review())

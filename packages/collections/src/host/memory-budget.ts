@@ -1,8 +1,8 @@
 import { type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
-import type { Group } from '@mosaik/raft'
 import { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { MapRoom } from '../kinds/map/types.ts'
+import type { CollectionLog } from './log.ts'
 
 /** Shares of a limit. The node warns above `warn`, and warns again only after it has been below `calm`. */
 const SHARES = { calm: 0.7, warn: 0.8 }
@@ -15,14 +15,14 @@ export interface MemoryLimits {
   readonly heap: number
 }
 
+/** The part of `Host` that the budget uses. */
 interface Holder {
-  readonly publicName: string
-  readonly machine: CollectionMachine<unknown>
-  readonly group: Pick<Group<CollectionCommand, unknown, unknown, unknown>, 'leadership'>
-  /** Whether a command would take more memory. */
+  readonly root: { readonly publicName: string; readonly machine: CollectionMachine<unknown> }
+  readonly log: CollectionLog
+  /** Undefined for a standalone collection. */
+  readonly slots: object | undefined
   grows(command: CollectionCommand): boolean
-  /** The machine of each collection. */
-  collections(): Iterable<CollectionMachine<unknown>>
+  machines(): Iterable<CollectionMachine<unknown>>
 }
 
 /**
@@ -63,7 +63,7 @@ export class MemoryBudget {
     const limit = Math.min(this.#limits.total, this.#limits.heap)
     if (this.#changed > limit / 64) {
       this.#changed = 0
-      const all = [...this.#holders.keys()].flatMap((holder) => [...holder.collections()])
+      const all = [...this.#holders.keys()].flatMap((holder) => [...holder.machines()])
       this.#bounded = all.filter((machine) => maxBytesOf(machine) < Infinity)
     }
     const others = this.#bounded.reduce((sum, machine) => sum + (machine !== own && maxBytesOf(machine) <= maxBytes ? machine.bytes : 0), 0)
@@ -75,7 +75,7 @@ export class MemoryBudget {
   }
 
   /** Called when a collection may have changed. */
-  update(holder: Holder, total: number = holder.machine.bytes, heap: number = holder.machine.heapBytes): void {
+  update(holder: Holder, total: number = holder.root.machine.bytes, heap: number = holder.root.machine.heapBytes): void {
     const counted = this.#holders.get(holder)
     if (counted === undefined || (counted.total === total && counted.heap === heap)) return
     this.#changed += Math.abs(total - counted.total)
@@ -93,12 +93,12 @@ export class MemoryBudget {
 
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
   assertRoom(holder: Holder, command: CollectionCommand): void {
-    const voter = holder.group.leadership.fullVoter
+    const voter = holder.log.group?.leadership.fullVoter
     if ((!this.#isFull && voter === undefined) || !holder.grows(command)) return
     const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
     throw new MosaikError(
       'ERR_FULL',
-      `the ${'isDatabase' in holder.machine ? 'database' : 'collection'} ${holder.publicName} cannot grow: ${cause}`,
+      `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName} cannot grow: ${cause}`,
     )
   }
 
@@ -128,8 +128,8 @@ export class MemoryBudget {
     const [largest] = [...this.#holders].reduce((a, b) => (b[1][part] > a[1][part] ? b : a))
     const limit = part === 'heap' ? 'their share of the heap' : 'memoryLimit'
     const taken = `this node's collections take ${mib(this.#used[part])}, and ${limit} is ${mib(this.#limits[part])}`
-    const which = 'isDatabase' in largest.machine ? ', and its list() gives the size of each collection' : ''
-    return `${taken}; remove data (${largest.publicName} has the most${which}), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
+    const which = largest.slots === undefined ? '' : ', and its list() gives the size of each collection'
+    return `${taken}; remove data (${largest.root.publicName} has the most${which}), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
   }
 }
 

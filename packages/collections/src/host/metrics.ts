@@ -1,34 +1,17 @@
 import { metricsScope, shortId } from '@mosaik/core'
 import type { Counter, Gauge, GroupId, Labels, Metrics, MetricsScope, NetworkId, StoreId } from '@mosaik/core'
-import type { CollectionKind } from '../machine/types.ts'
 
 const PREFIX = 'mosaik.collections'
 
-/**
- * The word that stands for each kind of collection in the metric `mosaik.collections.<word>.size`. See
- * docs/reference/metrics.md.
- */
-const NAMES: Record<ReplicaMetricsInit['kind'], string> = {
-  database: 'database',
-  map: 'map',
-  vec: 'vec',
-  set: 'set',
-  cell: 'cell',
-  once: 'once',
-  'priority-queue': 'depq',
-  locks: 'locks',
-  'work-queue': 'jobs',
-  topic: 'topic',
-}
-
-export interface ReplicaMetricsInit {
-  readonly metrics: Metrics
+/** What names and labels the series of a replica. See docs/reference/metrics.md. */
+interface SeriesNames {
   readonly network: NetworkId
   readonly group: GroupId
   readonly store: StoreId
   /** The collection's name. For a collection that has a secret, the short form of its group id is used instead. */
   readonly name: string
-  readonly kind: CollectionKind | 'database'
+  readonly kind: string
+  readonly metricName: string
 }
 
 /** The metrics of one replica. */
@@ -44,14 +27,14 @@ export class ReplicaMetrics {
   readonly #displaced: Counter
   readonly #cancels: (() => void)[] = []
 
-  constructor({ metrics: given, network, group, store, name, kind }: ReplicaMetricsInit) {
+  constructor(given: Metrics, { network, group, store, name, kind, metricName }: SeriesNames) {
     const metrics = metricsScope(given)
     this.#given = given
     this.#metrics = metrics
     const labels = { network: shortId(network), group: shortId(group), store: shortId(store) }
     this.#labels = labels
     metrics.gauge(`${PREFIX}.info`, { ...labels, name, kind }).set(1)
-    this.#size = metrics.gauge(`${PREFIX}.${NAMES[kind]}.size`, labels)
+    this.#size = metrics.gauge(`${PREFIX}.${metricName}.size`, labels)
     this.#bytes = metrics.gauge(`${PREFIX}.${kind === 'database' ? 'database.' : ''}bytes`, labels)
     this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
     this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)

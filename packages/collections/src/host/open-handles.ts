@@ -1,8 +1,9 @@
 import { check, createClosing, type Endpoint, MosaikError, optionNames, type OptionNames, warnUnknownOptions } from '@mosaik/core'
 import { allPending, withoutContext } from '@mosaik/core/internal'
-import { ownPartsOf } from '../define.ts'
-import type { CollectionDefinitionParts } from '../definition.ts'
-import { replicaLoggerOf } from './group-replica.ts'
+import { type DefinitionParts, ownPartsOf } from '../definition.ts'
+import { COLLECTION_KINDS } from '../kinds/index.ts'
+import type { KindMachine } from '../machine/types.ts'
+import { replicaLoggerOf } from './replica.ts'
 import { CollectionHandle, type HandleContext, WORK_LOOP_CLOSE_MS } from './handle.ts'
 import type { CollectionDescription, Collections, OpenOptions } from '../types/collections.ts'
 import type { Definition } from '../types/definition.ts'
@@ -18,11 +19,10 @@ const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader
   leaseTimeout: true,
 })
 
-export type HandleParts = CollectionDefinitionParts<unknown, unknown, unknown>
 type Closable = CollectionHandle<never, never, never>
 
 /** One handle's claim on a replica. */
-export interface Attachment extends Pick<HandleContext<unknown>, 'replica' | 'release' | 'saveTime' | 'dated' | 'now'> {
+export interface Attachment extends Pick<HandleContext<unknown>, 'replica' | 'release'> {
   /** The schemas or codecs with which the first handle was opened. Later handles of the collection use them too. */
   readonly types: readonly unknown[]
 }
@@ -54,7 +54,7 @@ export abstract class OpenHandles implements Collections {
 
   protected abstract attach(
     definition: Definition<unknown, unknown>,
-    parts: HandleParts,
+    parts: DefinitionParts,
     isWriter: boolean,
     options: OpenOptions,
   ): Attachment
@@ -133,16 +133,17 @@ export abstract class OpenHandles implements Collections {
     this.assertOpen()
     const given = check.options('options', options)
     const { logger } = this.#endpoint
-    warnUnknownOptions(logger, withNames(TYPES, parts.typeNames, true), parts.named)
-    warnUnknownOptions(logger, withNames(DEFINITION, parts.optionNames), parts.options)
+    const kind = COLLECTION_KINDS[parts.kind]
+    if (kind.types !== 'single') warnUnknownOptions(logger, withNames(TYPES, kind.types), parts.given as object | undefined)
+    warnUnknownOptions(logger, withNames(DEFINITION, kind.optionNames), parts.options)
     warnUnknownOptions(logger, OPEN, options)
-    const max = parts.maxLeaseTimeout ?? '1h'
+    const max = kind.maxLeaseTimeout ?? '1h'
     const leaseTimeout = Math.ceil(check.duration<'6s'>('leaseTimeout', given.leaseTimeout, { min: '1s', max, default: '6s' }))
     const { types, ...attachment } = this.attach(definition, parts, isWriter, given)
     const warn = (text: string): void => replicaLoggerOf(this.#endpoint).warn(text, attachment.replica.publicName)
     if (parts.types.some((type, i) => type !== types[i]))
       warn('collection %s: another handle on this node was opened with different types; the types of the first handle apply')
-    const handle = parts[role]({
+    const handle = (isWriter ? parts.writer : kind.reader)({
       ...attachment,
       id,
       name,
@@ -168,6 +169,15 @@ export abstract class OpenHandles implements Collections {
   }
 }
 
+/** Returns the fields of a collection's description that its state machine knows. */
+export function describeMachine(
+  machine: KindMachine<unknown>,
+): Pick<CollectionDescription, 'kind' | 'size' | 'bytes' | 'writes' | 'details'> {
+  const { kind, size, bytes, writes, state } = machine
+  const { details } = COLLECTION_KINDS[kind]
+  return { kind, size, bytes, writes, ...(details && { details: (limit: number) => details(state, limit) }) }
+}
+
 /** The option names of a definition. Names inside `sync` and `consensus` are checked when the group is joined. */
 const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: number }>('the definition of a collection', {
   version: true,
@@ -183,20 +193,19 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
 })
 
 /**
- * The property names allowed in the second argument of `defineMap` and `definePriorityQueue`. That argument holds the
- * types, but callers often put an option there by mistake. They then get a warning that tells them to move the option
+ * The second argument of a function such as `defineMap` holds the types, whose names depend on the kind.
+ * Callers often put an option there by mistake. They then get a warning that tells them to move the option
  * to the third argument.
  */
-const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
+const TYPES: OptionNames = optionNames<object>(
   'an object of types',
-  { priority: true, key: true, value: true },
+  {},
   Object.fromEntries(
     [...DEFINITION.names.keys(), 'maxEntries', 'maxBytes'].map((name) => [name, `it in the third argument: (name, {}, { ${name}: … })`]),
   ),
 )
 
-/** Returns `common` with the names that only one kind has. With `isInstead`, they replace the common names. */
-function withNames(common: OptionNames, own: readonly string[] | undefined, isInstead = false): OptionNames {
-  if (own === undefined) return common
-  return { ...common, names: new Map([...(isInstead ? [] : common.names), ...own.map((name) => [name, undefined] as const)]) }
+/** Returns `common` with the names that only one kind has. */
+function withNames(common: OptionNames, own: readonly string[]): OptionNames {
+  return own.length === 0 ? common : { ...common, names: new Map([...common.names, ...own.map((name) => [name, undefined] as const)]) }
 }

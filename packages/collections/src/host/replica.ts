@@ -1,49 +1,57 @@
-import { createBroadcast, mapWatch, MosaikError } from '@mosaik/core'
-import type { Broadcast, Clock, Logger, PeerId, Prng, WaitOptions, Watch, WatchSource } from '@mosaik/core'
+import { componentLogger, createBroadcast, createWatch, mapWatch, MosaikError, shortId, sleep } from '@mosaik/core'
+import type { Broadcast, Clock, Endpoint, Logger, Metrics, PeerId, Prng, StoreId, WaitOptions, Watch, WatchSource } from '@mosaik/core'
 import { MAX_UNMEASURED, timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, CallOptions, LineageId } from '@mosaik/raft'
-import type { Part } from '../logic/values/element.ts'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
+import type { Part } from '../logic/values/element.ts'
 import { outcomeOf } from '../machine/reply.ts'
-import type { AppliedWrite, CollectionMachine, CollectionCommand, MachineObserver, CollectionReply } from '../machine/types.ts'
-import type { Change, Committed, Displaced, Lagged, Version } from '../types/index.ts'
-import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
-import type { JoinedGroup, Membership } from './membership.ts'
-import type { MemoryBudget } from './memory-budget.ts'
-import type { ReplicaMetrics } from './metrics.ts'
+import type {
+  AppliedWrite,
+  CollectionCommand,
+  CollectionKind,
+  CollectionMachine,
+  CollectionReply,
+  MachineObserver,
+} from '../machine/types.ts'
+import type { Change, CollectionOptions, Committed, Displaced, Lagged, Version } from '../types/collection.ts'
+import { DisplacedLog, type DisplacedSummary } from './displaced-values.ts'
+import { type CollectionLog, type Execution, type MemberGroup, retryTransient } from './log.ts'
+import { ReplicaMetrics } from './metrics.ts'
+import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
 
 /** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
 const BACKLOG = 4_096
 /** The deadline of a command that only its signal ends, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
+const MISMATCH =
+  'collection %s: its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
-export type Execution = ReturnType<JoinedGroup['execute']>
-
-/** Leases with the same timeout. `prepareRenewal` returns the function that confirms it, unless the lease needs none. */
-export type RenewalBatch = Set<{ readonly id: string; prepareRenewal(): (() => void) | undefined }>
-
-export interface ReplicaInit<State> {
-  /** The collection's name, as given in its definition. Used in error messages. */
+/** The collection or database that a replica stands for. */
+export interface Subject<State> {
+  readonly id: StoreId
   readonly name: string
-  /**
-   * The name to use in logs. Other nodes can read logs through the inspect service, so a collection with a secret uses
-   * the short form of its group id here.
-   */
-  readonly publicName: string
+  readonly kind: CollectionKind | 'database'
+  /** The word for the kind in the metric `mosaik.collections.<word>.size`. */
+  readonly metricName: string
+  /** The options of the group, of which `secret` and `requireTicket` decide what logs may show. */
+  readonly options: CollectionOptions
   readonly machine: CollectionMachine<State>
-  readonly membership: Membership
-  /** Changes whenever the collection or the membership does. */
-  readonly wakeups: WatchSource<number>
-  /** This node's id. */
-  readonly peer: PeerId
-  /** The peers to which this node has a connection. */
-  readonly connections: Watch<ReadonlySet<PeerId>>
-  readonly clock: Clock
-  readonly prng: Prng
-  readonly logger: Logger
-  readonly metrics: ReplicaMetrics
-  readonly displaced: DisplacedLog
+  /** Given for a collection of a database. */
+  readonly slot?: ReplicaSlot
+  /** Default: the endpoint's. */
+  readonly metrics?: Metrics
+}
+
+/** A replica on a member of the Raft group. Only such a replica has a leader's duties. */
+export type MemberReplica<State> = Replica<State> & { readonly group: MemberGroup }
+
+export function isOnMember<State>(replica: Replica<State>): replica is MemberReplica<State> {
+  return replica.group !== undefined
+}
+
+export function replicaLoggerOf({ logger }: Endpoint): Logger {
+  return componentLogger(logger, 'mosaik:collections')
 }
 
 /**
@@ -66,20 +74,30 @@ export function isCreationRefused(error: unknown): error is MosaikError {
 }
 
 /**
- * This node's copy of a collection, shared by all its handles. It publishes the machine's changes, and sends
- * its commands.
+ * This node's copy of a collection, shared by all its handles. It publishes the machine's changes, and sends its
+ * commands through the host.
+ *
+ * A database has one replica for its whole state, and one for each `slot` that is in use. The replica of a slot wakes
+ * only when its collection or the log's status changes, so that a write does not cost time for every open collection.
  */
-export abstract class CollectionReplica<State> {
+export class Replica<State> {
+  readonly host: ReplicaHost
+  readonly log: CollectionLog
+  readonly group: MemberGroup | undefined
+  /** Undefined for a standalone collection, and for a database as a whole. */
+  readonly slot: ReplicaSlot | undefined
   readonly machine: CollectionMachine<State>
-  readonly group: JoinedGroup
-  readonly membership: Membership
+  /** The collection's name, for error messages. */
   readonly name: string
+  /** The name for logs and metrics. Other nodes can read those, so a collection with a secret has a short id instead. */
+  readonly publicName: string
+  /** This node's id. */
   readonly peer: PeerId
-  readonly quorum: number
   readonly clock: Clock
   readonly prng: Prng
+  readonly logger: Logger
   readonly metrics: ReplicaMetrics
-  readonly #init: ReplicaInit<State>
+  readonly #displacedLog: DisplacedLog
   readonly #replacements = new Set<(cause: ReplacementCause) => void>()
   /** The cause of a replacement that has not been passed to the listeners of `onReplaced` yet. */
   #replacement: ReplacementCause | undefined
@@ -92,7 +110,7 @@ export abstract class CollectionReplica<State> {
   readonly #wakeups: WatchSource<number>
   readonly #ending = new AbortController()
   readonly #observer: MachineObserver = {
-    replacing: () => this.#init.metrics.syncStarted(),
+    replacing: () => this.metrics.syncStarted(),
     replaced: (dropped, displaced) => {
       this.#replacement = displaced === undefined ? 'snapshot' : 'merge'
       this.#onReplaced(dropped, displaced ?? [])
@@ -114,30 +132,39 @@ export abstract class CollectionReplica<State> {
   /** Number of loops that `untilReadable` has woken since `#wakeups` was `at`. */
   #woken = { at: 0, count: 0 }
   #ended: Error | undefined
+  /** The slot's serial when the replica was last not replaying. */
+  #serial = 0
+  #drops = 0
+  #hasWarnedOfMismatch = false
 
-  constructor(init: ReplicaInit<State>) {
-    this.#init = init
-    this.#changes = createBroadcast({ backlog: BACKLOG, clock: init.clock })
-    this.machine = init.machine
-    this.membership = init.membership
-    this.group = init.membership.group
-    this.name = init.name
-    this.peer = init.peer
-    this.quorum = this.group.quorum
-    this.clock = init.clock
-    this.prng = init.prng
-    this.metrics = init.metrics
-    this.#measure = init.metrics.lazily(() => {
+  constructor(host: ReplicaHost, { id, name, kind, metricName, options, machine, slot, metrics = host.endpoint.metrics }: Subject<State>) {
+    const { log, endpoint } = host
+    this.host = host
+    this.log = log
+    this.group = log.group
+    this.slot = slot
+    this.machine = machine
+    this.name = name
+    this.publicName = options.secret === undefined ? name : shortId(slot === undefined ? log.id : id)
+    this.peer = endpoint.id
+    this.clock = endpoint.clock
+    this.prng = endpoint.prng
+    this.logger = replicaLoggerOf(endpoint)
+    const series = { network: endpoint.networkId, group: log.id, store: id, name: this.publicName, kind, metricName }
+    this.metrics = new ReplicaMetrics(metrics, series)
+    this.#displacedLog = new DisplacedLog(this.logger, log.group, this.publicName, options, kind === 'database')
+    this.#changes = createBroadcast({ backlog: BACKLOG, clock: this.clock })
+    this.#measure = this.metrics.lazily(() => {
       this.#isMeasureDue = false
-      if (this.mismatch === undefined) init.metrics.size(init.machine.size, init.machine.bytes)
+      if (this.mismatch === undefined) this.metrics.size(machine.size, machine.bytes)
     })
-    this.#wakeups = init.wakeups
-    init.machine.observe(this.#observer)
+    this.#wakeups = slot === undefined ? log.wakeups : createWatch(0)
+    machine.observe(this.#observer)
   }
 
   get version(): Version {
-    const { lineage = NO_LINEAGE, position } = this.group
-    const index = Math.min(position.value.index, this.changedAt)
+    const { lineage = NO_LINEAGE, applied } = this.log
+    const index = Math.min(applied, this.slot?.changedAt ?? this.machine.time?.changedAt ?? Infinity)
     return { lineage: index === 0 ? NO_LINEAGE : lineage, index } // the empty state is the same in every lineage
   }
 
@@ -148,63 +175,50 @@ export abstract class CollectionReplica<State> {
     return this.machine.state
   }
 
-  get isDroppable(): boolean {
-    return false
-  }
-
   /** False while a database lacks the collection. */
   get exists(): boolean {
-    return true
+    return this.slot?.exists ?? true
   }
 
-  /** Whether the state may be that of a collection which a database has dropped since, because the replica replays its log. */
+  /** Whether the state may be that of a collection which a database has dropped since, because the host replays its log. */
   get mayShowDropped(): boolean {
-    return false
+    return this.slot !== undefined && this.host.isReplaying
   }
 
   /** The error of all reads while a database has a collection of another kind under this name. */
   get mismatch(): Error | undefined {
-    return undefined
+    const refusal = this.slot === undefined || this.host.isReplaying ? undefined : this.host.slots?.mismatchOf(this.slot)
+    return refusal && new MosaikError('ERR_MACHINE_MISMATCH', refusal.refused)
   }
 
   /** Number of times that the collection has been dropped while this replica ran. */
   get drops(): number {
-    return 0
+    this.#noteDrop()
+    return this.#drops
   }
 
   /** Whether a restore keeps consumers waiting. */
   get isHeld(): boolean {
-    return false
+    return this.host.slots?.isHeld() === true
   }
 
-  /** Log index of the last change that readers see, or `Infinity` for the last entry. */
-  protected get changedAt(): number {
-    return this.machine.time?.changedAt ?? Infinity
-  }
-
+  /** Whether writes can reach a leader, and the state has caught up with it. */
   get isOnline(): boolean {
-    return this.#ended === undefined && this.membership.isCaughtUp && this.group.isOnline
+    return this.#ended === undefined && this.log.isCaughtUp && this.log.isOnline
   }
 
-  /** Whether this member leads, and has caught up. */
+  /** Whether this node leads, and has caught up. */
   get isLeading(): boolean {
-    return this.group.isLeader && this.isOnline
+    return this.group?.isLeader === true && this.isOnline
+  }
+
+  /** This node's estimate of the replicated time, ms. */
+  get now(): number {
+    return this.host.ticks?.now ?? this.machine.time?.now ?? 0
   }
 
   get displaced(): DisplacedSummary | undefined {
-    return this.#init.displaced.summary
-  }
-
-  get publicName(): string {
-    return this.#init.publicName
-  }
-
-  get connections(): Watch<ReadonlySet<PeerId>> {
-    return this.#init.connections
-  }
-
-  get logger(): Logger {
-    return this.#init.logger
+    return this.#displacedLog.summary
   }
 
   /** The error with which the replica has ended. Undefined while it runs. */
@@ -240,21 +254,38 @@ export abstract class CollectionReplica<State> {
 
   /** Calls `duty` each time this member has become the leader and has caught up. Its signal aborts when that ends. */
   whileLeading(duty: (signal: AbortSignal) => void): void {
-    let leadership: AbortController | undefined
-    this.signal.addEventListener('abort', () => leadership?.abort(), { once: true })
+    let term: AbortController | undefined
+    this.signal.addEventListener('abort', () => term?.abort(), { once: true })
     const review = (): void => {
-      if (this.isLeading === (leadership !== undefined)) return
-      leadership?.abort()
-      leadership = this.isLeading ? new AbortController() : undefined
-      if (leadership !== undefined) duty(leadership.signal)
+      if (this.isLeading === (term !== undefined)) return
+      term?.abort()
+      term = this.isLeading ? new AbortController() : undefined
+      if (term !== undefined) duty(term.signal)
     }
     this.listen(review)
     review()
   }
 
-  /** See `Membership.retry`. */
+  /** Repeats `attempt` while it fails with a transient error, until `signal` aborts or the log ends. */
   retry<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    return this.membership.retry(attempt, signal)
+    return retryTransient(this.clock, attempt, signal, this.host.signal)
+  }
+
+  /** Resolves when the replica includes every write that was acknowledged before this call. Rejects like `retry`. */
+  async confirmCurrent(signal: AbortSignal): Promise<void> {
+    await this.retry(() => this.log.read({ signal }), signal)
+  }
+
+  /** Resolves when the replica includes `version`. Rejects with `ERR_SUPERSEDED` if it never will. */
+  async reaches(version: Version, wait?: WaitOptions): Promise<void> {
+    const { log } = this
+    for (;;) {
+      await log.wakeups.until(() => log.compare(version) !== 'ahead', wait)
+      if (log.compare(version) === 'reached') return
+      // The log may just have moved to a child lineage. The event that names the parent arrives slightly later.
+      await sleep(this.clock, 0, wait)
+      if (log.compare(version) === 'never') throw superseded(version, log.lineage)
+    }
   }
 
   /** Sends a command that may be applied twice without harm, until it has been applied. Rejects like `retry`. */
@@ -262,18 +293,25 @@ export abstract class CollectionReplica<State> {
     return this.retry(() => this.execute<R>(method, args, { signal, timeout: NO_TIMEOUT_MS }), signal)
   }
 
-  /** The memory of this node's collections. */
-  abstract readonly memory: MemoryBudget
+  /** Returns the command with this collection as its recipient. */
+  addressed(command: CollectionCommand): CollectionCommand & { readonly to?: ReplicaSlot } {
+    if (this.slot === undefined) return command
+    return { method: command.method, args: command.args, sent: command.sent, encoded: command.encoded, to: this.slot }
+  }
 
-  /** See `MemoryBudget.assertRoom`. */
-  abstract assertRoom(command: CollectionCommand): void
+  /** Throws `ERR_FULL` if the command would grow the collection while this node or a voter is full. */
+  assertRoom(command: CollectionCommand): void {
+    this.host.assertRoom(this.addressed(command))
+  }
 
-  /** Passes a command of this collection to the group. */
-  abstract submit(command: CollectionCommand, options?: CallOptions): Execution
+  /** Passes a command of this collection to the log. */
+  submit(command: CollectionCommand, options?: CallOptions): Execution {
+    return this.host.submit(this.addressed(command), options)
+  }
 
-  /** Returns the leases that one command renews together. */
-  renewalBatchOf(_timeout: number): RenewalBatch {
-    return new Set()
+  /** Returns a promise if a write must still wait for the tick that starts this collection's new timers. */
+  timersStarted(): Promise<void> | undefined {
+    return this.slot === undefined || this.machine.time?.isTimed === true ? this.host.ticks?.timersStarted() : undefined
   }
 
   /** Sends one command on behalf of a driver. Rejects like a write. */
@@ -288,7 +326,7 @@ export abstract class CollectionReplica<State> {
     if ('code' in outcome) throw new MosaikError(outcome.code, outcome.refused)
     if ('refused' in outcome)
       throw new MosaikError('ERR_INVALID_DATUM', `the members of this collection refused the ${method}() call: ${outcome.refused}`)
-    const version = { lineage: this.group.lineage ?? NO_LINEAGE, index }
+    const version = { lineage: this.log.lineage ?? NO_LINEAGE, index }
     try {
       return { version, result: this.machine.resultOf(method, outcome.result) as R }
     } catch (error) {
@@ -331,33 +369,31 @@ export abstract class CollectionReplica<State> {
     return { changes, left }
   }
 
-  abstract close(): Promise<void>
-
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
     // Skip a write that is being applied for the second time, because it has already been published as a change. Writes
     // are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and
     // then replays the later log entries.
-    if (index <= this.group.position.value.index) return
+    if (index <= this.log.applied) return
     // A member applies its uncommitted entries before it moves to another lineage. If they hold a merge, the move's reset reports it.
-    if (this.#isReplaced && index > this.group.committed.value) return
-    const lineage = this.group.lineage ?? NO_LINEAGE
+    if (this.#isReplaced && index > this.log.committed) return
+    const lineage = this.log.lineage ?? NO_LINEAGE
     if (this.#isReplaced) this.#publishReset({ lineage, index: index - 1 })
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
   }
 
   #onReplaced(dropped: number, displaced: readonly (() => Displaced)[]): void {
-    const { logger, metrics, publicName: name } = this.#init
+    const { logger, metrics, publicName: name } = this
     if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge were malformed and were left out', name, dropped)
     if (displaced.length > 0) {
       metrics.displaced(displaced.length)
-      this.#init.displaced.add(displaced)
+      this.#displacedLog.add(displaced)
       if (this.#readers > 0) this.#displaced = this.#displaced.concat(displaced)
     }
     this.#isReplaced = true
   }
 
   #onMisfit(part: Part, reason: string): void {
-    const { logger, metrics, publicName: name } = this.#init
+    const { logger, metrics, publicName: name } = this
     metrics.misfit()
     if (this.#misfits.has(part)) return
     this.#misfits.add(part)
@@ -369,8 +405,25 @@ export abstract class CollectionReplica<State> {
     )
   }
 
-  /** Must be called at each wakeup, before its listeners. */
-  protected onWakeup(): void {
+  /** Reports what has changed since the last call. The host calls it at each wakeup, ahead of all listeners. */
+  wake(): void {
+    if (this.slot === undefined) return this.#report()
+    this.#noteDrop()
+    if (!this.#hasWarnedOfMismatch && this.mismatch !== undefined) {
+      this.#hasWarnedOfMismatch = true
+      this.logger.warn(MISMATCH, this.publicName)
+    }
+    this.#report()
+    this.#wakeups.set(this.#wakeups.value + 1)
+  }
+
+  #noteDrop(): void {
+    if (this.slot === undefined || this.#serial === this.slot.serial || this.mayShowDropped) return
+    if (this.#serial !== 0) this.#drops++
+    this.#serial = this.slot.serial
+  }
+
+  #report(): void {
     if (!this.#isMeasureDue) {
       this.#isMeasureDue = true
       this.#measure()
@@ -379,7 +432,7 @@ export abstract class CollectionReplica<State> {
     if (this.#readers > 0) this.#publishMismatch()
     const cause = this.#replacement
     if (cause === undefined) return
-    const { hasMoved, isRewound } = this.membership
+    const { hasMoved, isRewound } = this.host
     this.#replacement = undefined
     const isSuperseded = cause === 'snapshot' && hasMoved
     for (const listener of [...this.#replacements]) listener(isSuperseded ? 'superseded' : isRewound ? 'rewound' : cause)
@@ -401,13 +454,14 @@ export abstract class CollectionReplica<State> {
     this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))
   }
 
-  protected end(error: Error): void {
+  /** Rejects all waits with `error`, and ends the drivers. */
+  end(error: Error): void {
     if (this.#ended !== undefined) return
     this.#ended = error
     this.#wakeups.close(error)
     this.#changes.close()
     this.machine.observe(undefined)
-    this.#init.metrics.close()
+    this.metrics.close()
     this.#ending.abort(error)
   }
 }
@@ -417,4 +471,11 @@ export function addListener<T>(listeners: Set<T>, listener: T, signal: AbortSign
   if (signal?.aborted === true) return
   listeners.add(listener)
   signal?.addEventListener('abort', () => listeners.delete(listener), { once: true })
+}
+
+function superseded({ lineage, index }: Version, current: LineageId | undefined): MosaikError {
+  return new MosaikError(
+    'ERR_SUPERSEDED',
+    `version ${index} belongs to a Raft log (lineage ${lineage}) that has ended; the collection continues in another log (lineage ${current}); read the current state before you repeat a write or continue from a position`,
+  )
 }

@@ -5,7 +5,7 @@ import type { CollectionCommand, KindMachine } from '../machine/types.ts'
 import type { Write } from '../types/index.ts'
 import type { Contention } from '../kinds/map/driver/contention.ts'
 import { MapDraft, type Turn } from '../kinds/map/driver/draft.ts'
-import type { CollectionReplica } from './replica.ts'
+import type { Replica } from './replica.ts'
 
 const MAX_MAPS = 512
 /** Time after which a waiting transaction runs again, because the commands of queues and topics carry the time, ms. */
@@ -13,15 +13,15 @@ const MAX_AGE_MS = 50
 
 /** One command of a transaction. */
 export interface TransactionPart {
-  readonly replica: CollectionReplica<unknown>
+  readonly replica: Replica<unknown>
   readonly command: CollectionCommand
 }
 
 /** Collects what the body of a transaction does. The methods throw once the body has returned. */
 export interface Drafts {
-  ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
+  ofMap<K, V>(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
   /** Adds a command of another kind than a Map. With `isFirst`, it precedes the others. Throws `ERR_INVALID_DATUM`. */
-  add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst?: boolean): void
+  add(replica: Replica<unknown>, command: CollectionCommand, isFirst?: boolean): void
 }
 
 /** One run of a transaction's body against this node's replicas. It changes nothing. */
@@ -69,7 +69,7 @@ export class Attempt<R> implements Drafts {
     return this.#outcome.result
   }
 
-  ofMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
+  ofMap<K, V>(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
     this.#assertRunning()
     const maps = this.maps as unknown as MapDraft<K, V>[]
     let draft = maps.findLast((each) => each.replica === replica)
@@ -81,7 +81,7 @@ export class Attempt<R> implements Drafts {
     return draft
   }
 
-  add(replica: CollectionReplica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
+  add(replica: Replica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
     this.#assertRunning()
     // The body may still modify its objects.
     const part = {

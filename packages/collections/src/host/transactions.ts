@@ -1,9 +1,9 @@
-import { abortable, type CallSite, located, MosaikError } from '@mosaik/core'
+import { abortable, type CallSite, check, located, MosaikError, optionNames, type OptionNames } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { Committed } from '../types/index.ts'
 import type { Delay } from '../kinds/map/driver/fair-queues.ts'
-import type { CollectionReplica } from './replica.ts'
-import type { Attempt, TransactionPart } from './transaction-attempt.ts'
+import type { Replica } from './replica.ts'
+import { Attempt, type Drafts, type TransactionPart } from './transaction-attempt.ts'
 
 /** Maximum number of unfinished transactions on one replica. Further ones are refused. */
 const MAX_PENDING = 65_536
@@ -20,38 +20,43 @@ const PATIENT_AFTER = 3
 const FREE_RETRIES = 16
 const PAUSE_MS = 100
 const NODE_CHARACTERS = 8
+const TIMEOUT = { default: 15_000 } as const
+
+export const TRANSACTION: OptionNames = optionNames<CallOptions>('transaction', { signal: true, timeout: true })
 
 /** One call of `transaction`. */
 export interface TransactionCall<R> {
-  readonly timeout: number
-  readonly signal: AbortSignal | undefined
+  readonly options: CallOptions | undefined
   readonly site: CallSite | undefined
-  /** Runs the body. Throws if the handle is closed. */
-  attempt(): Attempt<R>
+  /** Aborts when the handle that has started the transaction closes. */
+  readonly closed?: AbortSignal
+  /** Runs the user's function once. */
+  body(drafts: Drafts): R
   /** Sends the commands as one entry. The result is false if a value that was read has changed. */
-  commit(parts: readonly TransactionPart[], options: CallOptions, isRetry: boolean): Promise<Committed<boolean>>
+  commit(parts: readonly TransactionPart[], options: CallOptions, isRetry: boolean, attempt: Attempt<R>): Promise<Committed<boolean>>
 }
 
 /** Runs the transactions of a Map or a database, and keeps them from conflicting where that can be foreseen. */
 export class Transactions {
   /** Whether a body is running. */
   isInBody = false
-  readonly #replica: CollectionReplica<unknown>
+  readonly #replica: Replica<unknown>
   readonly #title: string
   readonly #node: string
   #patience = MIN_PATIENCE_MS
   #pending = 0
 
-  constructor(replica: CollectionReplica<unknown>, noun: 'collection' | 'database') {
+  constructor(replica: Replica<unknown>, noun: 'collection' | 'database') {
     this.#replica = replica
     this.#title = `the ${noun} ${replica.name}`
     this.#node = replica.peer.slice(-NODE_CHARACTERS)
   }
 
   async run<R>(call: TransactionCall<R>): Promise<Committed<R>> {
+    const timeout = check.duration('timeout', call.options?.timeout, TIMEOUT)
     if (this.#pending >= MAX_PENDING)
       throw new MosaikError('ERR_OFFLINE', `${MAX_PENDING} transactions are already pending; await some of them before starting more`)
-    const progress: Progress = { deadline: this.#now() + call.timeout, conflicts: 0, isConfirmed: false, hasWaited: false, arrival: 0 }
+    const progress: Progress = { timeout, deadline: this.#now() + timeout, conflicts: 0, isConfirmed: false, hasWaited: false, arrival: 0 }
     this.#pending++
     try {
       for (let attempt = this.#attempt(call); ;) {
@@ -61,7 +66,7 @@ export class Transactions {
           attempt = next
         }
         if (!progress.isConfirmed) {
-          await this.#replica.group.query(null, this.#limits(call, progress))
+          await this.#replica.log.read(this.#limits(call, progress))
           progress.isConfirmed = true
           if (!attempt.isValid) attempt = this.#attempt(call)
         }
@@ -75,9 +80,12 @@ export class Transactions {
   }
 
   #attempt<R>(call: TransactionCall<R>): Attempt<R> {
+    this.#replica.signal.throwIfAborted()
+    call.closed?.throwIfAborted()
+    call.options?.signal?.throwIfAborted()
     this.isInBody = true
     try {
-      return call.attempt()
+      return new Attempt(call.body)
     } finally {
       this.isInBody = false
     }
@@ -89,7 +97,7 @@ export class Transactions {
     const places = attempt.maps.map((map) => map.enqueue())
     try {
       for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
-      progress.arrival = this.#replica.group.position.value.index
+      progress.arrival = this.#replica.log.applied
       for (;;) {
         if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call)
         if (!attempt.hasWrites) return attempt
@@ -105,7 +113,7 @@ export class Transactions {
         Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: version.index })
         attempt = this.#attempt(call)
         if (!attempt.hasWrites) return attempt
-        this.#assertTimeLeft(call, progress)
+        this.#assertTimeLeft(progress)
         // This run may read other keys and other Maps.
         for (const { contention, reads } of attempt.maps) {
           const place = places.find(({ owner }) => owner === contention.queues)
@@ -134,7 +142,9 @@ export class Transactions {
     const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - PATIENT_AFTER))
     // The time for which a commit is held back must not lengthen the next hold.
     const isHeld = progress.conflicts === 0 && attempt.maps.some(({ contention }) => contention.starvationGuard.isHolding)
-    const outcome = await attempt.send([this.#node, patience], limits, (parts) => call.commit(parts, limits, progress.conflicts > 0))
+    const outcome = await attempt.send([this.#node, patience], limits, (parts) =>
+      call.commit(parts, limits, progress.conflicts > 0, attempt),
+    )
     if (!isHeld) this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
     return outcome
   }
@@ -143,7 +153,8 @@ export class Transactions {
    * Returns the limits of the next request. After a wait, the request gets enough time to finish even if that passes the
    * deadline, because a request that times out leaves the caller with an unknown outcome.
    */
-  #limits<R>({ signal }: TransactionCall<R>, { deadline, hasWaited }: Progress): CallOptions {
+  #limits<R>({ options }: TransactionCall<R>, { deadline, hasWaited }: Progress): CallOptions {
+    const signal = options?.signal
     return { timeout: Math.max(deadline - this.#now(), hasWaited ? this.#patience : 0), ...(signal !== undefined && { signal }) }
   }
 
@@ -154,19 +165,18 @@ export class Transactions {
     const cancel = this.#replica.clock.after(Math.ceil(Math.max(0, Math.min(ms, left))), () => resolve(ms >= left))
     void event?.then(() => resolve(false))
     try {
-      if ((await abortable(promise, call.signal)) === true) progress.deadline = -Infinity
+      if ((await abortable(promise, call.options?.signal)) === true) progress.deadline = -Infinity
     } finally {
       cancel()
     }
     Object.assign(progress, { isConfirmed: false, hasWaited: true })
-    this.#assertTimeLeft(call, progress)
+    this.#assertTimeLeft(progress)
   }
 
-  #assertTimeLeft<R>({ timeout }: TransactionCall<R>, { deadline, conflicts }: Progress): void {
+  #assertTimeLeft({ timeout, deadline, conflicts }: Progress): void {
     if (this.#now() < deadline) return
-    const { group } = this.#replica
-    if (!group.isOnline)
-      throw new MosaikError('ERR_OFFLINE', `the transaction has written nothing: ${group.status().missing ?? 'no leader is known'}`)
+    const { log } = this.#replica
+    if (!log.isOnline) throw new MosaikError('ERR_OFFLINE', `the transaction has written nothing: ${log.missing ?? 'no leader is known'}`)
     throw new MosaikError(
       'ERR_CONFLICT',
       `a transaction on ${this.#title} has written nothing, because other writes to its keys came first for ${timeout} ms (${conflicts} failed attempts); raise its timeout, spread the writes over more keys, or let all of them use increment()`,
@@ -179,6 +189,7 @@ export class Transactions {
 }
 
 interface Progress {
+  readonly timeout: number
   /** Monotonic time at which the call gives up. */
   deadline: number
   conflicts: number

@@ -1,7 +1,8 @@
 import { canonical, decodeCanonical, silentLogger } from '@mosaik/core'
 import { fileLog } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
-import { define } from '../../src/definition.ts'
+import { defineSet } from '../../src/define.ts'
+import { partsOf } from '../../src/definition.ts'
 import { CollectionHandle } from '../../src/host/handle.ts'
 import type { Change, OpenOptions } from '../../src/index.ts'
 import { keyText } from '../../src/logic/keys/key-text.ts'
@@ -86,7 +87,9 @@ class Handle extends CollectionHandle<Items, number[], Change> {
   }
 }
 
-const Timed = define('timed', undefined, { types: [], machine: itemsMachine, reader: (c) => new Handle(c), writer: (c) => new Handle(c) })
+const plain = defineSet('timed')
+const own = { machine: () => itemsMachine({ id: plain.id }), writer: (context) => new Handle(context) }
+const Timed = { ...plain, [Symbol.for('mosaik.collection')]: { ...partsOf(plain), ...own } }
 
 async function group(world: CollectionWorld, count: number, options?: OpenOptions): Promise<{ node: Node; items: Handle }[]> {
   const all = (await world.some(count, { logger: silentLogger })).map((node) => ({ node, items: node.collections.writer(Timed, options) }))

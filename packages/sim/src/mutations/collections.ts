@@ -173,8 +173,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'version-is-commit-index',
     file: 'collections/src/host/replica.ts',
-    find: 'Math.min(position.value.index, ',
-    replacement: 'Math.min(this.group.committed.value, ',
+    find: 'Math.min(applied, ',
+    replacement: 'Math.min(this.log.committed, ',
     invariant: 'same-version-same-state',
     seed: 2,
   },
@@ -189,8 +189,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'change-has-previous-version',
     file: 'collections/src/host/replica.ts',
-    find: 'const lineage = this.group.lineage ?? NO_LINEAGE\n',
-    replacement: 'const lineage = this.group.lineage ?? NO_LINEAGE\n    index = this.version.index\n',
+    find: 'const lineage = this.log.lineage ?? NO_LINEAGE\n',
+    replacement: 'const lineage = this.log.lineage ?? NO_LINEAGE\n    index = this.version.index\n',
     invariant: 'changes-tell-all',
     seed: 2,
   },
@@ -255,8 +255,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'online-before-caught-up',
     file: 'collections/src/host/replica.ts',
-    find: 'this.membership.isCaughtUp && this.group.isOnline',
-    replacement: 'this.group.isOnline',
+    find: 'this.log.isCaughtUp && this.log.isOnline',
+    replacement: 'this.log.isOnline',
     invariant: 'online-is-current',
     seed: 2,
   },

@@ -8,9 +8,11 @@ export function allDetailsOf(
   client: NetworkClient,
   handle: Pick<Collection<unknown>, 'id' | 'group'>,
 ): NonNullable<CollectionReport['details']> {
-  const description = homeOf(client, handle)
+  const home = homeOf(client, handle)
+  // Standalone collections with different secrets have the same id.
+  const description = home
     .describe()
-    .find(({ id, group }) => id === handle.id && group === handle.group.id)
+    .find(({ id, group }) => id === handle.id && (home !== client.network.collections || group === handle.group.id))
   return description?.details?.(Infinity) ?? {}
 }
 

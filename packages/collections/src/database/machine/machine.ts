@@ -15,7 +15,6 @@ import { DATABASE_LEVEL, DatabaseState } from './state.ts'
 /** The state machine of a database. It passes each command to the machine of its collection. */
 export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   readonly name = 'mosaik.database'
-  readonly isDatabase = true
   readonly replyText: typeof replyText = replyText
   readonly minLevel: number = DATABASE_LEVEL
   readonly preferredLevel: number = DATABASE_LEVEL

@@ -2,11 +2,8 @@ import { canonical, decodeCanonical, type StoreId } from '@mosaik/core'
 import { unknownFeature } from '../../logic/invalid.ts'
 import { bytesOfLatin1, latin1 } from '../../logic/keys/latin1.ts'
 import { LateType } from '../../logic/values/element.ts'
-import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../kinds/machines.ts'
-import { workQueueMachine } from '../../kinds/work-queue/machine/machine.ts'
-import { locksMachine } from '../../kinds/locks/machine.ts'
-import { topicMachine } from '../../kinds/topic/machine.ts'
-import type { CollectionKind, KindMachine, MachineOptions, Refusal, SharedState } from '../../machine/types.ts'
+import { COLLECTION_KINDS } from '../../kinds/index.ts'
+import type { CollectionKind, KindMachine, Refusal, SharedState } from '../../machine/types.ts'
 
 export const MAX_COLLECTIONS = 100_000
 const RECENT = 1_024
@@ -20,21 +17,6 @@ export interface CollectionAddress {
   readonly capacity: number | undefined
 }
 
-type Factory = (options: MachineOptions & Pick<CollectionAddress, 'capacity'>, type: () => LateType) => KindMachine<unknown>
-
-/** Each factory takes its types in the order of `KindFactory.types`. */
-const FACTORIES: Readonly<Record<CollectionKind, Factory>> = {
-  map: (options, type) => mapMachine(options, { key: type(), value: type() }),
-  vec: (options, type) => vecMachine(options, type()),
-  set: (options, type) => setMachine(options, type()),
-  cell: (options, type) => cellMachine(options, type()),
-  once: (options, type) => onceMachine(options, type()),
-  'priority-queue': (options, type) => priorityQueueMachine(options, { priority: type(), key: type(), value: type() }),
-  locks: locksMachine,
-  'work-queue': (options, type) => workQueueMachine(options, { data: type(), result: type() }),
-  topic: (options, type) => topicMachine(options, type()),
-}
-
 /** Returns the encoding of an address, with one character for each byte. */
 export function addressText({ name, version, kind, capacity }: CollectionAddress): string {
   return latin1(canonical([name, kind, version ?? null, capacity ?? null]))
@@ -42,7 +24,7 @@ export function addressText({ name, version, kind, capacity }: CollectionAddress
 
 export function addressOfText(address: string): CollectionAddress {
   const [name, kind, version, capacity] = decodeCanonical(bytesOfLatin1(address)) as [string, CollectionKind, number | null, number | null]
-  if (!Object.hasOwn(FACTORIES, kind)) throw unknownFeature(`the kind of collection ${JSON.stringify(kind)}`)
+  if (!Object.hasOwn(COLLECTION_KINDS, kind)) throw unknownFeature(`the kind of collection ${JSON.stringify(kind)}`)
   return { name, kind, version: version ?? undefined, capacity: capacity ?? undefined }
 }
 
@@ -79,7 +61,9 @@ export class Slot implements CollectionAddress {
     this.address = address
     this.identity = identityOf(name, this.version)
     const type = (): LateType => this.types[this.types.push(new LateType()) - 1] as LateType
-    this.#machine = FACTORIES[kind]({ id: address as StoreId, capacity: this.capacity, shared }, type)
+    const { types: shape, machine } = COLLECTION_KINDS[kind]
+    const types = shape === 'single' ? type() : Object.fromEntries(shape.map((part) => [part, type()]))
+    this.#machine = machine({ id: address as StoreId, capacity, shared }, types as never)
   }
 
   get machine(): KindMachine<unknown> {

@@ -1,5 +1,6 @@
 import { createFifo } from '@mosaik/core'
 import type { ApplyContext, Coverage } from '@mosaik/raft'
+import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { HistoryBudget } from '../../kinds/map/logic/history.ts'
 import { RemovalLog } from '../../kinds/map/logic/renewals.ts'
 import { type GateDecision, NO_GATE } from '../../kinds/locks/state.ts'
@@ -7,10 +8,6 @@ import { Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, CollectionKind, CollectionReply, Refusal, SharedState } from '../../machine/types.ts'
 import { Agenda } from './agenda.ts'
 import { MAX_COLLECTIONS, type Slot, SlotTable } from './slots.ts'
-
-/** The heap that a nearly empty collection takes without a handle, as measured. It includes its share of the last snapshot. */
-const SLOT_KIB: Partial<Record<CollectionKind, number>> = { map: 16, topic: 16, locks: 16, 'priority-queue': 12, 'work-queue': 24 }
-const OTHER_KIB = 8
 
 /** The level of the release that has added databases. No command of a database has a lower one. */
 export const DATABASE_LEVEL = 2
@@ -52,7 +49,7 @@ export class DatabaseState implements SharedState {
   get memory(): { readonly bytes: number; readonly heapBytes: number } {
     for (const slot of this.#unmeasured) {
       const { machine, exists } = slot
-      const own = 1_024 * (SLOT_KIB[slot.kind] ?? OTHER_KIB)
+      const own = 1_024 * COLLECTION_KINDS[slot.kind].emptyKib
       const [bytes, heapBytes] = exists ? [own + machine.bytes, own + machine.heapBytes] : [0, 0]
       this.#memory.bytes += bytes - slot.bytes
       this.#memory.heapBytes += heapBytes - slot.heapBytes

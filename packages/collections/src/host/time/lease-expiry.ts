@@ -3,7 +3,7 @@ import { type Gauge, mapWatch, type PeerId } from '@mosaik/core'
 import type { Bond, LineageId } from '@mosaik/raft'
 import { MAX_LEASES, type Timekeeper } from '../../machine/time/timekeeper.ts'
 import { wallTime } from './lease-keeper.ts'
-import type { CollectionReplica } from '../replica.ts'
+import type { MemberReplica } from '../replica.ts'
 import { type LeaseReport, otherElectors, sendNote, type TimeNote } from './time-notes.ts'
 
 /** Time that a new leader leaves for renewals before it ends a lease, ms. */
@@ -20,7 +20,7 @@ const RETRY_MS = 1_000
  * A member that joins or catches up applies renewals late, so it adopts the earlier deadlines of the other members.
  */
 export class LeaseExpiry {
-  readonly #replica: CollectionReplica<unknown>
+  readonly #replica: MemberReplica<unknown>
   readonly #time: Timekeeper
   readonly #alarm: Alarm
   /** For each lease, the monotonic time at which it is overdue, unless it gets more than `renewals` renewals. */
@@ -39,14 +39,14 @@ export class LeaseExpiry {
   /** Monotonic time at which this member last lost a leader. */
   #leaderLostAt: number
 
-  constructor(replica: CollectionReplica<unknown>, time: Timekeeper) {
+  constructor(replica: MemberReplica<unknown>, time: Timekeeper) {
     this.#replica = replica
     this.#time = time
     this.#leaderLostAt = replica.clock.monotonic()
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#scan())
     time.onLease = (id) => this.#note(id)
     replica.listen(() => this.#follow())
-    replica.whileLeading(() => this.#takeOffice())
+    replica.whileLeading(() => this.#startLeading())
     replica.onReplaced((cause) => {
       for (const id of [...this.#deadlines.keys(), ...time.leases.keys()])
         if (cause === 'superseded' || this.#deadlines.get(id)?.renewals !== time.leases.get(id)?.renewals) this.#note(id)
@@ -117,7 +117,7 @@ export class LeaseExpiry {
     this.#hadLeader = isOnline
   }
 
-  #takeOffice(): void {
+  #startLeading(): void {
     if (this.#deadlines.size === 0) return
     this.#graceUntil = this.#replica.clock.monotonic() + GRACE_MS
     this.#alarm.ringBy(this.#graceUntil)

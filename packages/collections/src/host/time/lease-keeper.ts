@@ -1,8 +1,9 @@
 import { type Clock, MosaikError } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { MAX_LEASES } from '../../machine/time/timekeeper.ts'
-import { isTransient } from '../membership.ts'
-import { type RenewalBatch, type CollectionReplica, NO_TIMEOUT_MS } from '../replica.ts'
+import { isTransient } from '../log.ts'
+import { type Replica, NO_TIMEOUT_MS } from '../replica.ts'
+import type { RenewalBatch } from '../replica-host.ts'
 
 // Shares of the lease's timeout, counted from when the last confirmed renewal was sent.
 /** The next renewal is sent. */
@@ -38,12 +39,12 @@ export interface Lease {
 /** Opens, renews and revokes the lease of one handle. */
 export class LeaseKeeper {
   readonly timeout: number
-  readonly #replica: CollectionReplica<unknown>
+  readonly #replica: Replica<unknown>
   readonly #isNeeded: (id: string) => boolean
   #lease: KeptLease | undefined
   #closed: Error | undefined
 
-  constructor(replica: CollectionReplica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
+  constructor(replica: Replica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
     this.#replica = replica
     this.timeout = timeout
     this.#isNeeded = isNeeded
@@ -65,7 +66,7 @@ export class LeaseKeeper {
   close(reason: Error): Promise<void> | undefined {
     this.#closed = reason
     const revoked = this.#lease?.end(reason, REVOKE_MS)
-    return this.#replica.group.isOnline ? revoked : undefined
+    return this.#replica.log.isOnline ? revoked : undefined
   }
 }
 
@@ -77,7 +78,7 @@ interface Moment {
 
 class KeptLease implements Lease {
   readonly id: string
-  readonly #replica: CollectionReplica<unknown>
+  readonly #replica: Replica<unknown>
   readonly #timeout: number
   readonly #isNeeded: (id: string) => boolean
   readonly #renewalBatch: RenewalBatch
@@ -88,12 +89,12 @@ class KeptLease implements Lease {
   #isReady = false
   #cancelBeat = (): void => {}
 
-  constructor(replica: CollectionReplica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
+  constructor(replica: Replica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.#replica = replica
     this.#timeout = timeout
     this.#isNeeded = isNeeded
-    this.#renewalBatch = replica.renewalBatchOf(timeout)
+    this.#renewalBatch = replica.host.renewalBatchOf(timeout)
     this.#ready.promise.catch(() => {}) // only some holders wait for `ready`
     const { signal } = this.#ending
     replica.signal.addEventListener('abort', () => void this.end(replica.ended as Error), { signal })

@@ -2,12 +2,12 @@ import { Alarm } from '@mosaik/core/internal'
 import type { LocksState } from '../../kinds/locks/state.ts'
 import { advanceGate, type GateEvent, type GateFacts, type GateState, initialGateState } from '../logic/gate.ts'
 import { wallTime } from './lease-keeper.ts'
-import type { CollectionReplica } from '../replica.ts'
+import type { MemberReplica } from '../replica.ts'
 import { listenToNotes, sendNote } from './time-notes.ts'
 
 const DECIDE_TIMEOUT_MS = 1_000
 
-type GateReplica = CollectionReplica<Pick<LocksState, 'gate'>>
+type GateReplica = MemberReplica<Pick<LocksState, 'gate'>>
 
 /** Runs the gate of standalone Locks, or of all Locks of a database, as `logic/gate.ts` decides. */
 export function driveGate(replica: GateReplica): void {
@@ -28,7 +28,7 @@ export function driveGate(replica: GateReplica): void {
   listenToNotes(replica, (_, note) => note.type === 'gate-was-open' && advance(note))
 }
 
-function factsOf({ clock, group, machine, quorum, isOnline, isLeading }: GateReplica): GateFacts {
+function factsOf({ clock, group, machine, isOnline, isLeading }: GateReplica): GateFacts {
   return {
     now: clock.monotonic(),
     isOnline,
@@ -36,21 +36,11 @@ function factsOf({ clock, group, machine, quorum, isOnline, isLeading }: GateRep
     hasLeader: group.leader !== undefined,
     term: group.term,
     lineage: group.lineage,
-    quorum,
+    quorum: group.quorum,
     heartbeatInterval: group.leadership.heartbeatInterval,
     gate: machine.state.gate,
     quorumSilence: () => group.leadership.quorumSilence(),
     longestLease: () => machine.time?.leases.values().reduce((longest, { timeout }) => Math.max(longest, timeout), 0) ?? 0,
     situation: () => group.leadership.situation(),
   }
-}
-
-/** Keeps the metrics of one replica of Locks. */
-export function driveLocks(replica: CollectionReplica<LocksState>): void {
-  const [held, waiting] = [replica.metrics.gauge('locks.held'), replica.metrics.gauge('locks.waiting')]
-  replica.listen(() => {
-    const { table } = replica.machine.state
-    held.set(table.held)
-    waiting.set(table.requests.size - table.held)
-  })
 }

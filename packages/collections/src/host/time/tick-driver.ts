@@ -3,7 +3,7 @@ import type { Timekeeper, TimeView } from '../../machine/time/timekeeper.ts'
 import { advanceTicks, afterElection, deadlineOfWrite, initialTickState, tickAtOnce, TICK_TIMEOUT_MS } from '../logic/ticks.ts'
 import type { Tick, TickFacts, TickState, TickStep } from '../logic/ticks.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
-import type { CollectionReplica } from '../replica.ts'
+import type { MemberReplica } from '../replica.ts'
 import { listenToNotes } from './time-notes.ts'
 import { WallClocks } from './wall-clocks.ts'
 
@@ -15,7 +15,7 @@ const UNCOUNTED =
  * last tick plus the time since it applied that tick, so a new leader continues the count. Only the leader sends ticks.
  */
 export class TickDriver {
-  readonly #replica: CollectionReplica<unknown>
+  readonly #replica: MemberReplica<unknown>
   readonly #time: TimeView
   readonly #alarm: Alarm
   readonly #clocks: WallClocks
@@ -26,7 +26,7 @@ export class TickDriver {
   /** The wait of `timersStarted`. */
   #writes: PromiseWithResolvers<void> | undefined
 
-  constructor(replica: CollectionReplica<unknown>, keeper: Timekeeper, time: TimeView = keeper) {
+  constructor(replica: MemberReplica<unknown>, keeper: Timekeeper, time: TimeView = keeper) {
     const { clock, group, signal } = replica
     this.#replica = replica
     this.#time = time

@@ -6,7 +6,7 @@ import { type AcquireResult, MAX_LOCK_REQUESTS } from './machine.ts'
 import type { HeldLock, LockHolder } from './types.ts'
 import { type Lease, type LeaseKeeper, wallTime } from '../../host/time/lease-keeper.ts'
 import { MAX_LOCK_LEASE_MS } from '../../host/logic/gate.ts'
-import { addListener, type CollectionReplica, endsLeases } from '../../host/replica.ts'
+import { addListener, type Replica, endsLeases } from '../../host/replica.ts'
 
 /** The default timeout of `tryAcquire`, ms. */
 const TRY_TIMEOUT_MS = 15_000
@@ -43,7 +43,7 @@ interface OwnRequest {
 
 /** The requests of one Locks handle, from `acquire` until their release. */
 export class LockRequests {
-  readonly #replica: CollectionReplica<LocksState>
+  readonly #replica: Replica<LocksState>
   readonly #leases: LeaseKeeper
   readonly #requests = new Map<number, OwnRequest>()
   /** Grants to this handle's lease that have been applied, but have not been passed on yet. */
@@ -56,7 +56,7 @@ export class LockRequests {
   #isWaitLogged = false
 
   /** Works until `closed` aborts. */
-  constructor(replica: CollectionReplica<LocksState>, leases: LeaseKeeper, closed: AbortSignal) {
+  constructor(replica: Replica<LocksState>, leases: LeaseKeeper, closed: AbortSignal) {
     this.#replica = replica
     this.#leases = leases
     const onGrant = (request: LockRequest): void => void (request.lease === this.#lease?.id && this.#granted.push(request))
@@ -115,7 +115,7 @@ export class LockRequests {
   /** Sends a request until the group has answered it. The group accepts a repeated request only once. */
   async #send(request: OwnRequest): Promise<void> {
     const { lease, number, call } = request
-    const { clock, group, machine } = this.#replica
+    const { clock, log, machine } = this.#replica
     const ask = async (): Promise<AcquireResult | undefined> => {
       if (!this.#isWaiting(request)) return undefined
       const args = [lease.id, number, call.name, call.mode, call.mayWait, wallTime(clock)]
@@ -133,26 +133,29 @@ export class LockRequests {
       if (result === 'busy' && (wasOpen || isTaken())) return void (this.#requests.delete(number) && call.resolve(undefined))
       const mayAskAgain = (): boolean => {
         call.hasMetClosedGate ||= this.#isGateClosed
-        return !this.#isWaiting(request) || (machine.state.gate.term === group.term && (machine.state.gate.isOpen || isTaken()))
+        return !this.#isWaiting(request) || (machine.state.gate.term === log.term && (machine.state.gate.isOpen || isTaken()))
       }
       await this.#replica.until(mayAskAgain, { signal: lease.signal })
     }
   }
 
   get #isGateClosed(): boolean {
-    const { machine, group } = this.#replica
+    const { machine, log } = this.#replica
     const { term, lineage, isOpen } = machine.state.gate
-    return !isOpen && term === group.term && lineage === group.lineage
+    return !isOpen && term === log.term && lineage === log.lineage
   }
 
   /** Warns once for each time that a closed gate keeps a call of this handle waiting. */
   #logWait(): void {
-    const { machine, group, logger, publicName } = this.#replica
+    const { machine, log, logger, publicName } = this.#replica
     if (machine.state.gate.isOpen) this.#isWaitLogged = false
     if (this.#isWaitLogged || !this.#isGateClosed || !this.#requests.values().some(({ lock }) => lock === undefined)) return
     this.#isWaitLogged = true
-    const { isOnDisks, isChild } = group.leadership.situation()
-    const cause = isOnDisks || isChild ? 'This follows a recovery or a fork' : 'Replicas on disks start without this wait'
+    const situation = log.group?.leadership.situation()
+    const cause =
+      situation?.isOnDisks === true || situation?.isChild === true
+        ? 'This follows a recovery or a fork'
+        : 'Replicas on disks start without this wait'
     logger.warn(GATE_IS_CLOSED, publicName, cause)
   }
 
@@ -194,19 +197,19 @@ export class LockRequests {
 
   /** Brings one request of this handle in line with the replica's state. */
   #check(lease: Lease, number: number): void {
-    const { machine, group, peer, name } = this.#replica
+    const { machine, log, peer, name } = this.#replica
     const { table, gate } = machine.state
     const listed = table.find(lease.id, number)
     const grant = listed?.grant
     // Before a merge, a member applies entries that may not be committed. It does not advance its position for them.
-    if (!lease.isValid || (grant !== undefined && grant.index > group.position.value.index)) return
+    if (!lease.isValid || (grant !== undefined && grant.index > log.applied)) return
     const request = this.#requests.get(number)
     if (request === undefined) return void (grant !== undefined && this.#release(lease, number))
     const { call, lock } = request
     // A new leader also commits the entries that an earlier one had only appended, and the earlier gate grants their locks.
     // Another lineage may have granted the same locks since, so a grant is passed on only if the new leader's gate is open.
     const isNew = grant !== undefined && lock === undefined
-    if (isNew && (gate.term !== group.term || gate.lineage !== group.lineage)) return void this.#granted.push(listed as LockRequest)
+    if (isNew && (gate.term !== log.term || gate.lineage !== log.lineage)) return void this.#granted.push(listed as LockRequest)
     if (grant?.isOutdated === true || (isNew && !gate.isOpen) || (grant === undefined && lock !== undefined)) {
       void this.#release(lease, number)
       if (lock === undefined) return this.#begin(call)
@@ -245,8 +248,8 @@ export class LockRequests {
   }
 
   #late({ name, mayWait }: Call, timeout: number): MosaikError {
-    const { group, machine } = this.#replica
-    const { missing } = group.status()
+    const { log, machine } = this.#replica
+    const { missing } = log
     const holders = machine.state.table.holdersOf(name).length
     const whileOnline = machine.state.gate.isOpen
       ? `it has ${holders} ${holders === 1 ? 'holder' : 'holders'}`
@@ -265,7 +268,7 @@ export class LockRequests {
 
 /** Identifies the request behind a held lock. */
 interface LockSource {
-  readonly replica: CollectionReplica<LocksState>
+  readonly replica: Replica<LocksState>
   readonly lease: Lease
   readonly number: number
 }

@@ -1,14 +1,14 @@
 import { callSite, check, type Duration, MosaikError, type OptionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { Execution } from '../../host/replica.ts'
+import type { Execution } from '../../host/log.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
-import { type GivenLimits, LimitKeeper } from './driver/limit-keeper.ts'
-import { driversOf } from './driver/driver.ts'
-import type { TransactionCall } from '../../host/transactions.ts'
+import { type GivenLimits, MapLimitSender } from './driver/limits.ts'
+import { driversOf } from './driver/map-driver.ts'
+import { TRANSACTION, type TransactionCall } from '../../host/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from './logic/key-range.ts'
 import { findKeyText, keyOfText } from '../../logic/keys/key-text.ts'
 import type { Stored } from '../../logic/values/stored.ts'
-import { Attempt, type Drafts, isPromise } from '../../host/transaction-attempt.ts'
+import { type Drafts, isPromise } from '../../host/transaction-attempt.ts'
 import { type DraftWriter, endingOf, type MapDraft } from './driver/draft.ts'
 import type { TransactionMap } from '../../types/database.ts'
 import { type MapEntries, NEVER } from './machine/entries.ts'
@@ -17,21 +17,8 @@ import type { CollectionCommand } from '../../machine/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../../types/index.ts'
 import type { MapLimiter } from './types.ts'
 import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from '../../host/handle.ts'
-import {
-  callOptionsOf,
-  checkLifetime,
-  checkRemovedRange,
-  checkTtl,
-  hasLifetime,
-  LIFETIME,
-  RANGE,
-  TRANSACTION,
-  WATCH,
-  WRITE,
-} from './options.ts'
+import { callOptionsOf, checkLifetime, checkRemovedRange, checkTtl, hasLifetime, LIFETIME, RANGE, WATCH, WRITE } from './options.ts'
 import { MapWatcher } from './watch.ts'
-
-const TIMEOUT = { default: '15s' } as const
 
 type WriteOptions = CallOptions & Lifetime
 
@@ -68,7 +55,7 @@ export class MapReaderHandle<K, V>
     const { key: element, tree, time } = this.state
     const text = findKeyText(element, key, tree)
     const timer = text === undefined ? undefined : time.timers.get(text)
-    return timer && Math.max(0, Math.min(timer.ms, Math.ceil((timer.due ?? Infinity) - this.now)))
+    return timer && Math.max(0, Math.min(timer.ms, Math.ceil((timer.due ?? Infinity) - this.replica.now)))
   }
 
   range(range?: KeyRange<K> & { reverse?: boolean; limit?: number }): Iterable<[K, V]> {
@@ -140,11 +127,11 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
       this.#limits.afterWrite(commit)
     },
   }
-  readonly #limits: LimitKeeper<K, V>
+  readonly #limits: MapLimitSender<K, V>
 
   constructor(context: HandleContext<MapEntries<K, V>>, limits: GivenLimits) {
     super(context)
-    this.#limits = new LimitKeeper(context.replica, limits)
+    this.#limits = new MapLimitSender(context.replica, limits)
   }
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
@@ -278,22 +265,12 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   }
 
   #transact<R>(body: (drafts: Drafts) => R, given: unknown, options: CallOptions | undefined): Write<R> {
-    const { replica, closed } = this
-    const call: TransactionCall<R> = {
-      timeout: check.duration('timeout', options?.timeout, TIMEOUT),
-      signal: options?.signal,
-      site: callSite(this.#transact),
-      attempt: () => {
-        if (replica.ended !== undefined) throw replica.ended
-        for (const signal of [closed, call.signal]) signal?.throwIfAborted()
-        return new Attempt(body)
-      },
-      commit: ([part], limits, isRetry) => {
-        if (isRetry) this.#drivers.contention.retries.add(limits)
-        return this.send<boolean>('transaction', part?.command.args ?? [], given, limits)
-      },
+    const { transactions, contention } = this.#drivers
+    const commit: TransactionCall<R>['commit'] = ([part], limits, isRetry) => {
+      if (isRetry) contention.retries.add(limits)
+      return this.send<boolean>('transaction', part?.command.args ?? [], given, limits)
     }
-    return ofWrite(this.#drivers.transactions.run(call))
+    return ofWrite(transactions.run({ options, site: callSite(this.#transact), closed: this.closed, body, commit }))
   }
 
   #matcher(keys: readonly K[]): (text: string) => boolean {

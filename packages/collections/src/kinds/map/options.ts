@@ -1,7 +1,7 @@
 import { check, type Duration, MosaikError, optionNames, type OptionNames, type WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { CheckedLifetime } from './driver/draft.ts'
-import type { GivenLimits } from './driver/limit-keeper.ts'
+import type { GivenLimits } from './driver/limits.ts'
 import type { KeyRange, Lifetime, MapOptions, Version } from '../../types/index.ts'
 
 const TTL = { min: 1, max: '36500d' } as const
@@ -23,7 +23,6 @@ export const WRITE: OptionNames = optionNames<CallOptions & Lifetime>('a write t
   ttl: true,
   lease: true,
 })
-export const TRANSACTION: OptionNames = optionNames<CallOptions>('transaction', { signal: true, timeout: true })
 export const LIFETIME: OptionNames = optionNames<Lifetime>('tx.insert', { ttl: true, lease: true })
 
 export function givenLimits(options: MapOptions | undefined): GivenLimits {

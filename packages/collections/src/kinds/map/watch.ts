@@ -1,5 +1,5 @@
 import { ReaderPace } from '@mosaik/core/internal'
-import type { CollectionReplica } from '../../host/replica.ts'
+import type { Replica } from '../../host/replica.ts'
 import { isWithin, type KeyInterval } from './logic/key-range.ts'
 import { ChangeQueue, EntryChange, type HistoryListener } from './logic/history.ts'
 import type { RecordTree } from './logic/record-tree.ts'
@@ -12,7 +12,7 @@ import type { MapEvent, Version } from '../../types/index.ts'
 const SHARED_WRITES = 16
 
 export interface WatchInit<K, V> {
-  readonly replica: CollectionReplica<MapEntries<K, V>>
+  readonly replica: Replica<MapEntries<K, V>>
   readonly interval: KeyInterval
   readonly since: Version | undefined
   /** Whether the reader has taken the evictions of the write after `since`. */
@@ -107,9 +107,9 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #resume(): void {
     const [since, { replica }] = [this.#since, this.#init]
     if (since === undefined) return
-    const relation = replica.membership.compare(since)
+    const relation = replica.log.compare(since)
     // A replica that has caught up in another lineage will not reach the version, even if it has never heard of that lineage.
-    if (relation === 'ahead' && (!replica.isOnline || replica.group.lineage === since.lineage)) return
+    if (relation === 'ahead' && (!replica.isOnline || replica.log.lineage === since.lineage)) return
     this.#since = undefined
     // A child lineage also adopts entries that its parent never committed, so an index of the parent may name another state.
     const isComparable = since.index === 0 || since.lineage === replica.version.lineage

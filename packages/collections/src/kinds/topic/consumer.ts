@@ -6,7 +6,7 @@ import { MAX_CURSORS, type TopicCursor, type TopicState } from './state.ts'
 import type { WorkLoop } from '../../types/retention.ts'
 import type { TopicConsumeOptions, TopicEntry } from './types.ts'
 import type { Lease } from '../../host/time/lease-keeper.ts'
-import { type CollectionReplica, isCreationRefused, NO_TIMEOUT_MS } from '../../host/replica.ts'
+import { type Replica, isCreationRefused, NO_TIMEOUT_MS } from '../../host/replica.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
 const STORE_AFTER_MS = 250
@@ -24,7 +24,7 @@ const MAX_LAST_STORE_MS = 4_000
 export type EntryHandler<T> = (entry: TopicEntry<T> & { readonly signal: AbortSignal }) => unknown
 
 export interface ConsumerInit<T> {
-  readonly replica: CollectionReplica<TopicState<T>>
+  readonly replica: Replica<TopicState<T>>
   readonly cursor: string
   readonly from: number | undefined
   readonly handler: EntryHandler<T>
@@ -76,12 +76,12 @@ class DeliveredEntry<T> implements TopicEntry<T> {
 }
 
 /** Returns the name of a cursor for logs and metrics. A topic with a secret shows only a hash of it. */
-export function publicCursorName({ name, publicName }: CollectionReplica<unknown>, cursor: string): string {
+export function publicCursorName({ name, publicName }: Replica<unknown>, cursor: string): string {
   return name === publicName ? cursor : shortId(uniqueId(`${name} ${cursor}`))
 }
 
 /** Warns if a cursor, or else a `read` loop, is at a position beyond the end. The replica must be current. */
-export function warnBeyondEnd<T>(replica: CollectionReplica<TopicState<T>>, position: number, cursor?: string): void {
+export function warnBeyondEnd<T>(replica: Replica<TopicState<T>>, position: number, cursor?: string): void {
   const { end } = replica.machine.state.log
   if (position <= end) return
   replica.logger.warn(
@@ -186,7 +186,7 @@ export class TopicConsumer<T> implements WorkLoop {
     await this.#untilFree()
     if (this.#isClosing) return
     const lease = (this.#lease = this.#init.takeLease())
-    const { lineage } = replica.group
+    const { lineage } = replica.log
     const limits = { timeout: NO_TIMEOUT_MS, signal: lease.signal }
     const from = this.#from
     const { result: isActive } = await replica.execute<boolean>('claim', [cursor, lease.id, number, from ?? null], limits)
@@ -238,7 +238,7 @@ export class TopicConsumer<T> implements WorkLoop {
     const slice = timeSlice(replica.clock)
     const signal = AbortSignal.any([lease.signal, this.#abandoned.signal])
     const turn: Turn = { lease, lineage, signal, commands: new AbortController(), seeks: -1, position: 0, failures: 0 }
-    const isOver = (): boolean => this.#isClosing || replica.group.lineage !== lineage || !this.#isOwner()
+    const isOver = (): boolean => this.#isClosing || replica.log.lineage !== lineage || !this.#isOwner()
     const isMoved = (): boolean => this.#cursor?.seeks !== turn.seeks
     const onLost = (): void => (turn.commands.abort(), this.#wake())
     this.#turn = turn
@@ -287,7 +287,7 @@ export class TopicConsumer<T> implements WorkLoop {
 
   #onChange(): void {
     // A position means something else in another lineage, so it must not be stored there.
-    if (this.#turn !== undefined && this.#turn.lineage !== this.#init.replica.group.lineage) this.#turn.commands.abort()
+    if (this.#turn !== undefined && this.#turn.lineage !== this.#init.replica.log.lineage) this.#turn.commands.abort()
     this.#wake()
   }
 
@@ -314,7 +314,7 @@ export class TopicConsumer<T> implements WorkLoop {
     const released = this.#release().then(() => ((isReleased = true), this.#wake()))
     const earliest = this.#now() + LAST_STORE_MS
     this.#closeBy = Math.min(this.#closeBy, this.#now() + MAX_LAST_STORE_MS)
-    const isPointless = (): boolean => replica.signal.aborted || (this.#turn === undefined && !replica.group.isOnline)
+    const isPointless = (): boolean => replica.signal.aborted || (this.#turn === undefined && !replica.log.isOnline)
     await this.#until(() => isReleased || isPointless() || this.#hasPassed(Math.max(earliest, this.#closeBy)))
     // If the leader is slow to answer, the release continues after `close` has returned.
     void released.then(() => {

@@ -2,9 +2,10 @@ import { check, MosaikError, optionNames, type WaitOptions, warnUnknownOptions }
 import { bindContext, timeSlice } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { HeldWrites } from '../../host/held-writes.ts'
-import type { CollectionReplica, Execution } from '../../host/replica.ts'
+import type { Execution } from '../../host/log.ts'
+import type { Replica } from '../../host/replica.ts'
 import type { Drafts } from '../../host/transaction-attempt.ts'
-import { type EntryHandler, publicCursorName, TopicConsumer, warnBeyondEnd } from './consumer.ts'
+import { type EntryHandler, TopicConsumer, warnBeyondEnd } from './consumer.ts'
 import type { GivenRetention } from '../../logic/retention.ts'
 import { isTimedEntry } from './snapshot.ts'
 import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from './state.ts'
@@ -49,7 +50,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
     const slice = timeSlice(replica.clock)
     // The position may come from a node that is ahead of this one. If the wait fails, the loop ends for the same reason.
     if (from !== undefined && from > state.log.end)
-      replica.membership.confirmCurrent(signal).then(
+      replica.confirmCurrent(signal).then(
         () => warnBeyondEnd(replica, from),
         () => {},
       )
@@ -59,7 +60,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
         await replica.until(() => replica.isOnline || (state.log.end > 0 && !replica.mayShowDropped) || to === 0, { signal })
       // `version` includes all entries below `known`. If the replica no longer includes it, the positions have changed.
       let [version, known] = [replica.version, state.log.end]
-      const hasLeftLineage = (): boolean => version.index > 0 && version.lineage !== replica.group.lineage
+      const hasLeftLineage = (): boolean => version.index > 0 && version.lineage !== replica.log.lineage
       // A restore that the replica applies while it catches up, before the first entry, may be older than this call.
       let restore: number | undefined
       let { drops } = replica
@@ -70,7 +71,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
         signal.throwIfAborted()
         if (replica.mayShowDropped) await replica.until(() => !replica.mayShowDropped, { signal })
         if (replica.mismatch !== undefined) throw replica.mismatch
-        if (hasLeftLineage()) await replica.membership.reaches(version, { signal })
+        if (hasLeftLineage()) await replica.reaches(version, { signal })
         if (isRestored()) throw restoredError(replica.name, position, replica.drops !== drops)
         if (hasCaughtUp() || position < state.log.end) [restore, drops] = [state.lastRestore, replica.drops]
         if (position >= Math.min(known, state.log.end) || hasLeftLineage()) [version, known] = [replica.version, state.log.end]
@@ -150,7 +151,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
 
   /** Adds a batch of the items of a backup. With `isFirst`, it empties the topic first. Only `mosaik restore` calls it. */
   restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
-    return this.send(this.replica.group.level >= 2 || items.some(isTimedEntry) ? 'restoreWith' : 'restore', [items, isFirst], undefined)
+    return this.send(this.replica.log.level >= 2 || items.some(isTimedEntry) ? 'restoreWith' : 'restore', [items, isFirst], undefined)
   }
 
   /** Below level 2, an `append` must repeat the limits that it omits, so it waits until this node knows them. */
@@ -192,29 +193,9 @@ function checkName(option: string, value: string): string {
   throw new MosaikError('ERR_INVALID_OPTION', `${option} has a lone surrogate; it must be well-formed text`, { value })
 }
 
-/** Starts what every replica of a Topic does, whichever handles it has. */
-export function driveTopic<T>(replica: CollectionReplica<TopicState<T>>): void {
+/** Lets the writers of a replica hold their appends until it has caught up. */
+export function holdEarlyWrites<T>(replica: Replica<TopicState<T>>): void {
   const { state } = replica.machine
   replica.listen(() => void (state.hasCaughtUp ||= replica.isOnline))
   earlyWrites.set(replica, new HeldWrites(replica, () => (state.hasCaughtUp ? -Infinity : Infinity)))
-  reportLags(replica)
-}
-
-/** Keeps the gauge `topic.lag` of each cursor current, for as long as the replica runs. */
-function reportLags<T>(replica: CollectionReplica<TopicState<T>>): void {
-  const { metrics, machine } = replica
-  let gauges = new Map<string, ReturnType<typeof metrics.closableGauge>>()
-  const update = metrics.lazily(() => {
-    const before = gauges
-    gauges = new Map()
-    for (const { name, position } of machine.state.listCursors()) {
-      const series = before.get(name) ?? metrics.closableGauge('topic.lag', { cursor: publicCursorName(replica, name) })
-      series.gauge.set(Math.max(0, machine.state.log.end - position))
-      gauges.set(name, series)
-    }
-    for (const [name, series] of before) if (!gauges.has(name)) series.close()
-  })
-  metrics.counter('topic.missed')
-  metrics.counter('topic.skipped')
-  replica.listen(update)
 }

@@ -16,7 +16,7 @@ import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { writeInBulk } from './driver/bulk.ts'
 import { type AddReply, CapacityLine } from './driver/capacity.ts'
 import { scheduleTimes } from './driver/cron.ts'
-import { QueueLimitKeeper } from './driver/limit-keeper.ts'
+import { QueueLimitSender } from './driver/limits.ts'
 import { ResultWaiters } from './driver/results.ts'
 import { traceAdd } from './driver/tracing.ts'
 import { JobWorker } from './driver/worker.ts'
@@ -106,12 +106,12 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   readonly #settings: QueueSettings
   readonly #workers = new Set<JobWorker>()
   #line: CapacityLine | undefined
-  readonly #limits: QueueLimitKeeper | undefined
+  readonly #limits: QueueLimitSender | undefined
 
   constructor(context: HandleContext<WorkQueueState<T, R>>, settings: QueueSettings) {
     super(context)
     this.#settings = settings
-    if (settings.controls.length > 0) this.#limits = new QueueLimitKeeper(this.replica, settings.controls, this.closed)
+    if (settings.controls.length > 0) this.#limits = new QueueLimitSender(this.replica, settings.controls, this.closed)
   }
 
   add(data: T, options?: AddOptions): Promise<Added> {

@@ -16,19 +16,19 @@ export interface FleetProcess {
 }
 
 /** A volume with the processes that use it one after another, or a single process in memory. */
-export interface Replica {
+export interface FleetReplica {
   readonly name: string
   readonly slot: FleetSlot
   readonly createdAt: number
   process: FleetProcess | undefined
 }
 
-export const replicaNames = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
+export const replicaNames = (replicas: readonly FleetReplica[]): string => replicas.map(({ name }) => name).join(', ')
 
 /** Starts and ends the processes of a fleet. */
 export class Fleet {
   /** The replicas that the platform wants, the oldest first. Those that are down have no process. */
-  replicas: readonly Replica[] = []
+  replicas: readonly FleetReplica[] = []
   /** Every node that has run. */
   readonly networks: Network[] = []
   /** For each peer id, the name of its replica. */
@@ -40,38 +40,38 @@ export class Fleet {
     this.#run = run
   }
 
-  get running(): Replica[] {
+  get running(): FleetReplica[] {
     return this.replicas.filter(({ process }) => process?.isClosing === false)
   }
 
-  get disks(): Replica[] {
+  get disks(): FleetReplica[] {
     return this.replicas.filter(({ slot }) => slot.hasDisk)
   }
 
-  get pods(): Replica[] {
+  get pods(): FleetReplica[] {
     return this.replicas.filter(({ slot }) => !slot.hasDisk)
   }
 
-  async add(slot: FleetSlot): Promise<Replica> {
+  async add(slot: FleetSlot): Promise<FleetReplica> {
     const name = `${slot.hasDisk ? 'disk' : 'pod'}${++this.#created}${slot.zone ?? ''}`
-    const replica: Replica = { name, slot, createdAt: this.#run.now, process: undefined }
+    const replica: FleetReplica = { name, slot, createdAt: this.#run.now, process: undefined }
     this.replicas = [...this.replicas, replica]
     await this.#start(replica)
     return replica
   }
 
-  remove(replicas: readonly Replica[]): void {
+  remove(replicas: readonly FleetReplica[]): void {
     this.replicas = this.replicas.filter((replica) => !replicas.includes(replica))
   }
 
   /** Restarts a replica on its volume, or replaces one in memory. */
-  async revive(replica: Replica): Promise<void> {
+  async revive(replica: FleetReplica): Promise<void> {
     if (replica.slot.hasDisk) return this.#start(replica)
     this.remove([replica])
     await this.add(replica.slot)
   }
 
-  kill(replica: Replica, how: 'exits' | 'loses power'): void {
+  kill(replica: FleetReplica, how: 'exits' | 'loses power'): void {
     if (replica.process === undefined) return
     const { world } = this.#run
     this.#run.log(`${replica.name} ${how}`)
@@ -82,7 +82,7 @@ export class Fleet {
   }
 
   /** Ends a process as `closeOnSignal` does. */
-  async close(replica: Replica): Promise<void> {
+  async close(replica: FleetReplica): Promise<void> {
     if (replica.process === undefined) return
     this.#run.log(`${replica.name} closes`)
     replica.process.isClosing = true
@@ -91,7 +91,7 @@ export class Fleet {
   }
 
   /** The process knows the addresses of all others, as from DNS. */
-  async #start(replica: Replica): Promise<void> {
+  async #start(replica: FleetReplica): Promise<void> {
     const run = this.#run
     const { name, slot } = replica
     const { hasDisk, zone, memoryLimit } = slot

@@ -1,6 +1,6 @@
 import { describePlan } from '../../operations/plan.ts'
 import { replicaNames } from './fleet.ts'
-import type { Fleet, Replica } from './fleet.ts'
+import type { Fleet, FleetReplica } from './fleet.ts'
 import { FleetOracle } from './oracle.ts'
 import type { FleetEpisode, FleetSlot } from './plan.ts'
 import type { FleetRun } from './run.ts'
@@ -70,7 +70,7 @@ export class FleetOperator {
     this.#oracle.isMixed ||= this.#run.isOnDisks && this.#fleet.pods.length >= 2
   }
 
-  #allBut(replicas: readonly Replica[]): Replica[] {
+  #allBut(replicas: readonly FleetReplica[]): FleetReplica[] {
     return this.#fleet.replicas.filter((replica) => !replicas.includes(replica))
   }
 
@@ -82,7 +82,7 @@ export class FleetOperator {
   }
 
   /** Ends processes without `close()`, while writes are in flight. */
-  async #kill(victims: readonly Replica[], how: 'exits' | 'loses power'): Promise<void> {
+  async #kill(victims: readonly FleetReplica[], how: 'exits' | 'loses power'): Promise<void> {
     const run = this.#run
     this.#oracle.write(run.draw.some(this.#fleet.running, 3))
     await run.pass(run.draw.int(0, 4 * run.plan.service.maxLatencyMs))
@@ -91,7 +91,7 @@ export class FleetOperator {
   }
 
   /** Ends a process as the service's program does at SIGTERM. */
-  #stop(replica: Replica): Promise<void> {
+  #stop(replica: FleetReplica): Promise<void> {
     return this.#run.plan.service.closes ? this.#fleet.close(replica) : this.#kill([replica], 'exits')
   }
 
@@ -200,13 +200,13 @@ export class FleetOperator {
     await group.recover().catch((error: unknown) => run.log(String(error)))
   }
 
-  async #outage(victims: readonly Replica[], awayMs: number): Promise<void> {
+  async #outage(victims: readonly FleetReplica[], awayMs: number): Promise<void> {
     const rule = this.#oracle.ruleWithout(victims)
     await this.#kill(victims, 'loses power')
     await Promise.all([this.#run.pass(awayMs), this.#expectWrites(rule, this.#allBut(victims))])
   }
 
-  async #partition(victims: readonly Replica[], awayMs: number): Promise<void> {
+  async #partition(victims: readonly FleetReplica[], awayMs: number): Promise<void> {
     const others = this.#allBut(victims)
     this.#run.log(`${replicaNames(victims)} are cut off`)
     const checks = [this.#expectWrites(this.#oracle.ruleWithout(victims), others)]
@@ -218,7 +218,7 @@ export class FleetOperator {
     this.#oracle.heal()
   }
 
-  async #expectWrites(rule: ReturnType<FleetOracle['ruleWithout']>, replicas: readonly Replica[]): Promise<void> {
+  async #expectWrites(rule: ReturnType<FleetOracle['ruleWithout']>, replicas: readonly FleetReplica[]): Promise<void> {
     if (rule === undefined) return
     this.#run.count(rule === 'best-write' ? 'outages that the best outlast' : 'outages that the other zones outlast')
     await this.#oracle.expectWrites(rule, replicas)

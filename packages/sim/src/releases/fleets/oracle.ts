@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/node'
 import { replicaNames } from './fleet.ts'
-import type { Fleet, FleetProcess, Replica } from './fleet.ts'
+import type { Fleet, FleetProcess, FleetReplica } from './fleet.ts'
 import { SMALL_LIMIT } from './plan.ts'
 import { possibleBest } from './ranking.ts'
 import type { FleetRule, FleetRun } from './run.ts'
@@ -32,9 +32,9 @@ export class FleetOracle {
   /** When each process's latest acknowledged write was called. */
   readonly #wroteAt = new Map<FleetProcess, number>()
   /** When each replica was first ready in its present lineage. */
-  readonly #joined = new Map<Replica, { readonly lineage: string; readonly at: number }>()
+  readonly #joined = new Map<FleetReplica, { readonly lineage: string; readonly at: number }>()
   /** The replicas on the smaller side of a partition, and the lineage in which they were cut off. */
-  #minority: { readonly replicas: readonly Replica[]; readonly lineage: string | undefined } | undefined
+  #minority: { readonly replicas: readonly FleetReplica[]; readonly lineage: string | undefined } | undefined
   #diskRanAt = 0
   #hasGrown = false
   #voters = ''
@@ -61,7 +61,7 @@ export class FleetOracle {
   }
 
   /** Starts a write on each of the replicas that has none in flight. */
-  write(replicas: readonly Replica[]): void {
+  write(replicas: readonly FleetReplica[]): void {
     for (const replica of replicas)
       if (replica.process?.isClosing === false && !this.#busy.has(replica.process))
         this.#write(replica, replica.process).catch(this.#run.surprise)
@@ -87,12 +87,12 @@ export class FleetOracle {
     await this.expectWrites('full-members-yield', this.#fleet.running, RESUME_MS)
   }
 
-  hasRoom({ slot }: Replica): boolean {
+  hasRoom({ slot }: FleetReplica): boolean {
     return !this.#hasGrown || slot.memoryLimit > SMALL_LIMIT
   }
 
   /** Returns the replicas that can be among the N best of a settled fleet. */
-  best(): Replica[] {
+  best(): FleetReplica[] {
     const sets = this.#bestSets()
     return this.#fleet.replicas.filter((replica) => sets.some((set) => set.includes(replica)))
   }
@@ -101,10 +101,10 @@ export class FleetOracle {
    * Returns the rule by which a settled fleet must keep writing without `lost`, if there is one. The zones promise nothing
    * where the N best leave no choice, as with two of three disks in one zone.
    */
-  ruleWithout(lost: readonly Replica[]): 'best-write' | 'zones-fail-alone' | undefined {
+  ruleWithout(lost: readonly FleetReplica[]): 'best-write' | 'zones-fail-alone' | undefined {
     if (!this.best().some((replica) => lost.includes(replica))) return 'best-write'
     if (new Set(lost.map(zoneOf)).size > 1) return undefined
-    const isSpread = (set: readonly Replica[]): boolean => {
+    const isSpread = (set: readonly FleetReplica[]): boolean => {
       const sizes = Array.from(Map.groupBy(set, zoneOf).values(), ({ length }) => length)
       return sizes.length >= 3 && 2 * Math.max(...sizes) < set.length
     }
@@ -112,7 +112,7 @@ export class FleetOracle {
   }
 
   /** Excuses the writes that none of the `survivors` has applied. */
-  keepOnlyWritesOf(survivors: readonly Replica[]): void {
+  keepOnlyWritesOf(survivors: readonly FleetReplica[]): void {
     for (const [key, value] of this.#stored) {
       if (survivors.some(({ process }) => process?.store.get(key) === value)) continue
       this.#stored.delete(key)
@@ -121,7 +121,7 @@ export class FleetOracle {
   }
 
   /** Watches a partition, which must last less than 5 minutes. A side may recover if it has most of the members with room. */
-  watchSides(sides: readonly (readonly Replica[])[]): void {
+  watchSides(sides: readonly (readonly FleetReplica[])[]): void {
     const mayVote = this.#fleet.replicas.filter((replica) => this.hasRoom(replica)).length
     const replicas = sides.filter((side) => this.#run.isOnDisks || 2 * side.length <= mayVote).flat()
     this.#minority = { replicas, lineage: replicas[0]?.process?.store.group.lineage }
@@ -136,7 +136,7 @@ export class FleetOracle {
 
   /** Waits until the replicas are ready with the fleet's data, as a platform's rollout does. */
   expectReady(
-    replicas: readonly Replica[],
+    replicas: readonly FleetReplica[],
     isReady = (process: FleetProcess): boolean => process.network.isReady && knowsData(process),
   ): Promise<void> {
     return this.#run.reach('fleets-heal', this.healMs, () => {
@@ -146,10 +146,10 @@ export class FleetOracle {
   }
 
   /** Waits until each of the replicas that has room has written, by default within the time of an election. */
-  async expectWrites(rule: FleetRule, replicas: readonly Replica[], withinMs: number = ELECTION_MS): Promise<void> {
+  async expectWrites(rule: FleetRule, replicas: readonly FleetReplica[], withinMs: number = ELECTION_MS): Promise<void> {
     const run = this.#run
     const since = run.now
-    const idle = (): Replica[] =>
+    const idle = (): FleetReplica[] =>
       replicas.filter((replica) => this.hasRoom(replica) && (this.#wroteAt.get(replica.process as FleetProcess) ?? -1) < since)
     for (; idle().length > 0 && run.now - since < withinMs; await run.pass(500)) this.write(idle())
     const [first] = idle()
@@ -171,7 +171,7 @@ export class FleetOracle {
     })
   }
 
-  #bestSets(): Replica[][] {
+  #bestSets(): FleetReplica[][] {
     const candidates = this.#fleet.replicas.map((replica) => ({
       replica,
       hasDisk: replica.slot.hasDisk,
@@ -203,7 +203,7 @@ export class FleetOracle {
    * Writes a new key. A ready stranger overwrites a stored key instead, as an application does that finds none. The stored
    * value must then stay, unless the call may have run in the fleet's lineage.
    */
-  async #write(replica: Replica, process: FleetProcess): Promise<void> {
+  async #write(replica: FleetReplica, process: FleetProcess): Promise<void> {
     const run = this.#run
     const calledAt = run.now
     const isStranger = run.isOnDisks && process.network.isReady && !knowsData(process)
@@ -235,7 +235,7 @@ export class FleetOracle {
   }
 
   /** Checks that the fleet may have acknowledged a write. */
-  #judge(replica: Replica, process: FleetProcess, calledAt: number): void {
+  #judge(replica: FleetReplica, process: FleetProcess, calledAt: number): void {
     const run = this.#run
     run.count('acknowledged writes')
     this.#wroteAt.set(process, calledAt)
@@ -246,6 +246,6 @@ export class FleetOracle {
   }
 }
 
-function zoneOf({ slot, name }: Replica): string {
+function zoneOf({ slot, name }: FleetReplica): string {
   return slot.zone ?? name
 }

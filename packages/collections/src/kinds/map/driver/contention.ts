@@ -2,7 +2,8 @@ import type { Counter } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { Contender, MapEntries } from '../machine/entries.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
-import type { CollectionReplica, Execution } from '../../../host/replica.ts'
+import type { Execution } from '../../../host/log.ts'
+import type { Replica } from '../../../host/replica.ts'
 import { KeyQueues } from './key-queues.ts'
 import { StarvationGuard } from './starvation-guard.ts'
 import { FairQueues } from './fair-queues.ts'
@@ -15,9 +16,9 @@ export class Contention<K, V> {
   readonly fairQueues: FairQueues = new FairQueues()
   /** The options of the commits that follow a conflict. */
   readonly retries: WeakSet<CallOptions> = new WeakSet()
-  readonly #replica: CollectionReplica<MapEntries<K, V>>
+  readonly #replica: Replica<MapEntries<K, V>>
 
-  constructor(replica: CollectionReplica<MapEntries<K, V>>) {
+  constructor(replica: Replica<MapEntries<K, V>>) {
     this.#replica = replica
     this.conflicts = replica.metrics.counter('map.conflicts')
     this.starvationGuard = new StarvationGuard(replica)

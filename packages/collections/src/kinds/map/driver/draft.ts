@@ -7,7 +7,7 @@ import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../m
 import { type EntryEnding, type MapEntries, incremented } from '../machine/entries.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
 import type { Write } from '../../../types/index.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 import type { Contention } from './contention.ts'
 import type { Place } from './key-queues.ts'
 
@@ -35,7 +35,7 @@ export type Turn = readonly [node: string, patience: number]
 
 /** What one run of a transaction's body has read from a Map's replica, and wants to write. Keys are results of `keyText`. */
 export class MapDraft<K, V> {
-  readonly replica: CollectionReplica<MapEntries<K, V>>
+  readonly replica: Replica<MapEntries<K, V>>
   readonly contention: Contention<K, V>
   /** What the body has seen instead of a Map. */
   readonly mismatch: Error | undefined
@@ -51,7 +51,7 @@ export class MapDraft<K, V> {
   readonly #entries: MapEntries<K, V>
   readonly #keys = { has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#entries.tree.has(text) }
 
-  constructor(replica: CollectionReplica<MapEntries<K, V>>, contention: Contention<K, V>) {
+  constructor(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>) {
     this.replica = replica
     this.contention = contention
     this.#entries = replica.machine.state

@@ -6,7 +6,7 @@ import type { KeyWrite } from '../machine/arguments.ts'
 import type { MapEntries } from '../machine/entries.ts'
 import type { Committed, Version } from '../../../types/index.ts'
 import type { Lease, LeaseKeeper } from '../../../host/time/lease-keeper.ts'
-import { addListener, type CollectionReplica, endsLeases } from '../../../host/replica.ts'
+import { addListener, type Replica, endsLeases } from '../../../host/replica.ts'
 
 /** Limits of one `reinsert` command. A single larger entry is sent alone. */
 const [BATCH_ENTRIES, BATCH_BYTES] = [1_024, 1024 * 1024]
@@ -28,7 +28,7 @@ interface Owned<V> {
 
 /** Keeps track of the entries that one handle of a Map has leased, and inserts them again after a lost lease. */
 export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
-  readonly #replica: CollectionReplica<MapEntries<K, V>>
+  readonly #replica: Replica<MapEntries<K, V>>
   readonly #entries: MapEntries<K, V>
   readonly #keeper: LeaseKeeper
   readonly #closed: AbortSignal
@@ -47,7 +47,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   #replacements = 0
   #reinserting: Promise<void> | undefined
 
-  constructor(replica: CollectionReplica<MapEntries<K, V>>, keeper: LeaseKeeper, closed: AbortSignal) {
+  constructor(replica: Replica<MapEntries<K, V>>, keeper: LeaseKeeper, closed: AbortSignal) {
     this.#replica = replica
     this.#entries = replica.machine.state
     this.#keeper = keeper
@@ -129,7 +129,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     if (lease === undefined || (lease !== this.#lease?.id && lease !== givenUp?.lease && !this.#writing.has(lease))) return
     const { serial, ms = Infinity } = time.timers.get(text) ?? {}
     const endsAt = before !== undefined && before.serial === serial ? before.endsAt : this.#replica.clock.monotonic() + ms
-    const owned = { value: detached(tree.get(text) as Stored<V>), lease, lineage: this.#replica.group.lineage, index, serial, endsAt }
+    const owned = { value: detached(tree.get(text) as Stored<V>), lease, lineage: this.#replica.log.lineage, index, serial, endsAt }
     if (lease === this.#lease?.id) {
       this.#held.set(text, owned)
       this.#lost.delete(text)

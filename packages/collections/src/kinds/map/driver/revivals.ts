@@ -4,7 +4,7 @@ import { NO_BYTES } from '../../../logic/structures/key-tree.ts'
 import { valueDigestOf } from '../machine/arguments.ts'
 import type { MapEntries } from '../machine/entries.ts'
 import { ANNOUNCER } from '../machine/commands.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 
 // A merge keeps an entry that one side has removed and the other has renewed, and all releases must merge alike. The
 // members therefore remove such an entry directly afterwards. Those of the first side announce their removals, and
@@ -17,14 +17,14 @@ const BATCH_SIZE = 64 * 1024
 type Transact = (args: readonly unknown[]) => Promise<unknown>
 
 /** Makes a member take part in this. `replica` is the Map's own or its database's; the first call decides. */
-export function undoRevivals<K, V>(replica: CollectionReplica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
+export function undoRevivals<K, V>(replica: Replica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
   state.onRemovalsUndone ??= (texts) => announceRemovals(replica, transact, texts)
   state.onAnnounced ??= (keys) => removeRevived(replica, state, transact, keys)
 }
 
-function announceRemovals(replica: CollectionReplica<unknown>, transact: Transact, texts: readonly string[]): void {
+function announceRemovals(replica: Replica<unknown>, transact: Transact, texts: readonly string[]): void {
   afterApplying(replica, async () => {
-    if (replica.group.level === 0) return // no side has used `expire`
+    if (replica.log.level === 0) return // no side has used `expire`
     for (let next = 0; next < texts.length;) {
       const reads: unknown[] = []
       for (let size = 0; size < BATCH_SIZE && next < texts.length;) {
@@ -38,7 +38,7 @@ function announceRemovals(replica: CollectionReplica<unknown>, transact: Transac
 }
 
 function removeRevived<K, V>(
-  replica: CollectionReplica<unknown>,
+  replica: Replica<unknown>,
   state: MapEntries<K, V>,
   transact: Transact,
   announced: readonly { readonly text: string }[],
@@ -51,7 +51,7 @@ function removeRevived<K, V>(
   afterApplying(replica, () => Promise.all(announced.map(({ text }) => replica.retry(() => remove(text), replica.signal))))
 }
 
-function afterApplying(replica: CollectionReplica<unknown>, send: () => Promise<unknown>): void {
+function afterApplying(replica: Replica<unknown>, send: () => Promise<unknown>): void {
   // A member that replays its log must first see whether later entries have settled the matter.
   sleep(replica.clock, 0, { signal: replica.signal })
     .then(() => replica.until(() => replica.isOnline))

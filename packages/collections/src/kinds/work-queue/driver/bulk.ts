@@ -5,7 +5,7 @@ import { isSelected } from '../logic/job.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { Committed } from '../../../types/collection.ts'
 import type { JobState } from '../types.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 
 /** Number of jobs that one step looks at. A command with that many of the longest ids stays below its size limit. */
 const STEP = 1_024
@@ -23,11 +23,8 @@ export interface BulkWrite {
  * Changes the jobs that are selected when the call begins. It takes many short commands, so that it never blocks the
  * members, and it visits each job once, so that it ends although retried jobs fail again.
  */
-export async function writeInBulk(
-  replica: CollectionReplica<WorkQueueState<unknown, unknown>>,
-  write: BulkWrite,
-): Promise<Committed<number>> {
-  await replica.group.query(null, { ...write.limits, consistency: 'strong' })
+export async function writeInBulk(replica: Replica<WorkQueueState<unknown, unknown>>, write: BulkWrite): Promise<Committed<number>> {
+  await replica.log.read(write.limits)
   const jobs = replica.machine.state.queue.index.byOrder.clone()
   let total: Committed<number> = { version: replica.version, result: 0 }
   for (const state of write.states) {

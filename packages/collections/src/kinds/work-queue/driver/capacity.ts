@@ -2,7 +2,7 @@ import { MosaikError } from '@mosaik/core'
 import { FULL } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { Committed } from '../../../types/collection.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 
 /** Maximum number of `add` calls of one handle that wait for room. Further ones are refused at once. */
 const MAX_WAITING = 65_536
@@ -26,14 +26,14 @@ export interface PendingAdd {
  * only as many at a time as there is room for, so that a freed place does not make all of them write.
  */
 export class CapacityLine {
-  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #capacity: number
   readonly #ended: AbortSignal
   /** The calls, each with the function that wakes it. A call that is sending stays here, so that it keeps its place. */
   readonly #line = new Map<PendingAdd, () => void>()
   #isAdmissionDue = false
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
+  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
     this.#replica = replica
     this.#capacity = capacity
     replica.listen(() => this.#planAdmission(), closed)

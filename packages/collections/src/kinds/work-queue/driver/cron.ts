@@ -8,7 +8,7 @@ import type { JobQueue } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { Repeat } from '../types.ts'
 import type { ScheduleTimes } from '../machine/job-records.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 
 type CronRepeat = Extract<Repeat, { cron: string }>
 
@@ -121,7 +121,7 @@ function nextMatch(cron: string, timeZone: string, after: number): number {
  * reads the wall clock, and because members may have different time zone data.
  */
 export class CronDriver {
-  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #queue: JobQueue
   readonly #alarm: Alarm
   /** Keys of the schedules that must be looked at. */
@@ -132,7 +132,7 @@ export class CronDriver {
   #earliest = Infinity
   #lastNow = 0
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>) {
+  constructor(replica: Replica<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
     this.#queue = replica.machine.state.queue
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#run())

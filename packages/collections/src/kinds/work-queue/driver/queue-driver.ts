@@ -5,11 +5,11 @@ import { type Job, JOB_STATES } from '../logic/job.ts'
 import { type JobListener, WORKER_LOST } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { CollectionDetails } from '../../../types/details.ts'
-import { addListener, type CollectionReplica } from '../../../host/replica.ts'
+import { addListener, isOnMember, type MemberReplica, type Replica } from '../../../host/replica.ts'
 import { CronDriver } from './cron.ts'
 import { VoterGuard } from './voter-guard.ts'
 
-type QueueReplica = CollectionReplica<WorkQueueState<unknown, unknown>>
+type QueueReplica = Replica<WorkQueueState<unknown, unknown>>
 
 /** Period in which the leader warns once of each schedule that skips times, ms. */
 const WARNING_GAP_MS = 60_000
@@ -23,9 +23,11 @@ export function driveQueue(replica: QueueReplica): void {
   reportGauges(replica)
   reportFailures(replica)
   reportSkippedTimes(replica)
-  pauseUnreachableWorkers(replica)
-  void new VoterGuard(replica)
-  void new CronDriver(replica)
+  if (isOnMember(replica)) {
+    pauseUnreachableWorkers(replica)
+    void new VoterGuard(replica)
+    void new CronDriver(replica)
+  }
   // In a database, the machine outlives the replica.
   const { queue } = replica.machine.state
   replica.signal.addEventListener('abort', () => (queue.onSchedule = queue.onSkipped = undefined))
@@ -115,7 +117,7 @@ function reportSkippedTimes(replica: QueueReplica): void {
  * Makes the leader withhold jobs from workers that it cannot reach. A dead worker would otherwise get jobs until its
  * lease ends, and each of them would lose that time and an attempt. A worker that is alive registers again.
  */
-function pauseUnreachableWorkers(replica: QueueReplica): void {
+function pauseUnreachableWorkers(replica: MemberReplica<WorkQueueState<unknown, unknown>>): void {
   const { group, peer } = replica
   const { workers } = replica.machine.state.queue
   const pause = (): void => {

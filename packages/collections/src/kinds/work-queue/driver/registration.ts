@@ -4,7 +4,7 @@ import type { GivenRetention } from '../../../logic/retention.ts'
 import { FULL } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { type Lease, wallTime } from '../../../host/time/lease-keeper.ts'
-import { type CollectionReplica, isCreationRefused } from '../../../host/replica.ts'
+import { type Replica, isCreationRefused } from '../../../host/replica.ts'
 
 /** Size at which the reports of one turn are split into several commands, in bytes. */
 const BATCH_BYTES = 256 * 1024
@@ -19,7 +19,7 @@ export class Registration {
   /** The worker's id in the replicated state. */
   readonly id: string
   readonly lease: Lease
-  readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #retention: GivenRetention | null
   readonly #registering: () => void
   #reports: AttemptReport[] = []
@@ -32,12 +32,7 @@ export class Registration {
   #hasWarnedOfLimit = false
   #isStopping = false
 
-  constructor(
-    replica: CollectionReplica<WorkQueueState<unknown, unknown>>,
-    lease: Lease,
-    retention: GivenRetention | null,
-    registering: () => void,
-  ) {
+  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null, registering: () => void) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.lease = lease
     this.replica = replica

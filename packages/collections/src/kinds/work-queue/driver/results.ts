@@ -3,7 +3,7 @@ import { isFinished, type Job } from '../logic/job.ts'
 import type { JobListener } from '../machine/queue.ts'
 import { findJob, type WorkQueueState } from '../machine/state.ts'
 import type { KindMachine } from '../../../machine/types.ts'
-import { addListener, type CollectionReplica } from '../../../host/replica.ts'
+import { addListener, type Replica } from '../../../host/replica.ts'
 
 interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
   readonly id: string
@@ -20,7 +20,7 @@ export interface AwaitedJobs {
 
 const awaited = new WeakMap<object, AwaitedJobs>()
 
-export function awaitedJobsOf(replica: CollectionReplica<WorkQueueState<unknown, unknown>>): AwaitedJobs {
+export function awaitedJobsOf(replica: Replica<WorkQueueState<unknown, unknown>>): AwaitedJobs {
   let jobs = awaited.get(replica)
   if (jobs === undefined) awaited.set(replica, (jobs = { byHandle: new Set(), listeners: new Set() }))
   return jobs
@@ -28,7 +28,7 @@ export function awaitedJobsOf(replica: CollectionReplica<WorkQueueState<unknown,
 
 /** The pending `result` calls of one handle. */
 export class ResultWaiters {
-  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #waiters = new Map<string, Set<Waiter>>()
   readonly #aborts: AbortTracker<Waiter>
   /**
@@ -43,11 +43,11 @@ export class ResultWaiters {
   #applied: number
   #isRewound = false
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
+  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
     const { listeners } = replica.machine.state.queue
     const { scope } = replica.machine as KindMachine<unknown>
     this.#replica = replica
-    this.#applied = replica.group.position.value.index
+    this.#applied = replica.log.applied
     this.#aborts = new AbortTracker(replica.clock, (waiter, reason) => {
       this.#take(waiter.id, [waiter])
       waiter.reject(reason)
@@ -83,13 +83,13 @@ export class ResultWaiters {
   }
 
   #onApplied(): void {
-    const { group, membership, isOnline } = this.#replica
+    const { log, host, isOnline } = this.#replica
     if (this.#isRewound && !isOnline) return
     const others = this.#isRewound ? this.#unended() : []
     this.#isRewound = false
-    this.#applied = group.position.value.index
+    this.#applied = log.applied
     for (const [id, job] of this.#endings) {
-      if (job?.state === 'completed' && !membership.isReplaying) this.#settle(id, job)
+      if (job?.state === 'completed' && !host.isReplaying) this.#settle(id, job)
       else void this.#confirm(id, job, 'it was removed')
     }
     this.#endings.clear()
@@ -102,7 +102,7 @@ export class ResultWaiters {
 
   #look(id: string): void {
     const job = findJob(this.#replica.machine.state.queue.entries, id)
-    if (job?.state === 'completed' && !this.#replica.isOnline && !this.#replica.membership.isReplaying) this.#settle(id, job)
+    if (job?.state === 'completed' && !this.#replica.isOnline && !this.#replica.host.isReplaying) this.#settle(id, job)
     else if (job === undefined || isFinished(job))
       void this.#confirm(id, job, 'it was never added, or was removed by `remove` or by a retention')
   }
@@ -112,20 +112,20 @@ export class ResultWaiters {
    * only if a strong read shows nothing newer. A result that this replica has does not wait long for a leader.
    */
   async #confirm(id: string, seen: Job | undefined, whyMissing: string): Promise<void> {
-    const { group, membership } = this.#replica
-    const wasReplaying = membership.isReplaying
+    const { log, host } = this.#replica
+    const wasReplaying = host.isReplaying
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
       if (seen?.state === 'completed') {
         // A node that has just started needs some seconds to find the leader.
-        await group.query(null, { consistency: 'strong', timeout: wasReplaying ? '10s' : '1s' }).catch(() => {})
-        await this.#replica.until(() => !membership.isReplaying || group.leader === undefined, { signal: this.#ended })
-      } else await membership.confirmCurrent(this.#ended)
+        await log.read({ timeout: wasReplaying ? '10s' : '1s' }).catch(() => {})
+        await this.#replica.until(() => !host.isReplaying || log.leader === undefined, { signal: this.#ended })
+      } else await this.#replica.confirmCurrent(this.#ended)
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }
     // What a replay has shown may have been removed long before the call.
-    const gone = wasReplaying && !membership.isReplaying ? this.#latest.get(id) : seen
+    const gone = wasReplaying && !host.isReplaying ? this.#latest.get(id) : seen
     const job = findJob(this.#replica.machine.state.queue.entries, id) ?? gone
     if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, asking)
   }

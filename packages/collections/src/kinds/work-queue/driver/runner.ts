@@ -4,7 +4,7 @@ import { type Job, MAX_ERROR } from '../logic/job.ts'
 import { backoffAfter } from '../logic/settings.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { RunningJob, WorkOptions } from '../types.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
 import type { Registration } from './registration.ts'
 import { traceRun } from './tracing.ts'
@@ -16,7 +16,7 @@ const OUTCOMES = ['completed', 'failed', 'timeout', 'postponed', 'rejected', 're
 type Outcome = (typeof OUTCOMES)[number]
 
 export interface AttemptRunnerInit {
-  readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly replica: Replica<WorkQueueState<unknown, unknown>>
   readonly handler: (job: RunningJob<unknown>) => unknown
   readonly onFailure: WorkOptions<unknown>['onFailure']
   /** Time limit of an attempt, ms. */

@@ -5,7 +5,7 @@ import { type Clearance, clearanceFor } from '../logic/clearance.ts'
 import { isSuspect, type Job } from '../logic/job.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { wallTime } from '../../../host/time/lease-keeper.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { MemberReplica } from '../../../host/replica.ts'
 
 /** Interval at which the leader judges the voters while any job has lost a worker, ms. */
 const CHECK_MS = 100
@@ -34,7 +34,7 @@ interface BlockedVoter {
  * voters are blocked, since it may be the next leader. The leader writes its {@link Clearance} to the log.
  */
 export class VoterGuard {
-  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly #replica: MemberReplica<WorkQueueState<unknown, unknown>>
   readonly #alarm: Alarm
   readonly #blocked = new Map<PeerId, BlockedVoter>()
   /** The voters and learners that have a bond with this member. A learner leaves the group's members with its bond. */
@@ -43,10 +43,10 @@ export class VoterGuard {
   /** Number of checks in a row that have held a job back. */
   #holds = 0
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>) {
+  constructor(replica: MemberReplica<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#decide())
-    for (const watch of [replica.group.bonds, replica.group.members, replica.connections])
+    for (const watch of [replica.group.bonds, replica.group.members, replica.host.endpoint.connections])
       replica.follow<unknown>(watch, () => this.#observe())
     replica.listen(() => {
       if (!this.#isNeeded) return
@@ -60,7 +60,7 @@ export class VoterGuard {
   }
 
   #observe(): void {
-    const { group, clock, connections } = this.#replica
+    const { group, clock, host } = this.#replica
     const now = clock.monotonic()
     const bonded = new Set(group.bonds.value.map(({ peerId }) => peerId))
     for (const { peerId, standing } of group.members.value) if (standing !== 'observer' && bonded.has(peerId)) this.#bonded.add(peerId)
@@ -70,7 +70,7 @@ export class VoterGuard {
       if (!this.#hasLeft(peer)) this.#blocked.set(peer, { since: now, voters })
     }
     for (const [peer, { since }] of this.#blocked) {
-      const hasDied = !connections.value.has(peer) && now - since < BLOCKED_AFTER_MS
+      const hasDied = !host.endpoint.connections.value.has(peer) && now - since < BLOCKED_AFTER_MS
       if (hasDied || bonded.has(peer) || now - since >= MAX_BLOCKED_MS) this.#blocked.delete(peer)
     }
   }
@@ -99,7 +99,7 @@ export class VoterGuard {
   }
 
   #judge(): Clearance {
-    const { group, quorum } = this.#replica
+    const { group } = this.#replica
     this.#observe()
     const voters = group.status().members.filter(({ standing }) => standing !== 'observer')
     // A new leader counts silence from its election, but a member that has not answered yet lags by the whole log.
@@ -114,7 +114,7 @@ export class VoterGuard {
       seats: seated.length,
       responding,
       blocked: [...silent, ...unreplaced],
-      quorum,
+      quorum: group.quorum,
     })
   }
 

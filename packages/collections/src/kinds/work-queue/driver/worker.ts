@@ -162,7 +162,7 @@ export class JobWorker implements WorkLoop {
       this.#done.resolve()
     }
     const cancel = replica.clock.after(LEAVE_MS, finish)
-    if (left === undefined || !replica.group.isOnline) finish()
+    if (left === undefined || !replica.log.isOnline) finish()
     // Until the queue has the worker's last reports, the lease keeps other workers from starting those jobs again.
     void Promise.resolve(left).then(() => {
       finish()

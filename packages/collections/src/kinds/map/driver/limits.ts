@@ -3,22 +3,22 @@ import { warnOnce } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../machine/entries.ts'
 import type { MapLimiter } from '../types.ts'
-import { isTransient } from '../../../host/membership.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import { isTransient } from '../../../host/log.ts'
+import type { Replica } from '../../../host/replica.ts'
 
 /** `maxEntries` and `maxBytes` of a definition. A limit that it omits is null, and stays as another program has set it. */
 export type GivenLimits = readonly [entries: number | null, bytes: number | null]
 
 /** Sends the limits of a writer's definition ahead of its writes, unless the Map has them already. */
-export class LimitKeeper<K, V> {
-  readonly #replica: CollectionReplica<MapEntries<K, V>>
+export class MapLimitSender<K, V> {
+  readonly #replica: Replica<MapEntries<K, V>>
   readonly #given: GivenLimits
   #isSending = false
   #hasWarned = false
   /** Whether a write has created the Map anew while the limits were being sent. */
   #isDue = false
 
-  constructor(replica: CollectionReplica<MapEntries<K, V>>, given: GivenLimits) {
+  constructor(replica: Replica<MapEntries<K, V>>, given: GivenLimits) {
     this.#replica = replica
     this.#given = given
   }
@@ -29,7 +29,7 @@ export class LimitKeeper<K, V> {
     this.#hasWarned = true
     return {
       current: () => replica.machine.state.limits,
-      room: (maxBytes) => replica.memory.roomOf(replica.machine, maxBytes),
+      room: (maxBytes) => replica.host.memory.roomOf(replica.machine, maxBytes),
       set: (limits, options) => this.#set(limits, options),
     }
   }

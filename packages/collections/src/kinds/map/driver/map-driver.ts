@@ -2,7 +2,7 @@ import type { MapEntries } from '../machine/entries.ts'
 import { undoRevivals } from './revivals.ts'
 import { Contention } from './contention.ts'
 import { Transactions } from '../../../host/transactions.ts'
-import type { CollectionReplica } from '../../../host/replica.ts'
+import type { Replica } from '../../../host/replica.ts'
 
 interface MapDrivers<K, V> {
   readonly contention: Contention<K, V>
@@ -12,13 +12,13 @@ interface MapDrivers<K, V> {
 const drivers = new WeakMap<object, unknown>()
 
 /** Connects the state of a Map's replica to its metrics and drivers, and tells its history where a replaced state begins. */
-export function driveMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>): void {
+export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
   const { state } = replica.machine
   const expired = replica.metrics.counter('map.expired')
   const evicted = replica.metrics.counter('map.evicted')
   state.onExpired = (cause) => (cause === 'limit' ? evicted : expired).add()
   // The machine of a database's Map may be older than its replica, and may outlive it.
-  state.history.reached(replica.version.index || replica.group.position.value.index)
+  state.history.reached(replica.version.index || replica.log.applied)
   replica.signal.addEventListener('abort', () => (state.onExpired = state.onTransaction = undefined))
   replica.onReplaced(() => state.history.reached(replica.version.index))
   const own = new Contention(replica)
@@ -28,6 +28,6 @@ export function driveMap<K, V>(replica: CollectionReplica<MapEntries<K, V>>): vo
 }
 
 /** Returns the drivers that all handles of a replica share. */
-export function driversOf<K, V>(replica: CollectionReplica<MapEntries<K, V>>): MapDrivers<K, V> {
+export function driversOf<K, V>(replica: Replica<MapEntries<K, V>>): MapDrivers<K, V> {
   return drivers.get(replica) as MapDrivers<K, V>
 }

@@ -2,16 +2,16 @@ import { MosaikError } from '@mosaik/core'
 import type { Control } from '../logic/controls.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { wallTime } from '../../../host/time/lease-keeper.ts'
-import { type CollectionReplica, isCreationRefused } from '../../../host/replica.ts'
+import { type Replica, isCreationRefused } from '../../../host/replica.ts'
 
 /** Stores the limits of a writer's definition when it opens. It adds them again if the queue lacks them, as after a drop. */
-export class QueueLimitKeeper {
-  readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+export class QueueLimitSender {
+  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #controls: readonly Control[]
   readonly #closed: AbortSignal
   #isSending = false
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, controls: readonly Control[], closed: AbortSignal) {
+  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, controls: readonly Control[], closed: AbortSignal) {
     this.#replica = replica
     this.#controls = controls
     this.#closed = closed
@@ -29,7 +29,7 @@ export class QueueLimitKeeper {
   beforeWork(): void {
     const replica = this.#replica
     // If the command fails, so does the registration, which is then repeated.
-    if (replica.isDroppable) replica.execute('complement', [this.#controls, wallTime(replica.clock)]).catch(() => {})
+    if (replica.slot !== undefined) replica.execute('complement', [this.#controls, wallTime(replica.clock)]).catch(() => {})
   }
 
   /** Only a write creates a dropped queue again. */

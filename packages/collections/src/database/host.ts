@@ -1,0 +1,51 @@
+import type { Endpoint } from '@mosaik/core'
+import { Host } from '../host/host.ts'
+import type { CollectionLog } from '../host/log.ts'
+import type { MemoryBudget } from '../host/memory-budget.ts'
+import type { HostedSlots } from '../host/replica-host.ts'
+import type { CollectionOptions } from '../types/collection.ts'
+import type { DatabaseCommand } from './machine/commands.ts'
+import { DatabaseMachine } from './machine/machine.ts'
+import type { Slot } from './machine/slots.ts'
+import type { DatabaseState } from './machine/state.ts'
+import { databaseIdOf } from './options.ts'
+
+export type DatabaseHost = Host<DatabaseState>
+
+/** What a database runs on. */
+export interface DatabaseEnvironment {
+  readonly endpoint: Endpoint
+  readonly memory: MemoryBudget
+  /** Returns the log that feeds the database's new state machine. */
+  openLog(machine: DatabaseMachine): CollectionLog
+}
+
+export function hostDatabase(name: string, options: CollectionOptions, { endpoint, memory, openLog }: DatabaseEnvironment): DatabaseHost {
+  const machine = new DatabaseMachine()
+  const { state } = machine
+  const slots: HostedSlots = {
+    timers: state.agenda,
+    isHeld: () => state.isHeld,
+    mismatchOf: (slot) => state.slots.mismatchOf(slot as Slot),
+    machines: () => state.slots.existing.values().map((slot) => slot.machine),
+    creates: createsData,
+    route: routeLeases,
+  }
+  const subject = { id: databaseIdOf(name), name, kind: 'database', metricName: 'database', options, machine } as const
+  return new Host({ ...subject, endpoint, memory, log: openLog(machine), hasGate: true, slots })
+}
+
+/** The database keeps the leases of all its collections, so their commands go to it. */
+function routeLeases(command: DatabaseCommand): DatabaseCommand {
+  const { method, args, to } = command
+  if (method === '~open') return { method, args: [...args, to?.address ?? ''] }
+  if (method === '~renew') return { method, args: [args] }
+  return method === '~revoke' ? { method, args } : command
+}
+
+/** Whether a command creates a collection other than Locks, which must work while memory is full. An empty one takes memory too. */
+function createsData(command: DatabaseCommand): boolean {
+  const { to, method, args } = command
+  if (to === undefined) return method === 'transaction' && (args[0] as readonly DatabaseCommand[]).some(createsData)
+  return !to.exists && to.kind !== 'locks' && to.machine.creates(command)
+}

@@ -1,0 +1,182 @@
+import { closedError, type Datum, type Metrics, noMetrics } from '@mosaik/core'
+import { type DefinitionParts, storeIdOf } from '../definition.ts'
+import { Replica } from '../host/replica.ts'
+import { COLLECTION_KINDS } from '../kinds/index.ts'
+import { NEED } from '../kinds/kind.ts'
+import type { CollectionOptions } from '../types/index.ts'
+import type { DatabaseHost } from './host.ts'
+import type { Slot } from './machine/slots.ts'
+import { SwitchedMetrics } from './switched-metrics.ts'
+
+/** Number of a database's queues, and of its other collections, that have series on one node. The database's series count all. */
+const MAX_MEASURED = 100
+const UNMEASURED: Metrics = { ...noMetrics, beforeText: () => () => {} }
+
+/** A slot that has a replica on this node. */
+export interface UsedSlot {
+  readonly slot: Slot
+  readonly replica: Replica<unknown>
+  /**
+   * Set for a kind whose replica may outlive its handles (see `Kind.need`), which is the WorkQueue. Such a replica cannot be
+   * replaced to gain or lose its series, since its `VoterGuard` would forget the blocked voters.
+   */
+  readonly queueMetrics: SwitchedMetrics | undefined
+  /** The definition of the first open handle. */
+  parts: DefinitionParts | undefined
+  handles: number
+}
+
+/** Runs a replica for each collection of a database that has a handle on this node, or another need of one. */
+export class SlotReplicas {
+  readonly #host: DatabaseHost
+  readonly #options: CollectionOptions
+  readonly #used = new Map<Slot, UsedSlot>()
+  /** The used slots by name and version. Those of one entry differ in kind, so the reads of the others fail once one exists. */
+  readonly #byIdentity = new Map<string, readonly Slot[]>()
+  readonly #measuredQueues = new Set<UsedSlot>()
+  readonly #measuredOthers = new Set<Slot>()
+  /** The log's status at the previous wakeup. A change wakes every replica. */
+  #status: readonly unknown[] = []
+  /** The database's last serial at the previous wakeup. */
+  #serial = 0
+  #hasWarned = false
+
+  constructor(host: DatabaseHost, options: CollectionOptions) {
+    const { root } = host
+    this.#host = host
+    this.#options = options
+    root.state.slots.onAdded = (to) =>
+      COLLECTION_KINDS[to.kind].withoutReplica?.(root, to.machine.state, (command) => host.submit(Object.assign(command, { to })))
+    root.onReplaced(() => (this.#status = []))
+    root.listen(() => this.#wake())
+    root.signal.addEventListener('abort', () => {
+      for (const { replica } of this.#used.values()) this.#close(replica)
+    })
+  }
+
+  of(slot: Slot): UsedSlot | undefined {
+    return this.#used.get(slot)
+  }
+
+  /** Returns the collections that have a handle. */
+  opened(): Slot[] {
+    return [...this.#used].flatMap(([slot, { handles }]) => (handles > 0 ? [slot] : []))
+  }
+
+  attach(slot: Slot, parts: DefinitionParts): UsedSlot {
+    const used = this.#used.get(slot) ?? this.#start(slot)
+    if (used.handles++ > 0) return used
+    this.#measure(used)
+    used.parts = parts
+    slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
+    return used
+  }
+
+  release(used: UsedSlot): void {
+    used.handles--
+    this.#review(used.slot)
+  }
+
+  #start(slot: Slot): UsedSlot {
+    const host = this.#host
+    const { name, kind, machine } = slot
+    const { metricName, need, driver } = COLLECTION_KINDS[kind]
+    const queueMetrics = need && new SwitchedMetrics(host.endpoint.metrics)
+    const metrics = queueMetrics ?? (this.#admit(slot, this.#measuredOthers) ? host.endpoint.metrics : UNMEASURED)
+    const id = storeIdOf(name, slot.version)
+    const replica = new Replica(host, { id, name, kind, metricName, options: this.#options, machine, slot, metrics })
+    const used: UsedSlot = { slot, replica, queueMetrics, parts: undefined, handles: 0 }
+    this.#used.set(slot, used)
+    this.#byIdentity.set(slot.identity, [...(this.#byIdentity.get(slot.identity) ?? []), slot])
+    driver?.(replica)
+    replica.wake()
+    return used
+  }
+
+  /** Gives a queue its series if there is room, or if another queue has less need of them. */
+  #measure(used: UsedSlot): void {
+    const measured = this.#measuredQueues
+    if (used.queueMetrics === undefined || measured.has(used) || used.replica.signal.aborted) return
+    const spare = measured.size < MAX_MEASURED ? undefined : leastInNeed(measured, needOf(used))
+    if (spare !== undefined) {
+      measured.delete(spare)
+      spare.queueMetrics?.close()
+      if (needOf(spare) === NEED.metrics) this.#end(spare)
+    }
+    if (this.#admit(used, measured)) used.queueMetrics.open()
+  }
+
+  #admit<T>(item: T, measured: Set<T>): boolean {
+    if (measured.size < MAX_MEASURED) measured.add(item)
+    else if (!this.#hasWarned) {
+      this.#hasWarned = true
+      const text = 'database %s: only %d of its queues and %d other collections have metrics of their own'
+      this.#host.root.logger.info(text, this.#host.root.publicName, MAX_MEASURED, MAX_MEASURED)
+    }
+    return measured.has(item)
+  }
+
+  #wake(): void {
+    const { log, isOnline, state } = this.#host.root
+    const status = [isOnline, log.leader, log.group?.isLeader, log.lineage, log.term]
+    if (status.some((each, i) => each !== this.#status[i])) for (const slot of this.#used.keys()) state.touched.add(slot)
+    const known = this.#serial
+    this.#status = status
+    this.#serial = state.serial
+    for (const slot of state.touched) {
+      state.touched.delete(slot)
+      this.#review(slot)?.replica.wake()
+      if (slot.serial > known) for (const other of this.#byIdentity.get(slot.identity) ?? []) if (other !== slot) state.touched.add(other)
+    }
+  }
+
+  /** Starts or ends the replica of a collection without handles. Returns the one that continues. */
+  #review(slot: Slot): UsedSlot | undefined {
+    let used = this.#used.get(slot)
+    const need = needOf(used ?? { slot, handles: 0 })
+    if (need < NEED.duty) {
+      // The count of failures stays visible after the last worker has gone.
+      const hasRoom = this.#measuredQueues.size < MAX_MEASURED || (used !== undefined && this.#measuredQueues.has(used))
+      if (!hasRoom || need === NEED.none) {
+        if (used !== undefined) this.#end(used)
+        return undefined
+      }
+    }
+    used ??= this.#start(slot)
+    this.#measure(used)
+    return used
+  }
+
+  #end(used: UsedSlot): void {
+    const { slot } = used
+    const others = this.#byIdentity.get(slot.identity)?.filter((other) => other !== slot) ?? []
+    if (others.length > 0) this.#byIdentity.set(slot.identity, others)
+    else this.#byIdentity.delete(slot.identity)
+    this.#used.delete(slot)
+    this.#measuredQueues.delete(used)
+    this.#measuredOthers.delete(slot)
+    this.#close(used.replica)
+    for (const other of others) this.#used.get(other)?.replica.wake() // the closed replica has reset their shared series
+  }
+
+  #close(replica: Replica<unknown>): void {
+    replica.end(this.#host.root.ended ?? closedError(`the collection ${replica.name}`))
+  }
+}
+
+function needOf({ handles, slot }: Pick<UsedSlot, 'handles' | 'slot'>): number {
+  return handles > 0 ? NEED.handle : (COLLECTION_KINDS[slot.kind].need?.(slot.machine.state) ?? NEED.none)
+}
+
+/** Returns the queue with the least need below `limit`. Among equals it is the last, so that the others keep their series. */
+function leastInNeed(queues: Iterable<UsedSlot>, limit: number): UsedSlot | undefined {
+  let found: UsedSlot | undefined
+  let least = limit - 1
+  for (const queue of queues) {
+    const need = needOf(queue)
+    if (need > least) continue
+    found = queue
+    least = need
+  }
+  return found
+}

@@ -1,0 +1,162 @@
+import { closedError, type Endpoint, MosaikError } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
+import type { LocksState } from '../kinds/locks/state.ts'
+import type { CollectionGroup } from '../types/collection.ts'
+import type { CollectionLog, Execution, MemberGroup } from './log.ts'
+import type { MemoryBudget } from './memory-budget.ts'
+import { isOnMember, type MemberReplica, Replica, type Subject } from './replica.ts'
+import type { HostedSlots, RenewalBatch, ReplicaHost } from './replica-host.ts'
+import { driveGate } from './time/lock-gate.ts'
+import { TickDriver } from './time/tick-driver.ts'
+
+export interface HostInit<State> extends Subject<State> {
+  readonly endpoint: Endpoint
+  /** The log that feeds `machine`. */
+  readonly log: CollectionLog
+  readonly memory: MemoryBudget
+  /** Whether the state has a lock gate, which the leader must open before locks are granted. */
+  readonly hasGate: boolean
+  /** Undefined for a standalone collection. */
+  readonly slots?: HostedSlots
+}
+
+/**
+ * Runs a standalone collection or a database on this node. The host owns what exists once for each log: the state
+ * machine, its share of the memory limit, and on a member the leader's ticks and lock gate.
+ */
+export class Host<State> implements ReplicaHost {
+  readonly endpoint: Endpoint
+  readonly log: CollectionLog
+  readonly memory: MemoryBudget
+  readonly slots: HostedSlots | undefined
+  /** The replica of the whole state machine. For a standalone collection, it is the only replica. */
+  readonly root: Replica<State>
+  /** Undefined if the state machine has no timers, or this node is not a member. */
+  readonly ticks: TickDriver | undefined
+  isReplaying: boolean
+  hasMoved = false
+  isRewound = false
+  readonly #view: CollectionGroup | undefined
+  readonly #renewalBatches = new Map<number, RenewalBatch>()
+  /** The arguments of the writes that were called before this member knew whether a voter is full. */
+  readonly #unchecked = new WeakSet<object>()
+
+  constructor(init: HostInit<State>) {
+    const { log, memory, machine, slots } = init
+    this.endpoint = init.endpoint
+    this.log = log
+    this.memory = memory
+    this.slots = slots
+    this.isReplaying = !log.isCaughtUp
+    this.#view = log.group && viewOf(log.group)
+    this.#followPosition()
+    const root = (this.root = new Replica(this, init))
+    root.listen(() => root.wake())
+    root.until(() => false).catch((error: unknown) => this.#end(error as Error))
+    memory.add(this)
+    root.listen(() => memory.update(this))
+    if (!isOnMember(root)) return
+    root.group.leadership.onFirstSend = (command) => {
+      if (this.#unchecked.has(command.args)) memory.assertRoom(this, command)
+    }
+    this.ticks = machine.time && new TickDriver(root, machine.time, slots?.timers)
+    if (init.hasGate) driveGate(root as MemberReplica<LocksState>)
+  }
+
+  get signal(): AbortSignal {
+    return this.root.signal
+  }
+
+  /** The group as programs see it. */
+  get group(): CollectionGroup {
+    if (this.#view === undefined) throw new MosaikError('ERR_UNSUPPORTED', `this node is not a member of the group of ${this.root.name}`)
+    return this.#view
+  }
+
+  /** Returns the state machine of each collection. */
+  machines(): Iterable<CollectionMachine<unknown>> {
+    return this.slots?.machines() ?? [this.root.machine]
+  }
+
+  /** Whether a command would take more memory. A replica that is behind cannot tell which collections are missing. */
+  grows(command: CollectionCommand): boolean {
+    return this.root.machine.grows(command) || (this.log.isCaughtUp && this.slots?.creates(command) === true)
+  }
+
+  assertRoom(command: CollectionCommand): void {
+    if (!this.log.isCaughtUp) this.#unchecked.add(command.args)
+    this.memory.assertRoom(this, command)
+  }
+
+  submit(command: CollectionCommand, options?: CallOptions): Execution {
+    return this.log.execute(this.slots === undefined ? command : this.slots.route(command), options)
+  }
+
+  renewalBatchOf(timeout: number): RenewalBatch {
+    if (this.slots === undefined) return new Set() // only a database has a command that renews several leases
+    if (!this.#renewalBatches.has(timeout)) this.#renewalBatches.set(timeout, new Set())
+    return this.#renewalBatches.get(timeout) as RenewalBatch
+  }
+
+  /** Closes the log, and ends all replicas. */
+  async close(): Promise<void> {
+    await this.log.close()
+    this.#end(closedError(`the collection ${this.root.name}`))
+  }
+
+  #end(error: Error): void {
+    this.memory.remove(this)
+    this.root.end(error)
+  }
+
+  /** Keeps `hasMoved`, `isRewound` and `isReplaying` current, ahead of all other listeners. */
+  #followPosition(): void {
+    const { log } = this
+    let lineage: CollectionLog['lineage']
+    let applied = 0
+    log.wakeups.listen(() => {
+      this.hasMoved = lineage !== undefined && lineage !== log.lineage
+      this.isRewound = log.applied < applied
+      this.isReplaying = !log.isCaughtUp && (this.isReplaying || this.isRewound || this.hasMoved)
+      lineage = log.lineage
+      applied = log.applied
+    })
+  }
+}
+
+/** Returns a view of a group without the methods that execute commands, query it or close it. */
+function viewOf(group: MemberGroup): CollectionGroup {
+  return {
+    get id() {
+      return group.id
+    },
+    get lineage() {
+      return group.lineage
+    },
+    get leader() {
+      return group.leader
+    },
+    get isLeader() {
+      return group.isLeader
+    },
+    get isOnline() {
+      return group.isOnline
+    },
+    get term() {
+      return group.term
+    },
+    get level() {
+      return group.level
+    },
+    committed: group.committed,
+    position: group.position,
+    members: group.members,
+    bonds: group.bonds,
+    when: group.when,
+    status: () => group.status(),
+    transferLeadership: (peer) => group.transferLeadership(peer),
+    recover: () => group.recover(),
+    events: (options) => group.events(options),
+  }
+}

@@ -1,0 +1,73 @@
+import { type Clock, type GroupId, MosaikError, type PeerId, sleep, type WatchSource } from '@mosaik/core'
+import type { CallOptions, Group, LineageId } from '@mosaik/raft'
+import type { CollectionCommand, CollectionReply } from '../machine/types.ts'
+import type { CollectionGroup, Version } from '../types/collection.ts'
+
+/** Pause before `retryTransient` makes its next attempt, ms. */
+const RETRY_MS = 100
+
+/** Resolves when a command has been applied, with its log index and the state machine's reply. */
+export type Execution = Promise<{ readonly index: number; readonly reply: CollectionReply }>
+
+/** What a member knows of its Raft group, and may do as its leader. Commands and reads go through the log instead. */
+export type MemberGroup = CollectionGroup & Pick<Group<CollectionCommand, unknown, unknown, CollectionReply>, 'leadership' | 'quorum'>
+
+/**
+ * The replicated log behind a standalone collection or a database. It is all that collections need from Raft. The log
+ * applies committed commands to the state machine with which it was opened, and then changes `wakeups`.
+ */
+export interface CollectionLog {
+  readonly id: GroupId
+  /** Undefined if this node is not a member of the group. It then has none of the leader's duties. */
+  readonly group: MemberGroup | undefined
+
+  readonly lineage: LineageId | undefined
+  readonly term: number
+  /** The level up to which all members know the commands. See `Group.level`. */
+  readonly level: number
+  /** Index of the last entry that the state machine has applied. */
+  readonly applied: number
+  /** Index of the last entry that is known to be committed. */
+  readonly committed: number
+  /** Returns whether the state machine includes `version`, may include it later, or never will. */
+  compare(version: Version): 'reached' | 'ahead' | 'never'
+
+  readonly leader: PeerId | undefined
+  /** Whether commands can reach a leader. */
+  readonly isOnline: boolean
+  /** Whether a strong read has succeeded since the log came online, so that the state is not an old one. */
+  readonly isCaughtUp: boolean
+  /** What the log waits for while it is offline, for error messages. */
+  readonly missing: string | undefined
+  /**
+   * Changes after each batch of applied entries, and when the leader, the lineage or `isCaughtUp` changes. It closes
+   * with the error that ends the log.
+   */
+  readonly wakeups: WatchSource<number>
+
+  /** Appends a command, which is applied exactly once and in the order of the calls. Rejects like `Group.execute`. */
+  execute(command: CollectionCommand, options?: CallOptions): Execution
+  /** A strong read: resolves when the state machine includes every write that was acknowledged before the call. */
+  read(options?: CallOptions): Promise<unknown>
+  close(): Promise<void>
+}
+
+/** Whether a call has failed for a reason that may pass, such as a missing leader or a lost lease. */
+export function isTransient(error: unknown): error is MosaikError {
+  return MosaikError.is(error) && ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_LEASE_LOST', 'ERR_STORAGE'].includes(error.code)
+}
+
+/**
+ * Repeats `attempt` while it fails with a transient error. Rejects with any other error, with the reason of `ended`,
+ * which is final whatever its code, and with the reason of `signal` instead of making another attempt.
+ */
+export async function retryTransient<T>(clock: Clock, attempt: () => Promise<T>, signal: AbortSignal, ended: AbortSignal): Promise<T> {
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!isTransient(error) || error === ended.reason) throw error
+    }
+    await sleep(clock, RETRY_MS, { signal })
+  }
+}

@@ -1,0 +1,24 @@
+import type { CellState } from '../../machine/types.ts'
+import type { Kind } from '../kind.ts'
+import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles.ts'
+import { cellMachine, onceMachine } from './machine.ts'
+
+export const CELL: Kind<CellState<unknown>> = {
+  types: 'single',
+  optionNames: [],
+  metricName: 'cell',
+  emptyKib: 8,
+  machine: cellMachine,
+  reader: (context) => new CellReaderHandle(context),
+  writer: (context) => new CellWriterHandle(context),
+}
+
+export const ONCE: Kind<CellState<unknown>> = {
+  types: 'single',
+  optionNames: [],
+  metricName: 'once',
+  emptyKib: 8,
+  machine: onceMachine,
+  reader: (context) => new OnceReaderHandle(context),
+  writer: (context) => new OnceWriterHandle(context),
+}

@@ -1,0 +1,48 @@
+import type { Duration } from '@mosaik/core'
+import type { HandleContext } from '../host/handle.ts'
+import type { Replica } from '../host/replica.ts'
+import type { CollectionCommand, KindMachine, MachineOptions } from '../machine/types.ts'
+import type { CollectionOptions } from '../types/collection.ts'
+import type { CollectionDetails } from '../types/details.ts'
+
+/**
+ * Why a collection in a database has a replica on this node, from the weakest reason to the strongest: no reason,
+ * metrics that operators should see, a duty of the leader, work that is in progress, and an open handle.
+ */
+export const NEED = { none: 0, metrics: 1, duty: 2, work: 3, handle: 4 } as const
+
+/** All that the rest of the package knows about one kind of collection. */
+export interface Kind<State = unknown, Settings = unknown> {
+  /**
+   * The shape of a definition's second argument, which holds schemas or codecs. It is either one type, or an object with
+   * these names. The order of the names must never change.
+   */
+  readonly types: 'single' | readonly string[]
+  /** Names of the definition's options that only this kind has. */
+  readonly optionNames: readonly string[]
+  /** The word for this kind in the metric `mosaik.collections.<word>.size`. */
+  readonly metricName: string
+  /** The measured heap of a nearly empty collection in a database, without a handle and with its share of the last snapshot. */
+  readonly emptyKib: number
+  /** The highest `leaseTimeout` that a handle may have. Default 1 h. */
+  readonly maxLeaseTimeout?: Duration
+  /** Whether the leader must open a gate before the collection grants anything. See `driveGate`. */
+  readonly hasGate?: boolean
+
+  machine(options: MachineOptions & { readonly capacity: number | undefined }, types: never): KindMachine<State>
+  reader(context: HandleContext<State>): object
+  /** Checks the options that only this kind has, and returns them for `writer`. Throws `ERR_INVALID_OPTION`. */
+  settings?(options: CollectionOptions | undefined): Settings
+  writer(context: HandleContext<State>, settings: Settings): object
+  /** Starts what each replica does whichever handles it has, such as its metrics. That must end when `replica.signal` aborts. */
+  driver?(replica: Replica<State>): void
+  /** Describes the state for operators, with lists of at most `limit` items. */
+  details?(state: State, limit: number): CollectionDetails
+
+  /** Returns the capacity that is part of the collection's address in a database. Throws if the definition cannot be in one. */
+  addressCapacity?(name: string, types: readonly unknown[], options: CollectionOptions & { capacity?: number }): number | undefined
+  /** Returns the `NEED` of a collection in a database that has no handle on this node. Without this method, it is `none`. */
+  need?(state: State): number
+  /** Starts what every member does for a collection of a database, with or without a replica. `root` is the database's replica. */
+  withoutReplica?(root: Replica<unknown>, state: State, submit: (command: CollectionCommand) => Promise<unknown>): void
+}

@@ -1,0 +1,21 @@
+import type { Kind } from '../kind.ts'
+import type { GivenLimits } from './driver/limits.ts'
+import { driveMap } from './driver/map-driver.ts'
+import { undoRevivals } from './driver/revivals.ts'
+import { MapReaderHandle, MapWriterHandle } from './handles.ts'
+import type { MapEntries } from './machine/entries.ts'
+import { mapMachine } from './machine/machine.ts'
+import { givenLimits } from './options.ts'
+
+export const MAP: Kind<MapEntries<unknown, unknown>, GivenLimits> = {
+  types: ['key', 'value'],
+  optionNames: ['maxEntries', 'maxBytes'],
+  metricName: 'map',
+  emptyKib: 16,
+  machine: mapMachine,
+  reader: (context) => new MapReaderHandle(context),
+  settings: givenLimits,
+  writer: (context, limits) => new MapWriterHandle(context, limits),
+  driver: driveMap,
+  withoutReplica: (root, state, submit) => undoRevivals(root, state, (args) => submit({ method: 'transaction', args })),
+}

@@ -1,0 +1,14 @@
+import type { SetState } from '../../machine/types.ts'
+import type { Kind } from '../kind.ts'
+import { SetReaderHandle, SetWriterHandle } from './handles.ts'
+import { setMachine } from './machine.ts'
+
+export const SET: Kind<SetState<unknown>> = {
+  types: 'single',
+  optionNames: [],
+  metricName: 'set',
+  emptyKib: 8,
+  machine: setMachine,
+  reader: (context) => new SetReaderHandle(context),
+  writer: (context) => new SetWriterHandle(context),
+}

@@ -1,0 +1,64 @@
+import type { Replica } from '../../host/replica.ts'
+import { type GivenRetention, givenRetention } from '../../logic/retention.ts'
+import type { CollectionDetails } from '../../types/details.ts'
+import type { Kind } from '../kind.ts'
+import { publicCursorName } from './consumer.ts'
+import { holdEarlyWrites, TopicReaderHandle, TopicWriterHandle } from './handles.ts'
+import { topicMachine } from './machine.ts'
+import type { TopicState } from './state.ts'
+import type { TopicOptions } from './types.ts'
+
+export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
+  types: 'single',
+  optionNames: ['retention'],
+  metricName: 'topic',
+  emptyKib: 16,
+  machine: topicMachine,
+  reader: (context) => new TopicReaderHandle(context),
+  settings: (options?: TopicOptions) => givenRetention(options?.retention),
+  writer: (context, retention) => new TopicWriterHandle(context, retention),
+  driver(replica) {
+    holdEarlyWrites(replica)
+    reportLags(replica)
+  },
+  details: topicDetails,
+}
+
+/** Keeps the gauge `topic.lag` of each cursor current, for as long as the replica runs. */
+function reportLags<T>(replica: Replica<TopicState<T>>): void {
+  const { metrics, machine } = replica
+  let gauges = new Map<string, ReturnType<typeof metrics.closableGauge>>()
+  const update = metrics.lazily(() => {
+    const before = gauges
+    gauges = new Map()
+    for (const { name, position } of machine.state.listCursors()) {
+      const series = before.get(name) ?? metrics.closableGauge('topic.lag', { cursor: publicCursorName(replica, name) })
+      series.gauge.set(Math.max(0, machine.state.log.end - position))
+      gauges.set(name, series)
+    }
+    for (const [name, series] of before) if (!gauges.has(name)) series.close()
+  })
+  metrics.counter('topic.missed')
+  metrics.counter('topic.skipped')
+  replica.listen(update)
+}
+
+function topicDetails<T>(state: TopicState<T>, limit: number): CollectionDetails {
+  const { start, end } = state.log
+  const all = [...state.listCursors()].sort((a, b) => a.position - b.position)
+  const lagOf = (position: number): number => Math.max(0, end - position)
+  const cursors = all
+    .slice(0, limit)
+    .map(({ name, position, peer }) => ({ name, position, lag: lagOf(position), ...(peer && { consumer: peer }) }))
+  const appendedAt = end > start ? state.log.timeAt(end - 1) : undefined
+  return {
+    topic: {
+      start,
+      end,
+      ...(appendedAt !== undefined && { appendedAt }),
+      cursorCount: all.length,
+      maxLag: lagOf(all[0]?.position ?? end),
+      cursors,
+    },
+  }
+}

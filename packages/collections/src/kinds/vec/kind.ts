@@ -1,0 +1,14 @@
+import type { VecState } from '../../machine/types.ts'
+import type { Kind } from '../kind.ts'
+import { VecReaderHandle, VecWriterHandle } from './handles.ts'
+import { vecMachine } from './machine.ts'
+
+export const VEC: Kind<VecState<unknown>> = {
+  types: 'single',
+  optionNames: [],
+  metricName: 'vec',
+  emptyKib: 8,
+  machine: vecMachine,
+  reader: (context) => new VecReaderHandle(context),
+  writer: (context) => new VecWriterHandle(context),
+}

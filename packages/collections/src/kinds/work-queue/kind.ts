@@ -1,0 +1,24 @@
+import { type Kind, NEED } from '../kind.ts'
+import { driveQueue, queueDetails } from './driver/queue-driver.ts'
+import { WorkQueueReaderHandle, WorkQueueWriterHandle } from './handles.ts'
+import { type QueueSettings, queueSettings } from './logic/settings.ts'
+import { workQueueMachine } from './machine/machine.ts'
+import type { WorkQueueState } from './machine/state.ts'
+
+export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> = {
+  types: ['data', 'result'],
+  optionNames: ['attempts', 'backoff', 'retention', 'failedRetention', 'concurrency', 'rateLimit'],
+  metricName: 'jobs',
+  emptyKib: 24,
+  machine: workQueueMachine,
+  reader: (context) => new WorkQueueReaderHandle(context),
+  settings: queueSettings,
+  writer: (context, settings) => new WorkQueueWriterHandle(context, settings),
+  driver: driveQueue,
+  details: queueDetails,
+  need({ queue: { workers, index } }) {
+    if (workers.byId.size + index.lost.size > 0) return NEED.work // a lost worker counts until its jobs are cleared
+    if (index.schedules.size > 0) return NEED.duty
+    return index.count('failed') > 0 ? NEED.metrics : NEED.none
+  },
+}
