@@ -24,6 +24,8 @@ export interface Kind<State = unknown, Settings = unknown> {
   readonly metricName: string
   /** The measured heap of a nearly empty collection in a database, without a handle and with its share of the last snapshot. */
   readonly emptyKib: number
+  /** The `preferredLevel` of the kind's machine. A database prefers the highest among all kinds. */
+  readonly preferredLevel?: number
   /** The highest `leaseTimeout` that a handle may have. Default 1 h. */
   readonly maxLeaseTimeout?: Duration
   /** Whether the leader must open a gate before the collection grants anything. See `driveGate`. */

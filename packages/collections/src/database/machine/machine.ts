@@ -1,5 +1,6 @@
 import { type Codec, withoutCopies } from '@mosaik/core'
 import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { elementOf } from '../../logic/values/element.ts'
 import { REFUSED } from '../../machine/command-codec.ts'
 import { commandFallback, commandGrows, commandLevel, type Method } from '../../machine/command.ts'
@@ -17,7 +18,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   readonly name = 'mosaik.database'
   readonly replyText: typeof replyText = replyText
   readonly minLevel: number = DATABASE_LEVEL
-  readonly preferredLevel: number = DATABASE_LEVEL
+  readonly preferredLevel: number = Math.max(DATABASE_LEVEL, ...Object.values(COLLECTION_KINDS).map((kind) => kind.preferredLevel ?? 0))
   readonly state: DatabaseState = new DatabaseState()
   readonly time: Timekeeper = this.state.time
   readonly methods: ReadonlyMap<string, Method> = new Map(Object.entries(databaseMethods(this.state)))

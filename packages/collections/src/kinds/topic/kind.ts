@@ -4,7 +4,7 @@ import type { CollectionDetails } from '../../types/details.ts'
 import type { Kind } from '../kind.ts'
 import { publicCursorName } from './consumer.ts'
 import { holdEarlyWrites, TopicReaderHandle, TopicWriterHandle } from './handles.ts'
-import { topicMachine } from './machine.ts'
+import { TOPIC_LEVEL, topicMachine } from './machine.ts'
 import type { TopicState } from './state.ts'
 import type { TopicOptions } from './types.ts'
 
@@ -13,6 +13,7 @@ export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
   optionNames: ['retention'],
   metricName: 'topic',
   emptyKib: 16,
+  preferredLevel: TOPIC_LEVEL,
   machine: topicMachine,
   reader: (context) => new TopicReaderHandle(context),
   settings: (options?: TopicOptions) => givenRetention(options?.retention),

@@ -23,6 +23,9 @@ import type { CollectionCommand, KindMachine, MachineOptions } from '../../machi
 import { entryReceiver, entrySource, readSaved, topicSections } from './snapshot.ts'
 import { MAX_TOPIC_TEXT, NO_LIMITS, shiftExcess, TopicState } from './state.ts'
 
+/** The level from which a topic stores all fields of its entries. */
+export const TOPIC_LEVEL = 2
+
 /** Creates the state machine of a Topic. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<TopicState<T>> {
   const [stamper, scope] = [new Stamper(), new CommandScope()]
@@ -41,7 +44,7 @@ export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>):
       restore: restoreMethod(state, stamper, scope, 0),
       restoreWith: restoreMethod(state, stamper, scope, 2),
     }),
-    preferredLevel: 2,
+    preferredLevel: TOPIC_LEVEL,
     result: state.element,
     stamper,
     entries: () => mergeableTopic(state),

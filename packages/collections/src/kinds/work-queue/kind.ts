@@ -2,7 +2,7 @@ import { type Kind, NEED } from '../kind.ts'
 import { driveQueue, queueDetails } from './driver/queue-driver.ts'
 import { WorkQueueReaderHandle, WorkQueueWriterHandle } from './handles.ts'
 import { type QueueSettings, queueSettings } from './logic/settings.ts'
-import { workQueueMachine } from './machine/machine.ts'
+import { QUEUE_LEVEL, workQueueMachine } from './machine/machine.ts'
 import type { WorkQueueState } from './machine/state.ts'
 
 export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> = {
@@ -10,6 +10,7 @@ export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> =
   optionNames: ['attempts', 'backoff', 'retention', 'failedRetention', 'concurrency', 'rateLimit'],
   metricName: 'jobs',
   emptyKib: 24,
+  preferredLevel: QUEUE_LEVEL,
   machine: workQueueMachine,
   reader: (context) => new WorkQueueReaderHandle(context),
   settings: queueSettings,

@@ -21,6 +21,9 @@ export interface WorkQueueTypes<T, R> {
   readonly result?: ElementType<R>
 }
 
+/** The level from which a queue stores all fields of its jobs. */
+export const QUEUE_LEVEL = 2
+
 /** Creates the state machine of a WorkQueue. Throws `ERR_INVALID_OPTION` for invalid types. */
 export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueueTypes<T, R> = {}): KindMachine<WorkQueueState<T, R>> {
   const elements = { data: detachingElementOf(types.data), result: detachingElementOf(types.result) } as JobElements
@@ -43,7 +46,7 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     kind: 'work-queue',
     state: new WorkQueueState<T, R>(queue),
     methods: () => queueCommands(queue),
-    preferredLevel: 2,
+    preferredLevel: QUEUE_LEVEL,
     result: elements.result,
     stamper: queue.stamper,
     // Readers get a `reset` for a merge, instead of the changes of the jobs that the merge assigns.
