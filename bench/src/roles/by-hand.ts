@@ -1,6 +1,6 @@
 import type { KeyedStateMachine } from '@mosaik/raft'
 import { decodeCanonical } from '@mosaik/core'
-import { createKeyTree, treeReceiver, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
+import { createKeyTree, receiverOf, treeLoader, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
 import type { Entry } from './entries.ts'
 
 /**
@@ -22,11 +22,12 @@ export function byHand(): KeyedStateMachine<readonly Entry[], null, null, string
     },
     query: () => null,
     source: () => treeSource(tree, (value) => value),
-    receiver: () =>
-      treeReceiver(
-        createKeyTree<string>(),
-        (aside, key, bytes) => void aside.set(key, decodeCanonical(bytes) as string),
-        (aside) => void (tree = aside),
-      ),
+    receiver: () => {
+      const loader = treeLoader(
+        (_, bytes) => decodeCanonical(bytes) as string,
+        (loaded) => (tree = loaded),
+      )
+      return receiverOf(loader, () => {})
+    },
   }
 }

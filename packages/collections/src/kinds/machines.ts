@@ -3,10 +3,10 @@
  *
  * @module
  */
-export { cellMachine, onceMachine } from './cell/machine.ts'
+export { cellMachine, type CellState, onceMachine } from './cell/machine.ts'
 export { mapMachine } from './map/machine/machine.ts'
-export { priorityQueueMachine } from './priority-queue/machine.ts'
+export { priorityQueueMachine, type PriorityQueueState } from './priority-queue/machine.ts'
 export { outcomeOf } from '../machine/reply.ts'
-export { setMachine } from './set/machine.ts'
-export { vecMachine } from './vec/machine.ts'
+export { setMachine, type SetState } from './set/machine.ts'
+export { vecMachine, type VecState } from './vec/machine.ts'
 export type * from '../machine/types.ts'

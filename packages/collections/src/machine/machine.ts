@@ -2,6 +2,7 @@ import { type Codec, withoutCopies } from '@mosaik/core'
 import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { refusalTextOf } from '../logic/invalid.ts'
 import type { Stamper } from '../logic/stamps/stamper.ts'
+import { type ItemLoader, receiverOf } from '../logic/structures/key-tree.ts'
 import type { Argument } from '../logic/values/argument.ts'
 import { convertsReads, type ReportMisfit } from '../logic/values/element.ts'
 import { StampReader, stampSource } from './stamped-state.ts'
@@ -50,11 +51,8 @@ export interface Parts<State> {
   /** Returns the bytes that the entries take outside the heap. */
   bufferBytes?(): number
   source(): SnapshotSource
-  /**
-   * Returns a receiver that builds a state from a snapshot. The receiver must call `replaced` after it has installed
-   * that state.
-   */
-  receiver(replaced: (dropped: number) => void, misfit: ReportMisfit, stamps: StampReader): SnapshotReceiver
+  /** Returns a loader for the entries of a snapshot. `stamps` has what the snapshot holds about the entry that is being added. */
+  loader(misfit: ReportMisfit, stamps: StampReader): ItemLoader
   /** The timers and leases, if the kind uses any. The machine gains their commands and their sections. */
   readonly time?: Timekeeper
   /** The scope that the methods and time hooks use, if they use one. */
@@ -226,7 +224,8 @@ class Machine<State> implements KindMachine<State> {
       parts.stamper.table = stamps.table
       scope.observer?.replaced(dropped + droppedInSections + stamps.dropped)
     }
-    const ofEntries = parts.receiver(replaced, (part, reason) => scope.observer?.misfit?.(part, reason), stamps)
+    const misfit: ReportMisfit = (part, reason) => scope.observer?.misfit?.(part, reason)
+    const ofEntries = receiverOf(parts.loader(misfit, stamps), replaced, stamps)
     return receiverWithSections(ofEntries, this.#sections(), (count) => void (droppedInSections += count), this.#shared !== undefined)
   }
 

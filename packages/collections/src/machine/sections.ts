@@ -1,7 +1,7 @@
 import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { unknownFeature } from '../logic/invalid.ts'
-import { createKeyTree, type KeyTree, LENGTHS_BYTES, type PackResult, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
+import { type KeyTree, LENGTHS_BYTES, type PackResult, receiverOf, treeLoader, treeSource } from '../logic/structures/key-tree.ts'
 
 /**
  * A part of a machine's state that is saved in snapshots behind the collection's entries. Its items have no stamps, and
@@ -32,15 +32,9 @@ export function treeSection<V>(tree: () => KeyTree<V>, dataOf: (value: V) => Can
   return {
     source: () => (tree().size === 0 ? NO_ITEMS : treeSource(tree(), dataOf)),
     receiver: (dropped) => {
-      const builder = build()
-      return treeReceiver(
-        createKeyTree<V>(),
-        (aside, key, bytes, stamp) => void aside.set(key, builder.add(key, decodeCanonical(bytes)), stamp),
-        (aside, count) => {
-          builder.commit(aside)
-          dropped(count)
-        },
-      )
+      const { add, commit } = build()
+      const loader = treeLoader((key, bytes) => add(key, decodeCanonical(bytes)), commit)
+      return receiverOf(loader, dropped)
     },
   }
 }

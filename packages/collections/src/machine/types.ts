@@ -1,6 +1,6 @@
 import type { Codec, Fifo, StoreId } from '@mosaik/core'
 import type { ApplyContext, Coverage, MergingStateMachine, SnapshotSource } from '@mosaik/raft'
-import type { ElementType, ReportMisfit } from '../logic/values/element.ts'
+import type { ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
 import type { HistoryBudget } from '../kinds/map/logic/history.ts'
 import type { RemovalLog } from '../kinds/map/logic/renewals.ts'
@@ -160,98 +160,4 @@ export interface MachineOptions {
   readonly version?: number | undefined
   /** Given for a collection of a database. */
   readonly shared?: SharedState
-}
-
-export interface MapTypes<K, V> {
-  readonly key?: ElementType<K>
-  readonly value?: ElementType<V>
-}
-
-export interface PriorityQueueTypes<P, K, V> extends MapTypes<K, V> {
-  readonly priority?: ElementType<P>
-}
-
-/**
- * The readable state of a Map. It iterates in the order of the keys' encoded bytes. Text keys are thus ordered by their
- * UTF-8 bytes, and numbers by value.
- *
- * Write methods: `insert(key, value)`, `extend(entries)`, `remove(key)`, `removeMany(keys)`,
- * `compareExchange(key, expected, next)`, `clear()`.
- */
-export interface MapState<K, V> extends ReadonlyMap<K, V> {
-  /** Returns the current state, which later writes do not affect. O(1). */
-  snapshot(): ReadonlyMap<K, V>
-}
-
-/**
- * The readable state of a Set. Write methods: `insert(value)`, `extend(values)`, `remove(value)`, `removeMany(values)`,
- * `clear()`.
- */
-export interface SetState<T> extends ReadonlySet<T> {
-  snapshot(): ReadonlySet<T>
-}
-
-/**
- * The readable state of a Vec. Write methods: `pushBack(value)`, `pushFront(value)`, `insert(index, value)`,
- * `extend(values)`, `popBack()`, `popFront()`, `remove(index)`, `set(index, value)`, `swap(i, j)`, `truncate(length)`,
- * `clear()`.
- */
-export interface VecState<T> extends Iterable<T> {
-  readonly length: number
-  readonly isEmpty: boolean
-  /** Returns the element at `index`, or undefined for an invalid index. */
-  get(index: number): T | undefined
-  /** Like `Array.prototype.at`: -1 is the last element. */
-  at(index: number): T | undefined
-  front(): T | undefined
-  back(): T | undefined
-  /** Whether an element equals `value` by value. */
-  includes(value: T): boolean
-  /** Returns the index of the first element that equals `value` by value, or -1. */
-  indexOf(value: T): number
-  slice(from?: number, to?: number): T[]
-  /**
-   * Returns the current elements as a new array. The call takes O(1), because the elements are copied only when the
-   * array is first used.
-   */
-  snapshot(): readonly T[]
-}
-
-/**
- * The readable state of a Cell or Once. Both have the write method `write(value)`; a Cell also has
- * `compareExchange(expected, next)` and `clear()`.
- */
-export interface CellState<T> {
-  readonly isEmpty: boolean
-  get(): T | undefined
-  snapshot(): T | undefined
-}
-
-export type QueueTuple<P, K, V> = readonly [priority: P, key: K, value: V]
-
-export interface RangeArgument<P> {
-  readonly from?: P | undefined
-  readonly to?: P | undefined
-  readonly fromExclusive?: boolean | undefined
-  readonly toInclusive?: boolean | undefined
-}
-
-/**
- * The readable state of a PriorityQueue. Entries with equal priority are ordered by key. Write methods:
- * `insert(priority, key, value)`, `extend(entries)`, `updatePriority(key, priority)`, `updateValue(key, value)`,
- * `compareExchangeValue(key, expected, next)`, `remove(key)`, `removeMany(keys)`, `removeRange(range)`, `popMin()`,
- * `popMax()`, `clear()`.
- */
-export interface PriorityQueueState<P, K, V> extends Iterable<QueueTuple<P, K, V>> {
-  readonly size: number
-  readonly capacity: number | undefined
-  has(key: K): boolean
-  get(key: K): V | undefined
-  priorityOf(key: K): P | undefined
-  min(): QueueTuple<P, K, V> | undefined
-  max(): QueueTuple<P, K, V> | undefined
-  ascending(): IterableIterator<QueueTuple<P, K, V>>
-  descending(): IterableIterator<QueueTuple<P, K, V>>
-  /** Returns the current entries in ascending order. O(1); the entries are copied on the array's first use. */
-  snapshot(): readonly QueueTuple<P, K, V>[]
 }

@@ -7,7 +7,7 @@ import { CollectionHandle } from '../../src/host/handle.ts'
 import type { Change, OpenOptions } from '../../src/index.ts'
 import { keyText } from '../../src/logic/keys/key-text.ts'
 import { Stamper } from '../../src/logic/stamps/stamper.ts'
-import { createKeyTree, treeReceiver, treeSource } from '../../src/logic/structures/key-tree.ts'
+import { createKeyTree, treeLoader, treeSource } from '../../src/logic/structures/key-tree.ts'
 import { countArgument } from '../../src/logic/values/argument.ts'
 import { elementOf } from '../../src/logic/values/element.ts'
 import { CommandScope } from '../../src/machine/command-scope.ts'
@@ -67,16 +67,7 @@ function itemsMachine(options: MachineOptions): CollectionMachine<Items> {
     size: () => tree.size,
     heapBytes: () => 0,
     source: () => treeSource(tree, (item) => item),
-    receiver: (replaced, _, stamps) =>
-      treeReceiver(
-        createKeyTree<number>(),
-        (aside, key, bytes, stamp) => aside.set(key, decode(key, bytes), stamp),
-        (aside, dropped) => {
-          tree = aside
-          replaced(dropped)
-        },
-        stamps,
-      ),
+    loader: () => treeLoader(decode, (loaded) => (tree = loaded)),
   })
 }
 

@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import type { CellState, MapState, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
+import type { CellState, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
 import { textOf } from './kit.ts'
 
 /** Keys that all differ by value, except `{ a, b }` and `{ b, a }`. */
@@ -20,7 +20,7 @@ export function shown(view: unknown, kind?: string): string {
 
 // Each check compares the reads of a state with the contents of its twin.
 
-export function checkMap(state: MapState<unknown, unknown>, contents: [unknown, unknown][]): void {
+export function checkMap(state: ReadonlyMap<unknown, unknown>, contents: [unknown, unknown][]): void {
   const expected = new Map(contents.map(([k, v]) => [textOf(k), v]))
   expect(state.size).toBe(expected.size)
   for (const k of KEYS) {

@@ -1,7 +1,7 @@
 import type { Codec } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
-import type { CellState, CollectionMachine, MapState, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
+import type { CellState, CollectionMachine, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
 import { hexOf, id, Replica, textOf } from './kit.ts'
 
 /** Returns a value with every kind of container. */
@@ -50,11 +50,11 @@ function casesOf(type: Codec<never> | undefined, value: unknown): Readonly<Recor
       create: () => mapMachine({ id }, types),
       write: ['insert', value, value],
       reads: {
-        get: (state: MapState<unknown, unknown>) => state.get(value),
-        keys: (state: MapState<unknown, unknown>) => [...state.keys()],
-        values: (state: MapState<unknown, unknown>) => [...state.values()],
-        entries: (state: MapState<unknown, unknown>) => [...state],
-        snapshot: (state: MapState<unknown, unknown>) => [...state.snapshot(), state.snapshot().get(value)],
+        get: (state: ReadonlyMap<unknown, unknown>) => state.get(value),
+        keys: (state: ReadonlyMap<unknown, unknown>) => [...state.keys()],
+        values: (state: ReadonlyMap<unknown, unknown>) => [...state.values()],
+        entries: (state: ReadonlyMap<unknown, unknown>) => [...state],
+        snapshot: (state: ReadonlyMap<unknown, unknown>) => [...state.snapshot(), state.snapshot().get(value)],
       },
     },
     set: {

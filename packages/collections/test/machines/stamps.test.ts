@@ -3,11 +3,11 @@ import type { SnapshotItem } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { StampTable } from '../../src/logic/stamps/stamp-table.ts'
-import { mapMachine, type MapState, priorityQueueMachine, vecMachine, type VecState } from '../../src/kinds/machines.ts'
+import { mapMachine, priorityQueueMachine, vecMachine, type VecState } from '../../src/kinds/machines.ts'
 import { hexOf, id } from './kit.ts'
 import { finish, SetCoverage, Stamped } from './stamped.ts'
 
-const newMap = (): Stamped<MapState<unknown, unknown>> => new Stamped(() => mapMachine({ id }))
+const newMap = (): Stamped<ReadonlyMap<unknown, unknown>> => new Stamped(() => mapMachine({ id }))
 const newVec = (): Stamped<VecState<unknown>> => new Stamped(() => vecMachine({ id }))
 const upTo = (end: number): number[] => Array.from({ length: end }, (_, i) => i)
 const pairs = (end: number): [number, number][] => upTo(end).map((n) => [n, n])

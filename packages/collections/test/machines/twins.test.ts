@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
-import type { CellState, CollectionMachine, MapState, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
+import type { CellState, CollectionMachine, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
 import { checkMap, checkQueue, checkSet, checkSingle, checkVec, KEYS, shown } from './checks.ts'
 import { hexOf, id, Replica, textOf } from './kit.ts'
 import { cellTwin, mapTwin, onceTwin, queueTwin, setTwin, vecTwin } from './twins.ts'
@@ -88,7 +88,7 @@ function compare<State>(subject: Subject<State>): void {
   })
 }
 
-compare<MapState<unknown, unknown>>({
+compare<ReadonlyMap<unknown, unknown>>({
   name: 'map',
   machine: () => mapMachine({ id }),
   twin: mapTwin,

@@ -1,6 +1,6 @@
 import type { WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { CellState } from '../../machine/types.ts'
+import type { CellState } from './machine.ts'
 import type { CellChange, CellReader, CellWriter, Change, OnceChange, OnceReader, OnceWriter, Write } from '../../types/index.ts'
 import { CollectionHandle } from '../../host/handle.ts'
 

@@ -1,7 +1,6 @@
-import type { CellState } from '../../machine/types.ts'
 import type { Kind } from '../kind.ts'
 import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles.ts'
-import { cellMachine, onceMachine } from './machine.ts'
+import { cellMachine, onceMachine, type CellState } from './machine.ts'
 
 export const CELL: Kind<CellState<unknown>> = {
   types: 'single',

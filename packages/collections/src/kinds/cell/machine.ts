@@ -1,26 +1,17 @@
-import type { SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import type { SnapshotSource } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { NO_STAMP, type PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { one, optionalOne } from '../../logic/values/argument.ts'
-import {
-  type ElementType,
-  decodeElement,
-  type Element,
-  elementOf,
-  encodeElement,
-  type ReportMisfit,
-  sameElement,
-} from '../../logic/values/element.ts'
+import { type ElementType, decodeElement, type Element, elementOf, encodeElement, sameElement } from '../../logic/values/element.ts'
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { expectedOrNone } from '../../logic/values/lookup.ts'
-import type { StampReader } from '../../machine/stamped-state.ts'
 import { command, type Method, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
-import type { CellState, CollectionKind, KindMachine, MachineOptions } from '../../machine/types.ts'
+import type { CollectionKind, KindMachine, MachineOptions } from '../../machine/types.ts'
 
 /** The key of the single item in the snapshot of a Cell or Once. */
 const KEY = new Uint8Array()
@@ -68,7 +59,7 @@ export function onceMachine<T>(options: MachineOptions, type?: ElementType<T>): 
 }
 
 /** Stores or clears the value, and returns the previous one. */
-function write<T>(state: CellValue<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
+function write<T>(state: CellState<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
   const previous = state.value
   stamper.drop(state.stamp)
   state.value = value
@@ -76,7 +67,8 @@ function write<T>(state: CellValue<T>, stamper: Stamper, value: T | undefined, i
   return previous
 }
 
-class CellValue<T> implements CellState<T> {
+/** The readable state of a Cell or Once. */
+export class CellState<T> {
   value: T | undefined
   stamp: PackedStamp = NO_STAMP
   readonly #element: Element<T>
@@ -108,11 +100,11 @@ function singleValueMachine<T>(
   kind: CollectionKind,
   options: MachineOptions,
   element: Element<T>,
-  methodsOf: (state: CellValue<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
+  methodsOf: (state: CellState<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
 ): KindMachine<CellState<T>> {
-  const state = new CellValue(element)
+  const state = new CellState(element)
   const stamper = new Stamper()
-  return createMachine<CellState<T>>(options, {
+  return createMachine(options, {
     kind,
     state,
     methods: () => methodsOf(state, stamper, element),
@@ -122,12 +114,18 @@ function singleValueMachine<T>(
     size: () => (state.isEmpty ? 0 : 1),
     heapBytes: () => state.heapBytes,
     source: () => sourceOf(state.value, element),
-    receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
+    loader: (misfit) => {
+      let loaded: Pick<CellState<T>, 'value' | 'stamp'> = { value: undefined, stamp: NO_STAMP }
+      return {
+        add: (_, bytes, stamp) => void (loaded = { value: decodeElement(element, bytes, misfit), stamp }),
+        commit: () => void Object.assign(state, loaded),
+      }
+    },
   })
 }
 
 /** Presents a Cell or Once as a map with a single key, so that it can use the same merge algorithm as a Map. */
-function keyedOf<T>(state: CellValue<T>, element: Element<T>): KeyedKind<T> {
+function keyedOf<T>(state: CellState<T>, element: Element<T>): KeyedKind<T> {
   const tree = (): KeyTree<T> => {
     const entries = createKeyTree<T>()
     if (state.value !== undefined) entries.set(KEY_TEXT, state.value, state.stamp)
@@ -152,34 +150,4 @@ function keyedOf<T>(state: CellValue<T>, element: Element<T>): KeyedKind<T> {
 function sourceOf<T>(value: T | undefined, element: Element<T>): SnapshotSource {
   if (value === undefined) return { count: 0, items: () => [] }
   return { count: 1, items: (from = KEY) => (from.length === 0 ? [[KEY, encodeElement(element, value)]] : []) }
-}
-
-function receiverOf<T>(
-  state: CellValue<T>,
-  element: Element<T>,
-  replaced: (dropped: number) => void,
-  misfit: ReportMisfit,
-  stamps: StampReader,
-): SnapshotReceiver {
-  let value: T | undefined
-  let stamp = NO_STAMP
-  let dropped = 0
-  return {
-    add: (items) => {
-      for (const item of items) {
-        const next = stamps.next(item)
-        try {
-          value = decodeElement(element, item[1], misfit)
-          stamp = next
-        } catch {
-          dropped++ // skip a malformed item; a write with the same content would have been refused
-        }
-      }
-    },
-    commit: () => {
-      state.value = value
-      state.stamp = stamp
-      replaced(dropped)
-    },
-  }
 }

@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { PreparedMerge } from '@mosaik/raft'
 import { Stamper } from '../../logic/stamps/stamper.ts'
-import { createKeyTree, type KeyTree, treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
+import { createKeyTree, type KeyTree, treeLoader, treeSource } from '../../logic/structures/key-tree.ts'
 import { holderOf, type LockRequest } from './logic/lock-table.ts'
 import { checkedArgument, countArgument, flagArgument, textArgument } from '../../logic/values/argument.ts'
 import { elementOf } from '../../logic/values/element.ts'
@@ -69,16 +69,7 @@ export function locksMachine(options: MachineOptions): KindMachine<LocksState> {
     size: () => state.table.heldLocks,
     heapBytes: () => locks.tokens.heapBytes + REQUEST_BYTES * state.table.requests.size,
     source: () => treeSource(locks.tokens, (token) => token),
-    receiver: (replaced, _, stamps) =>
-      treeReceiver(
-        createKeyTree<number>(),
-        (tree, key, bytes, stamp) => tree.set(key, decode(key, bytes), stamp),
-        (tree, dropped) => {
-          locks.tokens = tree
-          replaced(dropped)
-        },
-        stamps,
-      ),
+    loader: () => treeLoader(decode, (tree) => (locks.tokens = tree)),
   })
 }
 

@@ -1,6 +1,7 @@
-import { type CanonicalValue, type PeerId, showAs } from '@mosaik/core'
+import type { CanonicalValue, PeerId } from '@mosaik/core'
 import type { PreparedMerge } from '@mosaik/raft'
 import type { KeyTree } from '../../logic/structures/key-tree.ts'
+import { MapView } from '../../logic/structures/map-view.ts'
 import { holderOf, type LockRequest, LockTable } from './logic/lock-table.ts'
 import { asArray } from '../../logic/values/argument.ts'
 import type { LockHolder } from './types.ts'
@@ -93,11 +94,12 @@ function requestOf(data: CanonicalValue): LockRequest {
 type Holders = readonly LockHolder[]
 
 /** The holders of each lock at one moment. They are collected when the map is first read. */
-class HolderMap implements ReadonlyMap<string, Holders> {
+class HolderMap extends MapView<string, Holders> {
   readonly #requests: KeyTree<LockRequest>
   #collected: Map<string, Holders> | undefined
 
   constructor(requests: KeyTree<LockRequest>) {
+    super()
     this.#requests = requests
   }
 
@@ -119,15 +121,6 @@ class HolderMap implements ReadonlyMap<string, Holders> {
   entries(): MapIterator<[string, Holders]> {
     return this.#map.entries()
   }
-  [Symbol.iterator](): MapIterator<[string, Holders]> {
-    return this.entries()
-  }
-  forEach(callback: (holders: Holders, name: string, map: ReadonlyMap<string, Holders>) => void, thisArg?: unknown): void {
-    for (const [name, holders] of this) callback.call(thisArg, holders, name, this)
-  }
-  toJSON(): [string, Holders][] {
-    return [...this]
-  }
 
   get #map(): Map<string, Holders> {
     if (this.#collected !== undefined) return this.#collected
@@ -136,5 +129,3 @@ class HolderMap implements ReadonlyMap<string, Holders> {
     return (this.#collected = new Map(Array.from(byName, ([name, requests]) => [name, requests.map(holderOf)])))
   }
 }
-
-showAs(HolderMap, (map) => new Map(map))

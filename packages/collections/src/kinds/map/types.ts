@@ -111,10 +111,6 @@ export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange
  *
  * A schema may accept one type and output another, for example accept a string and output a Date. `K` and `V` are the
  * output types of the key and value schemas. `KeyInput` and `ValueInput` are their input types. Writes accept both.
- *
- * Release 0.4 and older lack lifetimes, `removeRange`, `expire`, `increment`, `update` and `transaction`. These writes
- * reject with `ERR_UNSUPPORTED` while such a member is in the group. Once one of them has been used, such a member
- * fails with `ERR_GROUP_FAILED` when it joins.
  */
 export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends MapReader<K, V> {
   /** Sets a key's value. Returns the previous one. */

@@ -1,5 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { PriorityQueueState } from '../../machine/types.ts'
+import type { PriorityQueueState } from './machine.ts'
 import type {
   PriorityEntry, PriorityQueueChange, PriorityQueueReader, PriorityQueueWriter, PriorityRange, Write,
 } from '../../types/index.ts' // prettier-ignore

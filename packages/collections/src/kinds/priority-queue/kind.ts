@@ -1,8 +1,7 @@
 import { MosaikError } from '@mosaik/core'
-import type { PriorityQueueState } from '../../machine/types.ts'
 import type { Kind } from '../kind.ts'
 import { PriorityQueueReaderHandle, PriorityQueueWriterHandle } from './handles.ts'
-import { priorityQueueMachine } from './machine.ts'
+import { priorityQueueMachine, type PriorityQueueState } from './machine.ts'
 import type { Priority } from './types.ts'
 
 export const PRIORITY_QUEUE: Kind<PriorityQueueState<Priority, unknown, unknown>> = {

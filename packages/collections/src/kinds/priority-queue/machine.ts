@@ -1,15 +1,16 @@
 import { canonicalPooled, type CanonicalValue, check, decodeCanonical } from '@mosaik/core'
-import { findValue, keyOfText, keyText } from '../../logic/keys/key-text.ts'
+import { findValue, keyOfText, keyText, keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { afterPriority, priorityText } from '../../logic/keys/order.ts'
 import type { PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
-import { createKeyTree, type KeyTree, treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
+import { createKeyTree, type KeyTree, treeSource } from '../../logic/structures/key-tree.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'
 import { type Argument, asArray, many, one, optionalOne, tuples } from '../../logic/values/argument.ts'
 import {
   convertsReads,
   type Element,
   elementOf,
+  type ElementType,
   keyElementOf,
   priorityElementOf,
   receiveElement,
@@ -21,7 +22,8 @@ import { comparand, expectedValue, keyToFind, keyToPut } from '../../logic/value
 import { command, type Method, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed } from '../../machine/merge/by-key.ts'
-import type { KindMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from '../../machine/types.ts'
+import type { KindMachine, MachineOptions } from '../../machine/types.ts'
+import type { PriorityEntry, PriorityRange } from './types.ts'
 
 const SLOT_BYTES = 56
 
@@ -37,14 +39,14 @@ interface Elements<P, K, V> {
  */
 export function priorityQueueMachine<P, K, V>(
   options: MachineOptions & { readonly capacity?: number | undefined },
-  types: PriorityQueueTypes<P, K, V> = {},
+  types: { readonly priority?: ElementType<P>; readonly key?: ElementType<K>; readonly value?: ElementType<V> } = {},
 ): KindMachine<PriorityQueueState<P, K, V>> {
   const capacity = check.integer('capacity', options.capacity, { min: 1, default: undefined })
   const elements = { priority: priorityElementOf(types.priority), key: keyElementOf(types.key), value: elementOf(types.value) }
-  const state = new TreeQueue<P, K, V>(elements.key, elements.value, capacity)
+  const state = new PriorityQueueState<P, K, V>(elements.key, elements.value, capacity)
   const stamper = new Stamper()
   const writer = new QueueWriter(state, stamper)
-  return createMachine<PriorityQueueState<P, K, V>>(options, {
+  return createMachine(options, {
     kind: 'priority-queue',
     variant: capacity?.toString(),
     state,
@@ -56,17 +58,12 @@ export function priorityQueueMachine<P, K, V>(
     size: () => state.size,
     heapBytes: () => state.trees.heapBytes,
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
-    receiver: (replaced, misfit, stamps) => {
-      const aside = new QueueIndexes<P, V>()
-      return treeReceiver(
-        createKeyTree<QueueSlot<P, V>>(),
-        (_, text, bytes, stamp) => aside.set(decodeSlot(text, bytes, elements, misfit), stamp),
-        (_, dropped) => {
-          state.trees = aside
-          replaced(dropped)
-        },
-        stamps,
-      )
+    loader: (misfit) => {
+      const trees = new QueueIndexes<P, V>()
+      return {
+        add: (key, bytes, stamp) => void trees.set(decodeSlot(keyTextOfBytes(key), bytes, elements, misfit), stamp),
+        commit: () => void (state.trees = trees),
+      }
     },
   })
 }
@@ -75,10 +72,10 @@ export function priorityQueueMachine<P, K, V>(
  * Adapts a queue to the key-by-key merge algorithm that a Map uses. An entry's priority is treated as part of its
  * value.
  */
-function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): KeyedKind<QueueSlot<P, V>> {
+function keyedOf<P, K, V>(state: PriorityQueueState<P, K, V>, elements: Elements<P, K, V>): KeyedKind<QueueSlot<P, V>> {
   const { capacity = Number.POSITIVE_INFINITY } = state
   const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
-  const copy = ({ priority, text, value }: QueueSlot<P, V>): QueueTuple<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
+  const copy = ({ priority, text, value }: QueueSlot<P, V>): PriorityEntry<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
   return {
     tree: () => state.trees.byKey,
     draft: () => {
@@ -99,10 +96,10 @@ function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>
 
 /** Modifies a queue for a command, and records which write stored or removed each entry, for later merges. */
 class QueueWriter<P, K, V> {
-  readonly state: TreeQueue<P, K, V>
+  readonly state: PriorityQueueState<P, K, V>
   readonly stamper: Stamper
 
-  constructor(state: TreeQueue<P, K, V>, stamper: Stamper) {
+  constructor(state: PriorityQueueState<P, K, V>, stamper: Stamper) {
     this.state = state
     this.stamper = stamper
   }
@@ -191,7 +188,7 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
   const { state, stamper } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
   const found = keyToFind(key, () => state.trees.byKey)
-  const pop = (slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
+  const pop = (slot: QueueSlot<P, V> | undefined): PriorityEntry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
   return {
     remove: command([one('key', found)], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, (k) =>
       state.entry(writer.take(text(k))),
@@ -224,16 +221,18 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
   }
 }
 
+type Bounds<P> = { readonly [Name in keyof PriorityRange<P>]: PriorityRange<P>[Name] | undefined }
+
 /**
  * The argument of `removeRange`. It is sent as `[from, to, fromExclusive, toInclusive]`, where each bound is a list of
  * zero or one value.
  */
-function range<P>(priority: Element<P>): Argument<RangeArgument<P>> {
+function range<P>(priority: Element<P>): Argument<Bounds<P>> {
   const bound = optionalOne('bound', priority)
   return {
     name: 'range',
     accept: (value) => {
-      const { from, to, fromExclusive, toInclusive } = (value ?? {}) as RangeArgument<P>
+      const { from, to, fromExclusive, toInclusive } = (value ?? {}) as Bounds<P>
       return [bound.accept(from), bound.accept(to), fromExclusive === true, toInclusive === true]
     },
     receive: (data) => {
@@ -267,12 +266,10 @@ function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements
   return { priority: received, text, order, value: receiveElement(elements.value, value as CanonicalValue, misfit) }
 }
 
+type EntryElement<T> = Pick<Element<T>, 'typing' | 'dataOf' | 'valueOf' | 'copy'>
+
 /** Returns the converter for write results that are whole `[priority, key, value]` entries. */
-function entryElement<P, K, V>({
-  priority,
-  key,
-  value,
-}: Elements<P, K, V>): Pick<Element<QueueTuple<P, K, V>>, 'typing' | 'dataOf' | 'valueOf' | 'copy'> {
+function entryElement<P, K, V>({ priority, key, value }: Elements<P, K, V>): EntryElement<PriorityEntry<P, K, V>> {
   return {
     typing: value.typing,
     dataOf: ([p, k, v]) => [priority.dataOf(p), key.dataOf(k), value.dataOf(v)],
@@ -363,7 +360,8 @@ class QueueIndexes<P, V> {
   }
 }
 
-class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
+/** The readable state of a PriorityQueue. Entries with equal priority are ordered by key. */
+export class PriorityQueueState<P, K, V> {
   trees: QueueIndexes<P, V> = new QueueIndexes()
   readonly capacity: number | undefined
   readonly #key: Element<K>
@@ -392,29 +390,29 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     return this.#find(key)?.priority
   }
 
-  min(): QueueTuple<P, K, V> | undefined {
+  min(): PriorityEntry<P, K, V> | undefined {
     const slot = this.trees.lowest()
     return slot && this.#read(slot)
   }
 
-  max(): QueueTuple<P, K, V> | undefined {
+  max(): PriorityEntry<P, K, V> | undefined {
     const slot = this.trees.highest()
     return slot && this.#read(slot)
   }
 
-  ascending(): Generator<QueueTuple<P, K, V>, undefined> {
+  ascending(): Generator<PriorityEntry<P, K, V>, undefined> {
     return this.#entries(this.trees.byOrder.clone().values())
   }
 
-  descending(): Generator<QueueTuple<P, K, V>, undefined> {
+  descending(): Generator<PriorityEntry<P, K, V>, undefined> {
     return this.#entries(this.trees.byOrder.clone().valuesDown())
   }
 
-  [Symbol.iterator](): Generator<QueueTuple<P, K, V>, undefined> {
+  [Symbol.iterator](): Generator<PriorityEntry<P, K, V>, undefined> {
     return this.ascending()
   }
 
-  snapshot(): readonly QueueTuple<P, K, V>[] {
+  snapshot(): readonly PriorityEntry<P, K, V>[] {
     const slots = this.trees.byOrder.clone()
     return lazyArray((array) => {
       for (const entry of this.#entries(slots.values())) array.push(entry)
@@ -425,11 +423,11 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
    * Converts a stored entry to a `[priority, key, value]` tuple. The value is not copied. Do not hand the tuple to the
    * application, which could then modify the replicated state.
    */
-  entry(slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined {
+  entry(slot: QueueSlot<P, V> | undefined): PriorityEntry<P, K, V> | undefined {
     return slot && [slot.priority, this.#key.receive(keyOfText(slot.text)), slot.value]
   }
 
-  #read({ priority, text, value }: QueueSlot<P, V>): QueueTuple<P, K, V> {
+  #read({ priority, text, value }: QueueSlot<P, V>): PriorityEntry<P, K, V> {
     return [priority, this.#key.valueOf(keyOfText(text)), this.#value.copy(value)]
   }
 
@@ -437,7 +435,7 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     return findValue(this.#key, key, this.trees.byKey)
   }
 
-  *#entries(slots: Iterable<QueueSlot<P, V>>): Generator<QueueTuple<P, K, V>, undefined> {
+  *#entries(slots: Iterable<QueueSlot<P, V>>): Generator<PriorityEntry<P, K, V>, undefined> {
     for (const slot of slots) yield this.#read(slot)
   }
 }

@@ -1,5 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { SetState } from '../../machine/types.ts'
+import type { SetState } from './machine.ts'
 import type { SetChange, SetReader, SetWriter, Write } from '../../types/index.ts'
 import { CollectionHandle } from '../../host/handle.ts'
 

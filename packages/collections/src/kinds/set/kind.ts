@@ -1,7 +1,6 @@
-import type { SetState } from '../../machine/types.ts'
 import type { Kind } from '../kind.ts'
 import { SetReaderHandle, SetWriterHandle } from './handles.ts'
-import { setMachine } from './machine.ts'
+import { setMachine, type SetState } from './machine.ts'
 
 export const SET: Kind<SetState<unknown>> = {
   types: 'single',

@@ -1,19 +1,19 @@
 import { showAs } from '@mosaik/core'
 import { findKeyText, hasKey, keyOfText, keyText } from '../../logic/keys/key-text.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
-import { createKeyTree, NO_BYTES, type KeyTree, treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
+import { createKeyTree, NO_BYTES, type KeyTree, treeLoader, treeSource } from '../../logic/structures/key-tree.ts'
 import { many, one } from '../../logic/values/argument.ts'
 import { type ElementType, type Element, keyElementOf, receiveElement } from '../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../logic/values/lookup.ts'
 import { command, type Method, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
-import type { KindMachine, MachineOptions, SetState } from '../../machine/types.ts'
+import type { KindMachine, MachineOptions } from '../../machine/types.ts'
 
 /** Creates the state machine of a Set. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function setMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<SetState<T>> {
   const element = keyElementOf(type, 'value')
-  const state = new TreeSet<T>(createKeyTree(), element)
+  const state = new SetState<T>(createKeyTree(), element)
   const stamper = new Stamper()
   const keyed: KeyedKind<undefined> = {
     tree: () => state.tree,
@@ -34,20 +34,15 @@ export function setMachine<T>(options: MachineOptions, type?: ElementType<T>): K
     size: () => state.size,
     heapBytes: () => state.tree.heapBytes,
     source: () => treeSource(state.tree, undefined),
-    receiver: (replaced, misfit, stamps) =>
-      treeReceiver(
-        createKeyTree<undefined>(),
-        (tree, text, bytes, stamp) => tree.set(text, keyed.decode(text, bytes, misfit), stamp),
-        (tree, dropped) => {
-          state.tree = tree
-          replaced(dropped)
-        },
-        stamps,
+    loader: (misfit) =>
+      treeLoader(
+        (text, bytes) => keyed.decode(text, bytes, misfit),
+        (tree) => (state.tree = tree),
       ),
   })
 }
 
-function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+function methodsOf<T>(state: SetState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const text = (value: T): string => keyText(element.dataOf(value))
   const put = keyToPut(element, () => state.tree)
   const found = keyToFind(element, () => state.tree)
@@ -87,7 +82,7 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
  * The readable state of a Set, whose elements are the keys of a tree. An iterator sees the state at the time of its
  * creation, regardless of later writes.
  */
-class TreeSet<T> implements SetState<T> {
+export class SetState<T> implements ReadonlySet<T> {
   tree: KeyTree<undefined>
   readonly #element: Element<T>
 
@@ -124,8 +119,9 @@ class TreeSet<T> implements SetState<T> {
     for (const value of this) callback.call(thisArg, value, value, this)
   }
 
+  /** Returns the current elements, which later writes do not affect. O(1). */
   snapshot(): ReadonlySet<T> {
-    return new TreeSet(this.tree.clone(), this.#element)
+    return new SetState(this.tree.clone(), this.#element)
   }
 
   /** Returns the elements in the form that `extend` accepts. */
@@ -196,7 +192,7 @@ class TreeSet<T> implements SetState<T> {
   }
 }
 
-showAs(TreeSet, (set) => new Set(set))
+showAs(SetState, (set) => new Set(set))
 
 function* elementsOf<T>(tree: KeyTree<undefined>, element: Element<T>): Generator<T, undefined> {
   for (const text of tree.keys()) yield element.valueOf(keyOfText(text))

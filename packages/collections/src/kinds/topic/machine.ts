@@ -20,7 +20,7 @@ import { mergeableTopic } from './merge.ts'
 import { command, CUSTOM_WRITE, HOUSEKEEPING, type Method } from '../../machine/command.ts'
 import { leaseArgument } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, KindMachine, MachineOptions } from '../../machine/types.ts'
-import { entryReceiver, entrySource, readSaved, topicSections } from './snapshot.ts'
+import { entryLoader, entrySource, readSaved, topicSections } from './snapshot.ts'
 import { MAX_TOPIC_TEXT, NO_LIMITS, shiftExcess, TopicState } from './state.ts'
 
 /** The level from which a topic stores all fields of its entries. */
@@ -53,7 +53,7 @@ export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>):
     heapBytes: () => state.log.heapBytes,
     bufferBytes: () => state.log.bytes,
     source: () => entrySource(state.log),
-    receiver: (replaced, misfit, stamps) => entryReceiver(state, replaced, misfit, stamps),
+    loader: (misfit) => entryLoader(state, misfit),
     time: state.time,
     scope,
     sections: () => topicSections(state),

@@ -1,15 +1,14 @@
 import { type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import { decodePartly } from '@mosaik/core/internal'
-import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText, keyTextOfBytes, writeKeyText } from '../../logic/keys/key-text.ts'
 import { retentionArgument, type RetentionLimits } from '../../logic/retention.ts'
 import { EntryLog } from './logic/entry-log.ts'
-import { LENGTHS_BYTES, type PackResult } from '../../logic/structures/key-tree.ts'
+import { type ItemLoader, LENGTHS_BYTES, type PackResult } from '../../logic/structures/key-tree.ts'
 import { asArray, countArgument, textArgument } from '../../logic/values/argument.ts'
 import { type Element, receiveElement, type ReportMisfit } from '../../logic/values/element.ts'
 import { firstIndex, indexKey } from '../../logic/keys/index-key.ts'
-import type { StampReader } from '../../machine/stamped-state.ts'
 import { type Section, treeSection, valueSection } from '../../machine/sections.ts'
 import { leaseArgument } from '../../machine/time/timekeeper.ts'
 import { MAX_TOPIC_TEXT, NO_LIMITS, type TopicCursor, type TopicState } from './state.ts'
@@ -100,34 +99,22 @@ function packEntries(log: EntryLog, first: number, target: Uint8Array, maxItems:
 }
 
 /**
- * Returns a receiver for the entries. It must commit after the sections. A topic has no gaps, so a malformed entry is
+ * Returns a loader for the entries. It must commit after the sections. A topic has no gaps, so a malformed entry is
  * dropped together with all entries before it.
  */
-export function entryReceiver<T>(
-  state: TopicState<T>,
-  replaced: (dropped: number) => void,
-  misfit: ReportMisfit,
-  stamps: StampReader,
-): SnapshotReceiver {
+export function entryLoader<T>(state: TopicState<T>, misfit: ReportMisfit): ItemLoader {
   let log = new EntryLog()
   let count = 0
   return {
-    add: (items) => {
-      for (const item of items) {
-        count++
-        const stamp = stamps.next(item)
-        try {
-          const { position, id, time, data } = entryOf(item, state.element, misfit, true)
-          if (position !== log.end) log = new EntryLog(position)
-          if (id === undefined || log.positionOf(id) === undefined) log.push(data, id, stamp, time)
-        } catch {
-          // The item is counted below, as one that the log lacks.
-        }
-      }
+    add: (key, value, stamp) => {
+      count++
+      const { position, id, time, data } = entryOf([key, value], state.element, misfit, true)
+      if (position !== log.end) log = new EntryLog(position)
+      if (id === undefined || log.positionOf(id) === undefined) log.push(data, id, stamp, time)
     },
     commit: () => {
       if (log.end === state.log.end) state.log = log
-      replaced(count - state.log.size)
+      return count - state.log.size
     },
   }
 }

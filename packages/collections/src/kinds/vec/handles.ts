@@ -1,5 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { VecState } from '../../machine/types.ts'
+import type { VecState } from './machine.ts'
 import type { VecChange, VecReader, VecWriter, Write } from '../../types/index.ts'
 import { CollectionHandle } from '../../host/handle.ts'
 

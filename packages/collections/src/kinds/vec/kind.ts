@@ -1,7 +1,6 @@
-import type { VecState } from '../../machine/types.ts'
 import type { Kind } from '../kind.ts'
 import { VecReaderHandle, VecWriterHandle } from './handles.ts'
-import { vecMachine } from './machine.ts'
+import { vecMachine, type VecState } from './machine.ts'
 
 export const VEC: Kind<VecState<unknown>> = {
   types: 'single',

@@ -1,33 +1,24 @@
-import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'
 import { Sequence, SequenceBuilder } from '../../logic/structures/sequence.ts'
 import { integerArgument, many, one } from '../../logic/values/argument.ts'
-import {
-  type ElementType,
-  decodeElement,
-  type Element,
-  elementOf,
-  encodeElement,
-  type ReportMisfit,
-  sameAs,
-} from '../../logic/values/element.ts'
+import { type ElementType, decodeElement, type Element, elementOf, encodeElement, sameAs } from '../../logic/values/element.ts'
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { firstIndex, indexKey } from '../../logic/keys/index-key.ts'
-import type { StampReader } from '../../machine/stamped-state.ts'
 import { command, type Method, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { mergeableVec } from './merge.ts'
-import type { KindMachine, MachineOptions, VecState } from '../../machine/types.ts'
+import type { KindMachine, MachineOptions } from '../../machine/types.ts'
 
 const ELEMENT_BYTES = 16
 
 /** Creates the state machine of a Vec. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<VecState<T>> {
   const element = elementOf(type)
-  const state = new SequenceVec(element)
+  const state = new VecState(element)
   const stamper = new Stamper()
-  return createMachine<VecState<T>>(options, {
+  return createMachine(options, {
     kind: 'vec',
     state,
     methods: () => ({ ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) }),
@@ -37,11 +28,22 @@ export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): K
     size: () => state.length,
     heapBytes: () => ELEMENT_BYTES * state.length + state.valueBytes,
     source: () => sourceOf(state.sequence, element),
-    receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
+    loader: (misfit, stamps) => {
+      const builder = new SequenceBuilder<T>()
+      let valueBytes = 0
+      return {
+        add: (_, bytes, stamp) => {
+          const value = decodeElement(element, bytes, misfit)
+          builder.push(value, stamp, stamps.swap)
+          valueBytes += heapSizeOf(value)
+        },
+        commit: () => void Object.assign(state, { sequence: builder.finish(), valueBytes }),
+      }
+    },
   })
 }
 
-function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+function endMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const insert = (index: number, value: T): number => {
     state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
     state.valueBytes += heapSizeOf(value)
@@ -79,7 +81,7 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
   }
 }
 
-function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+function indexMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const at = integerArgument('index')
   const isLarger = (index: number, value: T): boolean => heapSizeOf(value) > heapSizeOf(state.held(index))
   return {
@@ -109,7 +111,7 @@ function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Eleme
   }
 }
 
-function take<T>(state: SequenceVec<T>, stamper: Stamper, index: number): T | undefined {
+function take<T>(state: VecState<T>, stamper: Stamper, index: number): T | undefined {
   const value = state.held(index)
   if (value === undefined) return undefined
   stamper.drop(state.sequence.stampAt(index))
@@ -127,42 +129,11 @@ function* itemsOf<T>(sequence: Sequence<T>, element: Element<T>, first: number):
   for (const value of sequence.from(first)) yield [indexKey(index++), encodeElement(element, value)]
 }
 
-function receiverOf<T>(
-  state: SequenceVec<T>,
-  element: Element<T>,
-  replaced: (dropped: number) => void,
-  misfit: ReportMisfit,
-  stamps: StampReader,
-): SnapshotReceiver {
-  const aside = new SequenceBuilder<T>()
-  let dropped = 0
-  let valueBytes = 0
-  return {
-    add: (items) => {
-      for (const item of items) {
-        const stamp = stamps.next(item)
-        try {
-          const value = decodeElement(element, item[1], misfit)
-          aside.push(value, stamp, stamps.swap)
-          valueBytes += heapSizeOf(value)
-        } catch {
-          dropped++ // Skip a malformed snapshot item. A write with the same content would have been refused too.
-        }
-      }
-    },
-    commit: () => {
-      state.sequence = aside.finish()
-      state.valueBytes = valueBytes
-      replaced(dropped)
-    },
-  }
-}
-
 /**
  * The readable state of a Vec, stored in a `Sequence`. An iterator sees the state at the time of its creation,
  * regardless of later writes.
  */
-class SequenceVec<T> implements VecState<T> {
+export class VecState<T> {
   sequence: Sequence<T> = new Sequence()
   /** The sum of `heapSizeOf` over the elements. */
   valueBytes = 0

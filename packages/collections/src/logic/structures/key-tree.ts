@@ -72,17 +72,30 @@ function firstText(from: Uint8Array | undefined): string | undefined {
   return from === undefined || from.length === 0 ? undefined : keyTextOfBytes(from)
 }
 
-/**
- * Returns a receiver that fills the empty tree `aside` with the items of a snapshot.
- * - `put` is called to add each item to the tree, and throws if the item is malformed. The receiver then skips that
- *   item, just as the collection would refuse a write with that content.
- * - `replace` is called when the receiver commits. It gets the finished tree, and the number of skipped items
- *   (`dropped`).
- */
-export function treeReceiver<Tree>(
-  aside: Tree,
-  put: (tree: Tree, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
-  replace: (tree: Tree, dropped: number) => void,
+/** Builds a state from the items of a snapshot, beside the current state. */
+export interface ItemLoader {
+  /** Throws if the item is malformed. It is then skipped, just as a write with that content would have been refused. */
+  add(key: Uint8Array, value: Uint8Array, stamp: PackedStamp): void
+  /** Makes the new state current. Returns the number of items that it lacks, if that is not the number of malformed ones. */
+  commit(): number | void
+}
+
+/** Returns a loader that fills a new tree with the results of `decode`. */
+export function treeLoader<V>(decode: (text: string, bytes: Uint8Array) => V, commit: (tree: KeyTree<V>) => void): ItemLoader {
+  const tree = createKeyTree<V>()
+  return {
+    add: (key, bytes, stamp) => {
+      const text = keyTextOfBytes(key)
+      tree.set(text, decode(text, bytes), stamp)
+    },
+    commit: () => void commit(tree),
+  }
+}
+
+/** Returns a receiver that feeds `loader`. After the commit, it calls `done` with the number of items that were left out. */
+export function receiverOf(
+  loader: ItemLoader,
+  done: (dropped: number) => void,
   stamps?: { next(item: SnapshotItem): PackedStamp },
 ): SnapshotReceiver {
   let dropped = 0
@@ -91,12 +104,12 @@ export function treeReceiver<Tree>(
       for (const item of items) {
         const stamp = stamps?.next(item) ?? NO_STAMP
         try {
-          put(aside, keyTextOfBytes(item[0]), item[1], stamp)
+          loader.add(item[0], item[1], stamp)
         } catch {
           dropped++
         }
       }
     },
-    commit: () => replace(aside, dropped),
+    commit: () => done(loader.commit() ?? dropped),
   }
 }

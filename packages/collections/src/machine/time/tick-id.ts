@@ -1,4 +1,4 @@
-/** What a tick's id says. The state machine ignores it, so members of 0.5 apply such ticks like their own. */
+/** The facts that a leader packs into a tick's id, for later leaders. The state machine only compares ids. */
 export interface TickLabel {
   /** A wall time that is not before the tick's time, ms. 0 if the leader could not tell. */
   readonly wall: number
@@ -8,7 +8,7 @@ export interface TickLabel {
   readonly isFollowed: boolean
 }
 
-/** Ids below this one are random numbers, from release 0.5. */
+/** Ids below this one are random numbers, which the logs of release 0.5 hold. */
 const FIRST_LABELLED = 2 ** 33
 const FOLLOWED = 512
 const SHARED = 1_024
@@ -16,8 +16,8 @@ const WALL_UNIT = 2_048
 
 /** Returns an id that has `label`, ends in 9 bits of `random`, and differs from `previous`. */
 export function tickIdOf({ wall, isShared, isFollowed }: TickLabel, random: number, previous: number): number {
-  const dated = FIRST_LABELLED + Math.ceil(wall) * WALL_UNIT
-  const base = (Number.isSafeInteger(dated) ? dated : FIRST_LABELLED) + (isShared ? SHARED : 0) + (isFollowed ? FOLLOWED : 0)
+  const timed = FIRST_LABELLED + Math.ceil(wall) * WALL_UNIT
+  const base = (Number.isSafeInteger(timed) ? timed : FIRST_LABELLED) + (isShared ? SHARED : 0) + (isFollowed ? FOLLOWED : 0)
   const id = base + (random % FOLLOWED)
   return id === previous ? base + ((random + 1) % FOLLOWED) : id
 }

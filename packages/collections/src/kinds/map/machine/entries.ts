@@ -11,7 +11,7 @@ import { Stamper } from '../../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 import { RecordSlab } from '../logic/record-slab.ts'
 import { RecordTree } from '../logic/record-tree.ts'
-import { type Element, keyElementOf } from '../../../logic/values/element.ts'
+import { type Element, type ElementType, keyElementOf } from '../../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../../logic/values/lookup.ts'
 import { type Stored, type StoredElement, storedElementOf, storedSizeOf } from '../../../logic/values/stored.ts'
 import type { MapEvent } from '../types.ts'
@@ -19,8 +19,13 @@ import { encodeNote, NO_NOTE } from './notes.ts'
 import { contentNumber } from '../../../machine/merge/records.ts'
 import { CommandScope } from '../../../machine/command-scope.ts'
 import { Timekeeper } from '../../../machine/time/timekeeper.ts'
-import type { MapTypes, SharedState } from '../../../machine/types.ts'
+import type { SharedState } from '../../../machine/types.ts'
 import { TreeMap } from './tree-map.ts'
+
+export interface MapTypes<K, V> {
+  readonly key?: ElementType<K>
+  readonly value?: ElementType<V>
+}
 
 /** A lifetime as commands carry it: the `ttl` in ms or 0, and the id of a lease or null. */
 export type EntryEnding = readonly [ttl: number, lease: string | null]

@@ -1,18 +1,19 @@
 import { CHARGED_BYTES, MapBounds } from '../logic/bounds.ts'
 import { LeasedKeys } from '../logic/leased-keys.ts'
 import type { MapCounter } from '../logic/counter.ts'
+import { keyTextOfBytes } from '../../../logic/keys/key-text.ts'
 import { NO_STAMP } from '../../../logic/stamps/stamp-table.ts'
-import { createKeyTree, treeReceiver, treeSource } from '../../../logic/structures/key-tree.ts'
+import { createKeyTree, treeSource } from '../../../logic/structures/key-tree.ts'
 import { RecordTree } from '../logic/record-tree.ts'
 import type { Stored } from '../../../logic/values/stored.ts'
 import { decodeNote } from './notes.ts'
 import { createMachine } from '../../../machine/machine.ts'
-import { MapEntries } from './entries.ts'
+import { MapEntries, type MapTypes } from './entries.ts'
 import { mapMethods, prepareMapPart } from './commands.ts'
 import { decodeMapEntry, mergeableMap } from './merge.ts'
 import { type Section, treeSection, valueSection } from '../../../machine/sections.ts'
 import { leaseArgument } from '../../../machine/time/timekeeper.ts'
-import type { KindMachine, MachineOptions, MapTypes } from '../../../machine/types.ts'
+import type { KindMachine, MachineOptions } from '../../../machine/types.ts'
 
 /** The heap that an entry takes, and what a counter or a lease adds to that. */
 const ENTRY_BYTES = 48
@@ -45,23 +46,21 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
       NOTED_BYTES * (state.counters.size + state.leased.byKey.size),
     bufferBytes: () => state.tree.bytes,
     source: () => treeSource(state.tree, value.dataOf),
-    receiver: (replaced, misfit, stamps) => {
-      const counters = createKeyTree<MapCounter>()
-      return treeReceiver(
-        new RecordTree<Stored<V>>(),
-        (tree, text, bytes, stamp) => {
+    loader: (misfit, stamps) => {
+      const [tree, counters] = [new RecordTree<Stored<V>>(), createKeyTree<MapCounter>()]
+      return {
+        add: (key, bytes, stamp) => {
+          const text = keyTextOfBytes(key)
           tree.set(text, decodeMapEntry(state, text, bytes, misfit, stamps.isOwn), stamp)
           const { counter } = decodeNote(stamps.note)
           if (counter !== undefined) counters.set(text, counter, NO_STAMP)
         },
-        (tree, dropped) => {
+        commit: () => {
           state.tree = tree
           state.counters = counters
           state.history.replace()
-          replaced(dropped)
         },
-        stamps,
-      )
+      }
     },
   })
 }

@@ -1,21 +1,21 @@
-import { showAs } from '@mosaik/core'
 import type { KeyInterval } from '../logic/key-range.ts'
 import { findValue, hasKey, keyOfText } from '../../../logic/keys/key-text.ts'
 import type { RecordTree } from '../logic/record-tree.ts'
+import { MapView } from '../../../logic/structures/map-view.ts'
 import type { Element } from '../../../logic/values/element.ts'
 import type { Stored, StoredElement } from '../../../logic/values/stored.ts'
-import type { MapState } from '../../../machine/types.ts'
 
 /**
- * The readable state of a Map, stored in a tree. An iterator sees the state at the time of its creation, regardless of
+ * The readable state of a Map, in the order of the keys' encoded bytes. An iterator sees the state at the time of its creation, regardless of
  * later writes.
  */
-export class TreeMap<K, V> implements MapState<K, V> {
+export class TreeMap<K, V> extends MapView<K, V> {
   tree: RecordTree<Stored<V>>
   readonly #key: Element<K>
   readonly #value: StoredElement<V>
 
   constructor(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>) {
+    super()
     this.tree = tree
     this.#key = key
     this.#value = value
@@ -46,25 +46,11 @@ export class TreeMap<K, V> implements MapState<K, V> {
     return entriesOf(this.tree.clone(), this.#key, this.#value)
   }
 
-  [Symbol.iterator](): MapIterator<[K, V]> {
-    return this.entries()
-  }
-
-  forEach(callback: (value: V, key: K, map: ReadonlyMap<K, V>) => void, thisArg?: unknown): void {
-    for (const [key, value] of this) callback.call(thisArg, value, key, this)
-  }
-
+  /** Returns the current entries, which later writes do not affect. O(1). */
   snapshot(): ReadonlyMap<K, V> {
     return new TreeMap(this.tree.clone(), this.#key, this.#value)
   }
-
-  /** Returns the entries in the form that `extend` accepts. */
-  toJSON(): [K, V][] {
-    return [...this]
-  }
 }
-
-showAs(TreeMap, (map) => new Map(map))
 
 function* keysOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>): Generator<K, undefined> {
   for (const text of tree.keys()) yield key.valueOf(keyOfText(text))

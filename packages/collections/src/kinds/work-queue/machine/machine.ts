@@ -3,7 +3,7 @@ import { JobIndex } from '../logic/job-index.ts'
 import type { Job, QueueEntry } from '../logic/job.ts'
 import { isUnlimited, NO_RETENTION } from '../logic/settings.ts'
 import type { RetentionLimits } from '../../../logic/retention.ts'
-import { createKeyTree, treeReceiver, treeSource } from '../../../logic/structures/key-tree.ts'
+import { treeLoader, treeSource } from '../../../logic/structures/key-tree.ts'
 import { detachingElementOf } from '../../../logic/values/stored.ts'
 import { decodeQueueEntry, entryData, type JobElements, workerData, decodeWorker } from './job-records.ts'
 import type { ElementType } from '../../../logic/values/element.ts'
@@ -64,23 +64,18 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     size: () => queue.index.uncompleted + queue.index.count('completed'),
     heapBytes: () => queue.entries.heapBytes + queue.index.memory,
     source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
-    receiver: (replaced, misfit, stamps) => {
+    loader: (misfit) => {
       const index = new JobIndex()
-      return treeReceiver(
-        createKeyTree<QueueEntry>(),
-        (tree, key, bytes, stamp) => {
-          const entry = decodeQueueEntry(key, bytes, elements, misfit)
-          tree.set(key, entry, stamp)
-          index.include(entry)
-        },
-        (tree, dropped) => {
-          queue.entries = tree
-          queue.index = index
-          queue.workers.refreshAll()
-          replaced(dropped)
-        },
-        stamps,
-      )
+      const decode = (key: string, bytes: Uint8Array): QueueEntry => {
+        const entry = decodeQueueEntry(key, bytes, elements, misfit)
+        index.include(entry)
+        return entry
+      }
+      return treeLoader(decode, (tree) => {
+        queue.entries = tree
+        queue.index = index
+        queue.workers.refreshAll()
+      })
     },
   })
 }

@@ -1,8 +1,8 @@
-import { showAs } from '@mosaik/core'
 import { stateLabel } from '../logic/job-index.ts'
 import { isJob, type Job, JOB_STATES, type QueueEntry, type Worker } from '../logic/job.ts'
 import { tryKeyText } from '../../../logic/keys/key-text.ts'
 import type { KeyTree } from '../../../logic/structures/key-tree.ts'
+import { MapView } from '../../../logic/structures/map-view.ts'
 import type { LabelledArray } from '../logic/labelled-array.ts'
 import type { JobElements } from './job-records.ts'
 import type { JobInfo, JobState, Repeat } from '../types.ts'
@@ -36,13 +36,14 @@ export class WorkQueueState<T, R> {
 }
 
 /** The jobs of a queue at one moment, by id. It iterates in the order of adding. */
-export class JobsSnapshot<T, R> implements ReadonlyMap<string, JobInfo<T, R>> {
+export class JobsSnapshot<T, R> extends MapView<string, JobInfo<T, R>> {
   readonly #entries: KeyTree<QueueEntry>
   readonly #byOrder: LabelledArray<Job>
   readonly #workers: KeyTree<Worker>
   readonly #elements: JobElements
 
   constructor({ entries, index, workers, elements }: JobQueue) {
+    super()
     this.#entries = entries.clone()
     this.#byOrder = index.byOrder.clone()
     this.#workers = workers.byId.clone()
@@ -74,24 +75,10 @@ export class JobsSnapshot<T, R> implements ReadonlyMap<string, JobInfo<T, R>> {
     for (const job of this.values()) yield [job.id, job]
   }
 
-  [Symbol.iterator](): MapIterator<[string, JobInfo<T, R>]> {
-    return this.entries()
-  }
-
-  forEach(callback: (job: JobInfo<T, R>, id: string, map: ReadonlyMap<string, JobInfo<T, R>>) => void, thisArg?: unknown): void {
-    for (const job of this.values()) callback.call(thisArg, job, job.id, this)
-  }
-
-  toJSON(): [string, JobInfo<T, R>][] {
-    return [...this]
-  }
-
   #infoOf(job: Job): JobInfo<T, R> {
     return infoOf(job, assignedWorker(job, this.#workers), this.#elements)
   }
 }
-
-showAs(JobsSnapshot, (jobs) => new Map(jobs))
 
 /** Looks up an id that a program has given, which may be of any type. */
 export function findJob(entries: KeyTree<QueueEntry>, id: unknown): Job | undefined {
