@@ -3,6 +3,7 @@ import type { Run } from '@mosaik/cli'
 import { deadline } from '@mosaik/core'
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
+import { invalidOption } from './errors.ts'
 import { createMonitor, type Monitor, type Overview, VISITOR } from './monitor/index.ts'
 
 /** Timeout for finding the first peer, ms. */
@@ -44,8 +45,7 @@ export async function connectToNetwork(run: Run, part: Visibility): Promise<Netw
 /** Starts this program's node without waiting for peers. This is the first step of `connectToNetwork`. */
 export async function startCliNode({ options, connect, logger }: Run, part: Visibility): Promise<Network> {
   if (options.networkId === undefined) {
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
+    throw invalidOption(
       'no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID, or save it once: mosaik context save NAME --network-id …',
     )
   }

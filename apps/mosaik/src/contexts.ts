@@ -2,6 +2,7 @@ import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'n
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { MosaikError } from '@mosaik/node'
+import { invalidOption } from './errors.ts'
 import { suggestNames } from './terminal/suggestions.ts'
 
 /** The saved connection flags of one network, keyed by the names of their environment variables. */
@@ -58,7 +59,7 @@ export function readContexts(file: string | undefined = contextsFile()): Context
   } catch {
     // Invalid JSON is reported below, with the same error as JSON of the wrong shape.
   }
-  throw new MosaikError('ERR_INVALID_OPTION', `${file} does not hold saved contexts; remove or repair it`)
+  throw invalidOption(`${file} does not hold saved contexts; remove or repair it`)
 }
 
 /**
@@ -122,7 +123,7 @@ export function withContext(source: ContextSource, words: readonly string[], env
     return namesNetwork(argv, env) ? env : { ...currentOf(source), ...(env['MOSAIK_BOOTSTRAP'] && { [KEPT.peers]: '' }), ...env }
   const { contexts } = source.read()
   if (Object.hasOwn(contexts, named)) return { ...env, ...contexts[named] }
-  throw new MosaikError('ERR_INVALID_OPTION', `no context is called ${JSON.stringify(named)}${suggestNames(named, Object.keys(contexts))}`)
+  throw invalidOption(`no context is called ${JSON.stringify(named)}${suggestNames(named, Object.keys(contexts))}`)
 }
 
 export function withoutSecrets(context: Context): Context {

@@ -1,10 +1,11 @@
+import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
 import fc from 'fast-check'
 import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
+import { KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
 import { exportLines, FORMATS, writeLines } from '../src/data/files/export.ts'
 import { read } from './files.ts'
 
@@ -34,7 +35,7 @@ const { value } = fc.letrec((tie) => ({
 }))
 
 /** Generates both uniform and mixed columns, because a cell's encoding depends on its column. */
-function entriesOf(kind: CollectionKindName): fc.Arbitrary<CollectionEntry[]> {
+function entriesOf(kind: EntryKind): fc.Arbitrary<CollectionEntry[]> {
   const keys = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.oneof(scalar, fc.array(text, { maxLength: 2 })))
   const values = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.boolean(), scalar, value)
   const priorities = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.oneof(text, ordered, fc.bigInt()))
@@ -56,7 +57,7 @@ function entriesOf(kind: CollectionKindName): fc.Arbitrary<CollectionEntry[]> {
 }
 
 describe.each(FORMATS)('an export as %s', (format) => {
-  it.each(Object.keys(KIND_ADAPTERS) as CollectionKindName[])('of a %s is harmless, and is imported as the same entries', async (kind) => {
+  it.each(Object.keys(KIND_ADAPTERS) as EntryKind[])('of a %s is harmless, and is imported as the same entries', async (kind) => {
     await fc.assert(
       fc.asyncProperty(entriesOf(kind), fc.constantFrom('file', `file.${format}`), async (entries, name) => {
         const file = [...exportLines(entries, KIND_ADAPTERS[kind].fields, format)].join('')

@@ -1,7 +1,8 @@
+import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
 import { type Collection, defineMap, definePriorityQueue, defineSet, defineVec, type Definition, MosaikError } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
+import { KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
 import { checkCapacity, checkTypes } from '../src/data/files/check-target.ts'
 import { checkImportLimits } from '../src/data/files/check.ts'
 import { batchesOf, importEntries, importReplacing } from '../src/data/files/import.ts'
@@ -154,7 +155,7 @@ describe('a collection', () => {
   const options = { consensus: 'fast' } as const
   const writing = { skip: 0, signal: new AbortController().signal, progress: () => {} }
 
-  it.each<[CollectionKindName, Definition<never, Collection<unknown>>]>([
+  it.each<[EntryKind, Definition<never, Collection<unknown>>]>([
     ['map', defineMap('a', undefined, options) as never],
     ['vec', defineVec('a', undefined, options) as never],
     ['set', defineSet('a', undefined, options) as never],

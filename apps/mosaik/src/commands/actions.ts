@@ -1,11 +1,12 @@
 /** The parts that the commands for collections share: `mosaik KIND NAME ACTION WORDS…`. */
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import type { CollectionKind } from '@mosaik/collections/internal'
 import { check, type Duration } from '@mosaik/core'
-import { type Collection, MosaikError } from '@mosaik/node'
+import type { Collection } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'
-import type { AnyKindName } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
+import { invalidOption } from '../errors.ts'
 import { reportOutages } from '../terminal/outages.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -36,7 +37,7 @@ export interface Action<Handle, Flags> {
 }
 
 interface ActionCommand<Handle, Flags> {
-  readonly kind: AnyKindName
+  readonly kind: CollectionKind
   readonly description: string
   readonly flags: readonly Option[]
   readonly actions: Readonly<Record<string, Action<Handle, Flags>>>
@@ -49,12 +50,8 @@ export function actionCommand<Handle, Flags extends object>({
   flags,
   actions,
 }: ActionCommand<Handle, Flags>): ProgramCommand<ActionFlags & Flags> {
-  const takes = Object.entries(actions).map(([action, { usage }]) => `${action} ${usage}`.trim())
   return {
-    name: commandNameOf(kind),
-    description: `${description}: ${takes.join(', ')}.`,
-    json: 'values',
-    operands: operandsOf(Object.keys(actions)),
+    ...helpOf(kind, description, actions),
     flags: [...flags, secretFlag(), databaseFlag(), groupFlag()],
     async main(run) {
       const { options, output, signal } = run
@@ -64,7 +61,7 @@ export function actionCommand<Handle, Flags extends object>({
       for (const flag of flags) {
         const key = flag.attributeName() as keyof Flags
         if (options[key] !== undefined && action.flags?.includes(key) !== true)
-          throw new MosaikError('ERR_INVALID_OPTION', `${flag.long} does not apply to the action ${options.action}; leave it out`)
+          throw invalidOption(`${flag.long} does not apply to the action ${options.action}; leave it out`)
       }
       using client = await connectToNetwork(run, 'acting')
       const found = await locateCollection(client, { name, kind, secret, group, database }, signal)
@@ -75,12 +72,19 @@ export function actionCommand<Handle, Flags extends object>({
   }
 }
 
-export function operandsOf(actions: readonly string[]): readonly Argument[] {
-  return [
+/** Returns the name, the help text and the operands of a kind's command. */
+export function helpOf(
+  kind: CollectionKind,
+  description: string,
+  actions: Readonly<Record<string, { readonly usage: string }>>,
+): Pick<ProgramCommand<ActionFlags>, 'name' | 'description' | 'json' | 'operands'> {
+  const takes = Object.entries(actions).map(([action, { usage }]) => `${action} ${usage}`.trim())
+  const operands = [
     new Argument('<name>', 'name of the collection, as `mosaik ls collections` shows it'),
-    new Argument('<action>', 'what to do').choices(actions),
+    new Argument('<action>', 'what to do').choices(Object.keys(actions)),
     new Argument('[words...]', 'arguments of the action, as JSON or plain text'),
   ]
+  return { name: commandNameOf(kind), description: `${description}: ${takes.join(', ')}.`, json: 'values', operands }
 }
 
 export function secretFlag(): Option {
@@ -123,9 +127,5 @@ export function checkWords(action: string, usage: string, words: readonly string
   const least = wanted.filter((word) => !word.startsWith('[')).length
   if (words.length >= least && (usage.includes('…') || words.length <= wanted.length)) return
   const given = words.length === 0 ? 'nothing' : words.map((word) => JSON.stringify(word)).join(' ')
-  throw new MosaikError('ERR_INVALID_OPTION', `the action ${action} takes ${usage === '' ? 'no arguments' : usage}, but was given ${given}`)
-}
-
-export function quoted(text: string): string {
-  return JSON.stringify(sanitize(text))
+  throw invalidOption(`the action ${action} takes ${usage === '' ? 'no arguments' : usage}, but was given ${given}`)
 }

@@ -9,6 +9,7 @@ import { saveCollections } from '../data/backup/save.ts'
 import { type CollectionFilter, collectionTitle, matches, select } from '../data/backup/selection.ts'
 import { inputName, readFailure } from '../data/files/input.ts'
 import { writeOutput } from '../data/files/output.ts'
+import { invalidOption } from '../errors.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
@@ -65,8 +66,7 @@ export const restore: ProgramCommand<RestoreFlags> = {
 async function save(run: Run<BackupFlags>): Promise<void> {
   const { options, output, signal, logger } = run
   if (options.file === '-' && (output.isJson || process.stdout.isTTY))
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
+    throw invalidOption(
       'the file name "-" writes binary data to the standard output; redirect the output to a file or pipe, and leave out --json',
     )
   using client = await connectToNetwork(run, 'acting')
@@ -173,8 +173,7 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
 
 async function read(file: string, signal: AbortSignal): Promise<Backup> {
   if (file === '-' && process.stdin.isTTY)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
+    throw invalidOption(
       'the file name "-" reads binary data from the standard input, which is a terminal; redirect the input from a file or pipe',
     )
   return readBackup(streamBytes(file, { signal }), inputName(file)).catch((cause: unknown) => {

@@ -1,16 +1,17 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { storedCollection } from '@mosaik/collections/internal'
+import { type EntryKind, storedCollection } from '@mosaik/collections/internal'
 import { type Database, generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { chooseAmong, type CollectionQuery, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
-import { type CollectionKindName, hasAdapter } from '../data/collections/kinds.ts'
+import { hasAdapter } from '../data/collections/kinds.ts'
 import { homeOf, openFound } from '../data/collections/open.ts'
+import { invalidOption } from '../errors.ts'
 import { type CollectionState, shortPeer, VISITOR } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, formatLatency, plural } from '../terminal/units.ts'
-import { databaseFlag, groupFlag } from './actions.ts'
+import { databaseFlag, groupFlag, secretFlag } from './actions.ts'
 import { BENCH, CONCURRENT_WRITES, measureStream, measureWrites } from './measure.ts'
 
 const WHAT = ['stream', 'write'] as const
@@ -34,7 +35,7 @@ export const bench: ProgramCommand<BenchFlags> = {
   flags: [
     new Option('--seconds <number>', 'duration of the measurement').argParser(wholeNumber(1)).default(3),
     new Option('--size <bytes>', 'size of a stream item').argParser(wholeNumber(1)).default(1_024),
-    new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
+    secretFlag(),
     databaseFlag(),
     groupFlag(),
   ],
@@ -82,15 +83,14 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const overview = await client.monitor.refresh({ signal })
   const known = overview.collections.flatMap(({ name }) => name ?? [])
   const { name = '', collectionSecret: secret } = options
-  if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
+  if (name === '') throw invalidOption(`bench write needs the name of a collection${suggestNames(name, known)}`)
   const { database, group } = options
   const found = await searchCollections(client, overview, { name, secret, database }, signal, (candidates) =>
     measurable({ name, secret, group }, candidates),
   )
-  const kind = found.kind as CollectionKindName
+  const kind = found.kind as EntryKind
   if (kind === 'once' && found.database !== undefined)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
+    throw invalidOption(
       'bench write cannot measure a once collection of a database, since its write would set the value after a drop; name another of its collections',
     )
   const handle = await openFound(client, found, { secret, signal, isLive: true })
@@ -98,10 +98,7 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
     found.database !== undefined &&
     !storedCollection(homeOf(client, handle) as Database, found.name ?? name, found.definition.options.version)
   )
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `bench write would create ${JSON.stringify(sanitize(name))}, which nobody has written yet; name another collection of its database`,
-    )
+    throw invalidOption(`bench write would create ${quoted(name)}, which nobody has written yet; name another collection of its database`)
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })
   const screen = createScreen(output, options)
@@ -115,11 +112,7 @@ function measurable({ name, secret, group }: Omit<CollectionQuery, 'kind'>, cand
   const named = candidates.filter((each) => isCalled(each, name))
   const kind = (chosen ?? named.find((each) => hasAdapter(each.kind)) ?? named[0])?.kind
   if (kind === undefined)
-    throw new MosaikError(
-      'ERR_NOT_FOUND',
-      `no running node has a collection ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`,
-    )
-  if (!hasAdapter(kind))
-    throw new MosaikError('ERR_INVALID_OPTION', `bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
+    throw new MosaikError('ERR_NOT_FOUND', `no running node has a collection ${quoted(name)} open${suggestNames(name, known)}`)
+  if (!hasAdapter(kind)) throw invalidOption(`bench write cannot measure the kind ${kind}, since it has no write that changes nothing`)
   return findCollection({ name, kind, secret, group }, candidates)
 }

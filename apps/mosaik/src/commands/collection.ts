@@ -1,22 +1,22 @@
-import { Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
+import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
 import { type CellWriter, type Collection, type MapWriter, MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { commandNameOf, locateCollection } from '../data/collections/find.ts'
-import { type CollectionEntry, type CollectionKindName, keyIn, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
+import { locateCollection } from '../data/collections/find.ts'
+import { keyIn, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { openFound } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
 import { isExpiring } from '../data/files/lifetimes.ts'
+import type { ReadEntries } from '../data/files/read.ts'
 import { displayText, parseLifetime, possibleKeys, toJson } from '../data/values.ts'
+import { invalidOption } from '../errors.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 import { formatDuration, plural } from '../terminal/units.ts'
-import { checkWords, databaseFlag, groupFlag, operandsOf, reportLeaderless, secretFlag } from './actions.ts'
+import { type ActionFlags, type ActionRun, checkWords, databaseFlag, groupFlag, helpOf, reportLeaderless, secretFlag } from './actions.ts'
 import { checkTransferFlags, exportCurrent, exportStale, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
-const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'clear'] as const
-type Action = (typeof ACTIONS)[number] | 'ttl' | 'expire'
-const MAP_ACTIONS: readonly Action[] = [...ACTIONS, 'ttl', 'expire']
 type AnyMap = MapWriter<unknown, unknown>
 
 /**
@@ -25,47 +25,53 @@ type AnyMap = MapWriter<unknown, unknown>
  */
 const MAX_REMOTE_WRITES = 200
 
-interface Flags extends TransferFlags {
-  readonly name: string
-  readonly action: Action
-  readonly collectionSecret?: string
-  readonly ttl?: string
-  readonly group?: string
-  readonly database?: string
-}
+type Flags = TransferFlags & ActionFlags & { readonly ttl?: string }
 
-/** The inputs of an action such as `get` or `set`: the open collection and the parsed command line. */
-interface ActionContext {
-  readonly run: Run<Flags>
-  readonly kind: CollectionKindName
-  readonly handle: Collection<unknown>
+interface EntryRun extends ActionRun<Collection<unknown>, Flags> {
+  readonly kind: EntryKind
+  readonly adapter: KindAdapter
   /** The reported number of entries, if the handle has only a sample of them. */
   readonly total: number | undefined
-  readonly adapter: KindAdapter<Collection<unknown>>
+  /** The file of an import. */
+  readonly read: ReadEntries | undefined
 }
 
-const DESCRIPTIONS: Readonly<Record<CollectionKindName, string>> = {
-  map: 'Reads and writes a Map',
-  vec: 'Reads and writes a list',
-  set: 'Reads and writes a Set',
-  cell: 'Reads and writes a single value',
-  once: 'Reads or sets a value that can be written only once',
-  'priority-queue': 'Reads and writes entries ordered by priority',
+interface EntryAction {
+  /** The action's arguments, as help texts show them. */
+  readonly usage: string
+  /**
+   * Returns the arguments that are keys, if the action reads no other keys of a Map or Set. Only those are then copied
+   * from a database, and without their timers.
+   */
+  keysIn?(words: readonly string[]): readonly string[]
+  run(run: EntryRun): Promise<void> | void
+}
+
+function actionsOf(kind: EntryKind): Readonly<Record<string, EntryAction>> {
+  const { usage } = KIND_ADAPTERS[kind]
+  const keysIn = (words: readonly string[]): readonly string[] => words
+  return {
+    get: { usage: usage.get, keysIn, run: getEntry },
+    set: { usage: usage.set, keysIn: (words) => words.slice(0, 1), run: setEntry },
+    delete: { usage: usage.delete, keysIn, run: deleteEntries },
+    ls: { usage: '', run: listEntries },
+    watch: { usage: '', run: watchEntries },
+    export: { usage: '[FILE]', run: (run) => exportCurrent(run, kind) },
+    import: { usage: '[FILE]', run: (run) => importFrom(run, kind, run.read as ReadEntries) },
+    ...(kind !== 'once' && { clear: { usage: '', keysIn, run: clearEntries } }),
+    ...(kind === 'map' && { ttl: { usage: 'KEY', run: showTtl }, expire: { usage: 'KEY TIME', keysIn, run: setTtl } }),
+  }
 }
 
 /** One command for each kind of collection: `mosaik map`, `mosaik vec` and so on. */
 export const collectionCommands: readonly ProgramCommand<Flags>[] = Object.keys(KIND_ADAPTERS).map((kind) =>
-  collectionCommand(kind as CollectionKindName),
+  collectionCommand(kind as EntryKind),
 )
 
-function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
-  const actions = kind === 'map' ? MAP_ACTIONS : ACTIONS.filter((action) => action !== 'clear' || kind !== 'once')
-  const takes = actions.map((action) => `${action} ${usageOf(kind, action)}`.trim())
+function collectionCommand(kind: EntryKind): ProgramCommand<Flags> {
+  const [adapter, actions] = [KIND_ADAPTERS[kind], actionsOf(kind)]
   return {
-    name: commandNameOf(kind),
-    description: `${DESCRIPTIONS[kind]}: ${takes.join(', ')}.`,
-    json: 'values',
-    operands: operandsOf(actions),
+    ...helpOf(kind, adapter.description, actions),
     flags: [
       secretFlag(),
       ...(kind === 'map' ? [new Option('--ttl <time>', 'time after which the entry of set is removed, like 10m; default: never')] : []),
@@ -84,139 +90,118 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
     ],
     async main(run) {
       const { name, action, words, collectionSecret: secret, group, database } = run.options
-      checkWords(action, usageOf(kind, action), words)
+      const chosen = actions[action] as EntryAction
+      checkWords(action, chosen.usage, words)
       checkTransferFlags(action, run.options)
-      if (run.options.ttl !== undefined && action !== 'set')
-        throw new MosaikError('ERR_INVALID_OPTION', `--ttl is for set, not for ${action}`)
+      if (run.options.ttl !== undefined && action !== 'set') throw invalidOption(`--ttl is for set, not for ${action}`)
       const read = action === 'import' ? await readFor(run, kind) : undefined
       using client = await connectToNetwork(run, 'acting')
       const found = await locateCollection(client, { name, kind, secret, group, database }, run.signal)
       if (run.options.stale === true) return await exportStale(run, client, found, secret)
-      // A copy of single keys has no timers, so `ttl` needs the whole collection.
-      const keys =
-        (kind === 'map' || kind === 'set') && ['get', 'set', 'delete', 'clear', 'expire'].includes(action)
-          ? (action === 'set' ? words.slice(0, 1) : words).flatMap(possibleKeys)
-          : undefined
+      const keys = kind === 'map' || kind === 'set' ? chosen.keysIn?.(words).flatMap(possibleKeys) : undefined
       const isLive = action === 'watch' || (read?.entries.filter(isExpiring).length ?? 0) > MAX_REMOTE_WRITES
       const handle = await openFound(client, found, { secret, signal: run.signal, isLive, keys })
       using _outages = reportLeaderless(run, client, handle)
-      const open: ActionContext = {
-        run,
-        kind,
-        handle,
-        total: keys !== undefined && found.database !== undefined ? found.size : undefined,
-        adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Collection<unknown>>,
-      }
-      if (read !== undefined) await importFrom(run, client, read, kind, handle)
-      else if (action === 'export') await exportCurrent(run, client, kind, handle)
-      else await HANDLERS[action as keyof typeof HANDLERS](open)
+      const total = keys !== undefined && found.database !== undefined ? found.size : undefined
+      await chosen.run({ ...run, client, handle, screen: createScreen(run.output, run.options), kind, adapter, total, read })
     },
   }
 }
 
-const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: ActionContext) => Promise<void>>> = {
-  async get({ run: { options, output }, handle, adapter, total }) {
-    const found = adapter.get(handle, options.words)
-    if (found === undefined) throw missing(options, adapter, handle, total)
-    output.value(toJson(found.value))
-    createScreen(output, options).line(sanitize(displayText(found.value)))
-  },
-  async set({ run: { options, output, signal }, handle, adapter }) {
-    signal.throwIfAborted()
-    const { version, result } = await adapter.set(handle, options.words, parseLifetime(options.ttl ?? 'never'))
-    output.value({ version: version.index, result: toJson(result) })
-    createScreen(output, options).line(`written as version ${version.index}`)
-  },
-  async ttl({ run, handle, adapter, total }) {
-    const map = handle as AnyMap
-    const key = keyIn(map, run.options.words[0] ?? '')
-    if (!map.has(key)) throw missing(run.options, adapter, handle, total)
-    printTtl(run, map.ttlOf(key))
-  },
-  async expire({ run, handle, adapter, total }) {
-    const map = handle as AnyMap
-    const [word = '', time = ''] = run.options.words
-    const { ttl } = parseLifetime(time)
-    const { result: exists } = await map.expire(keyIn(map, word), ttl ?? 'never', { signal: run.signal })
-    if (!exists) throw missing(run.options, adapter, handle, total)
-    printTtl(run, ttl)
-  },
-  async delete({ run: { options, output }, handle, adapter, total }) {
-    const deleted = await adapter.delete(handle, options.words)
-    if (deleted === 0) throw missing(options, adapter, handle, total)
-    output.value({ deleted })
-    createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
-  },
-  async clear({ run: { options, output }, kind, handle }) {
-    const { result } = await (handle as Collection<unknown> & Pick<CellWriter<unknown>, 'clear'>).clear()
-    const deleted = kind === 'cell' ? Number(result !== undefined) : (result as number)
-    output.value({ deleted })
-    createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
-  },
-  async ls({ run: { options, output, signal }, handle, adapter }) {
-    const entries = [...adapter.entries(handle)]
-    if (output.isJson) {
-      for (const entry of entries) {
-        await outputDrained(signal)
-        output.value(plain(entry))
-      }
-      return
-    }
-    const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
-    createScreen(output, options).table(
-      [...columns, { title: 'TTL', align: 'right' }],
-      entries.map((entry) => {
-        const ttl = process.stdout.isTTY ? adapter.ttlOf?.(handle, entry) : undefined // a script expects the value last
-        return [...adapter.fields.map((field) => displayText(entry[field])), ttl === undefined ? '' : formatDuration(ttl)]
-      }),
-    )
-  },
-  async watch({ run: { options, output, signal }, handle }) {
-    const screen = createScreen(output, options)
-    const print = (title: string, fields: readonly [string, unknown][]): void => {
-      const words = fields
-        .filter(([, value]) => value !== undefined)
-        .map(([name, value]) => `${screen.paint('gray', name)} ${sanitize(displayText(value))}`)
-      screen.line([screen.paint('bold', title), ...words].join('  '))
-    }
-    for await (const change of handle.changes({ signal })) {
-      const { type, version, ...detail } = change as { readonly type: string; readonly version?: { readonly index: number } }
-      output.value({ type, version: version?.index, ...plain(detail) })
-      const { method = type, displaced = [], ...rest } = detail as CollectionEntry & { readonly displaced?: readonly CollectionEntry[] }
-      print(String(method), Object.entries(rest))
-      for (const each of displaced) print('displaced', Object.entries(each))
-    }
-  },
+function getEntry(run: EntryRun): void {
+  const found = run.adapter.get(run.handle, run.options.words)
+  if (found === undefined) throw missing(run)
+  run.output.value(toJson(found.value))
+  run.screen.line(sanitize(displayText(found.value)))
 }
 
-function printTtl({ options, output }: Run<Flags>, ttl: number | undefined): void {
+async function setEntry({ options, output, screen, signal, handle, adapter }: EntryRun): Promise<void> {
+  signal.throwIfAborted()
+  const { version, result } = await adapter.set(handle, options.words, parseLifetime(options.ttl ?? 'never'))
+  output.value({ version: version.index, result: toJson(result) })
+  screen.line(`written as version ${version.index}`)
+}
+
+function showTtl(run: EntryRun): void {
+  const map = run.handle as AnyMap
+  const key = keyIn(map, run.options.words[0] ?? '')
+  if (!map.has(key)) throw missing(run)
+  printTtl(run, map.ttlOf(key))
+}
+
+async function setTtl(run: EntryRun): Promise<void> {
+  const map = run.handle as AnyMap
+  const [word = '', time = ''] = run.options.words
+  const { ttl } = parseLifetime(time)
+  const { result: exists } = await map.expire(keyIn(map, word), ttl ?? 'never', { signal: run.signal })
+  if (!exists) throw missing(run)
+  printTtl(run, ttl)
+}
+
+async function deleteEntries(run: EntryRun): Promise<void> {
+  const deleted = await run.adapter.delete(run.handle, run.options.words)
+  if (deleted === 0) throw missing(run)
+  printDeleted(run, deleted)
+}
+
+async function clearEntries(run: EntryRun): Promise<void> {
+  const { result } = await (run.handle as CellWriter<unknown>).clear()
+  printDeleted(run, run.kind === 'cell' ? Number(result !== undefined) : (result as number))
+}
+
+async function listEntries({ output, screen, signal, handle, adapter }: EntryRun): Promise<void> {
+  const entries = [...adapter.entries(handle)]
+  if (output.isJson) {
+    for (const entry of entries) {
+      await outputDrained(signal)
+      output.value(plain(entry))
+    }
+    return
+  }
+  const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
+  screen.table(
+    [...columns, { title: 'TTL', align: 'right' }],
+    entries.map((entry) => {
+      const ttl = process.stdout.isTTY ? adapter.ttlOf?.(handle, entry) : undefined // a script expects the value last
+      return [...adapter.fields.map((field) => displayText(entry[field])), ttl === undefined ? '' : formatDuration(ttl)]
+    }),
+  )
+}
+
+async function watchEntries({ output, screen, signal, handle }: EntryRun): Promise<void> {
+  const print = (title: string, fields: readonly [string, unknown][]): void => {
+    const words = fields
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => `${screen.paint('gray', name)} ${sanitize(displayText(value))}`)
+    screen.line([screen.paint('bold', title), ...words].join('  '))
+  }
+  for await (const change of handle.changes({ signal })) {
+    const { type, version, ...detail } = change as { readonly type: string; readonly version?: { readonly index: number } }
+    output.value({ type, version: version?.index, ...plain(detail) })
+    const { method = type, displaced = [], ...rest } = detail as CollectionEntry & { readonly displaced?: readonly CollectionEntry[] }
+    print(String(method), Object.entries(rest))
+    for (const each of displaced) print('displaced', Object.entries(each))
+  }
+}
+
+function printTtl({ output, screen }: EntryRun, ttl: number | undefined): void {
   output.value({ ttl: ttl ?? null })
-  createScreen(output, options).line(ttl === undefined ? 'never expires' : `expires in ${formatDuration(ttl)}`)
+  screen.line(ttl === undefined ? 'never expires' : `expires in ${formatDuration(ttl)}`)
+}
+
+function printDeleted({ output, screen }: EntryRun, deleted: number): void {
+  output.value({ deleted })
+  screen.line(`deleted ${plural(deleted, 'entry', 'entries')}`)
 }
 
 function plain(entry: CollectionEntry): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(entry).map(([name, value]) => [name, toJson(value)]))
 }
 
-function missing(
-  { words, name }: Flags,
-  { entries, fields }: KindAdapter<Collection<unknown>>,
-  handle: Collection<unknown>,
-  total: number | undefined,
-): MosaikError {
+function missing({ options: { words, name }, adapter: { entries, fields }, handle, total }: EntryRun): MosaikError {
   const [word] = words
-  if (word === undefined) return new MosaikError('ERR_NOT_FOUND', `${JSON.stringify(sanitize(name))} is empty`)
+  if (word === undefined) return new MosaikError('ERR_NOT_FOUND', `${quoted(name)} is empty`)
   const field = fields.includes('key') ? 'key' : (fields[0] as string)
-  const known = (function* (): Generator<string> {
-    for (const entry of entries(handle)) yield displayText(entry[field])
-  })()
-  return new MosaikError(
-    'ERR_NOT_FOUND',
-    `there is no ${JSON.stringify(sanitize(word))} in ${JSON.stringify(sanitize(name))}${suggestNames(word, known, total)}`,
-  )
-}
-
-function usageOf(kind: CollectionKindName, action: Action): string {
-  const shared = { ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '', ttl: 'KEY', expire: 'KEY TIME' }
-  return { ...KIND_ADAPTERS[kind].usage, ...shared }[action]
+  const known = Iterator.from(entries(handle)).map((entry) => displayText(entry[field]))
+  return new MosaikError('ERR_NOT_FOUND', `there is no ${quoted(word)} in ${quoted(name)}${suggestNames(word, known, total)}`)
 }

@@ -1,9 +1,10 @@
 import { Argument, type ProgramCommand } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import { contextOf, type Contexts, readContexts, withoutSecrets, writeContexts } from '../contexts.ts'
+import { invalidOption } from '../errors.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 
 const ACTIONS = ['ls', 'save', 'use', 'delete'] as const
 
@@ -29,7 +30,7 @@ export const context: ProgramCommand<ContextFlags> = {
       }
       return list(saved, screen)
     }
-    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', `the context name is missing; use: mosaik context ${action} NAME`)
+    if (name === undefined) throw invalidOption(`the context name is missing; use: mosaik context ${action} NAME`)
     const next = action === 'save' ? withSaved(saved, name, contextOf({ ...options })) : without(saved, name, action)
     const file = writeContexts(next)
     output.value({ name, isCurrent: next.current === name })
@@ -39,17 +40,14 @@ export const context: ProgramCommand<ContextFlags> = {
 
 function withSaved({ contexts }: Contexts, name: string, variables: Contexts['contexts'][string]): Contexts {
   if (variables['MOSAIK_NETWORK_ID'] === undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', 'a context needs the name of its network; give it with --network-id')
+    throw invalidOption('a context needs the name of its network; give it with --network-id')
   }
   return { current: name, contexts: { ...contexts, [name]: variables } }
 }
 
 function without({ current, contexts }: Contexts, name: string, action: 'use' | 'delete'): Contexts {
   if (!Object.hasOwn(contexts, name)) {
-    throw new MosaikError(
-      'ERR_NOT_FOUND',
-      `no context is called ${JSON.stringify(sanitize(name))}${suggestNames(name, Object.keys(contexts))}`,
-    )
+    throw new MosaikError('ERR_NOT_FOUND', `no context is called ${quoted(name)}${suggestNames(name, Object.keys(contexts))}`)
   }
   if (action === 'use') return { current: name, contexts }
   const { [name]: _deleted, ...others } = contexts

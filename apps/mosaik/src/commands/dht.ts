@@ -1,8 +1,9 @@
 import { Argument, Option, wholeNumber } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { deriveId, isSecretMismatch, publicKeyOf, sleep } from '@mosaik/core'
-import { MosaikError, peerIdOf, secretKey, uniqueId } from '@mosaik/node'
+import { peerIdOf, secretKey, uniqueId } from '@mosaik/node'
 import type { Network, NetworkId } from '@mosaik/node'
+import { invalidOption } from '../errors.ts'
 import { createScreen } from '../terminal/screen.ts'
 
 interface DhtFlags {
@@ -25,7 +26,7 @@ export const dht: ProgramCommand<DhtFlags> = {
   flags: [new Option('--seconds <number>', 'duration of the search').argParser(wholeNumber(0)).default(5)],
   async main({ options, output, signal, connect }) {
     const name = options.name ?? options.networkId
-    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'no network was specified; give its name as an argument')
+    if (name === undefined) throw invalidOption('no network was specified; give its name as an argument')
     const screen = createScreen(output, options)
     for (const [place, key] of rendezvousKeysOf(uniqueId(name) as NetworkId)) {
       output.value({ place, key })

@@ -1,17 +1,17 @@
-import { databaseKeyOf } from '@mosaik/collections/internal'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import { type CollectionKind, databaseKeyOf } from '@mosaik/collections/internal'
 import { abortable, shortId, sleep } from '@mosaik/core'
-import { type Collection, type Definition, groupKey, MosaikError, type PeerId } from '@mosaik/node'
+import { groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
-import { definitionOf, isCalled, searchCollections } from '../data/collections/find.ts'
-import type { AnyKindName } from '../data/collections/kinds.ts'
+import { definitionFor, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { joinCollection, openCollection } from '../data/collections/open.ts'
+import { invalidOption } from '../errors.ts'
 import { groupAdvice, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import type { Cell, TableColumn } from '../terminal/table.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 import { formatCount, formatDuration } from '../terminal/units.ts'
 import { HEALTH_COLOURS, nameIn, nameOrId, nodeCalled } from './tables.ts'
 
@@ -93,16 +93,13 @@ export function groupCalled(name: string, { groups, collections, databases }: Ov
   const [first, ...others] = found
   if (first === undefined) {
     const known = groups.map((each) => each.name ?? each.id.slice(0, 10))
-    throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${JSON.stringify(sanitize(name))}${suggestNames(name, known)}`)
+    throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${quoted(name)}${suggestNames(name, known)}`)
   }
   if (others.length === 0) return first
   const ids = found
     .map(({ id, kind, name: own = name }) => `${id.slice(0, 10)} (${own === name ? kind : `${kind} ${sanitize(own)}`})`)
     .join(', ')
-  throw new MosaikError(
-    'ERR_INVALID_OPTION',
-    `${found.length} groups are called ${JSON.stringify(sanitize(name))}; give the id of one: ${ids}`,
-  )
+  throw invalidOption(`${found.length} groups are called ${quoted(name)}; give the id of one: ${ids}`)
 }
 
 function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<Run, 'output' | 'options'>): void {
@@ -148,7 +145,7 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const database = overview.databases.find((each) => each.group === state.id)
   if (database?.definition.hasSecret === true && options.collectionSecret === undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', 'the database has a secret; give it with --collection-secret')
+    throw invalidOption('the database has a secret; give it with --collection-secret')
   if (database !== undefined) return askMember(run, client, state, to, databaseKeyOf(database.id, options.collectionSecret))
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
@@ -157,11 +154,11 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   // because it works whichever Mosaik release the members run.
   const wanted = {
     name: state.name ?? options.name,
-    kind: collection.kind as AnyKindName,
+    kind: collection.kind as CollectionKind,
     secret: options.collectionSecret,
     group: state.id,
   }
-  const definition = definitionOf(wanted, overview) as Definition<unknown, Collection<unknown>>
+  const definition = definitionFor(findCollection(wanted, overview.collections), wanted.secret, wanted.name)
   const isRecovery = options.action === 'recover'
   await using handle = await (isRecovery ? joinCollection(client, definition) : openCollection(client, definition, run))
   signal.throwIfAborted()
@@ -180,8 +177,7 @@ async function askMember(
   key: ReturnType<typeof groupKey> | undefined = options.groupSecret === undefined ? undefined : groupKey(options.groupSecret),
 ): Promise<void> {
   if (key === undefined) {
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
+    throw invalidOption(
       `a transfer or recovery of ${nameOrId(state)} needs the group's key; give it with --group-secret, as the text that the members pass to groupKey()`,
     )
   }

@@ -1,10 +1,9 @@
 import type { Run } from '@mosaik/cli'
+import { type CollectionEntry, type EntryKind, formatOf, lifetimesOf, unpackItems } from '@mosaik/collections/internal'
 import { type Collection, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../connect.ts'
 import { copyCollection } from '../data/collections/copy.ts'
-import { decodeItem, unpack } from '../data/collections/items.ts'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
-import { lifetimesOf } from '../data/collections/sections.ts'
+import { KIND_ADAPTERS } from '../data/collections/kinds.ts'
 import { checkCapacity, checkTypes } from '../data/files/check-target.ts'
 import { exportLines, type Format, writeLines } from '../data/files/export.ts'
 import { importEntries, importReplacing } from '../data/files/import.ts'
@@ -12,10 +11,12 @@ import { readFailure } from '../data/files/input.ts'
 import { livingAt } from '../data/files/lifetimes.ts'
 import { readEntries, type ReadEntries } from '../data/files/read.ts'
 import { jsonText } from '../data/values.ts'
+import { invalidOption } from '../errors.ts'
 import type { CollectionState } from '../monitor/index.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatCount, plural } from '../terminal/units.ts'
+import type { ActionRun } from './actions.ts'
 
 export interface TransferFlags {
   readonly words: readonly string[]
@@ -28,20 +29,19 @@ export interface TransferFlags {
   readonly stale?: boolean
 }
 
+type TransferRun = ActionRun<Collection<unknown>, TransferFlags>
+
 /**
  * Throws `ERR_INVALID_OPTION` if a flag does not apply to the action, or if `--skip` is combined with `--replace`.
  */
 export function checkTransferFlags(action: string, { replace, stale, skip, format, prefix }: TransferFlags): void {
   if (action !== 'import' && (format === 'redis' || prefix !== undefined))
-    throw new MosaikError('ERR_INVALID_OPTION', `${prefix === undefined ? '--format redis' : '--prefix'} is for import, not for ${action}`)
-  if (stale === true && action !== 'export') throw new MosaikError('ERR_INVALID_OPTION', `--stale is for export, not for ${action}`)
+    throw invalidOption(`${prefix === undefined ? '--format redis' : '--prefix'} is for import, not for ${action}`)
+  if (stale === true && action !== 'export') throw invalidOption(`--stale is for export, not for ${action}`)
   if (replace !== true) return
-  if (action !== 'import') throw new MosaikError('ERR_INVALID_OPTION', `--replace is for import, not for ${action}`)
+  if (action !== 'import') throw invalidOption(`--replace is for import, not for ${action}`)
   if (skip > 0)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      '--skip cannot be used with --replace, which itself skips the entries that are already written; leave out --skip',
-    )
+    throw invalidOption('--skip cannot be used with --replace, which itself skips the entries that are already written; leave out --skip')
 }
 
 /**
@@ -54,25 +54,22 @@ export async function exportStale(
   collection: CollectionState,
   secret: string | undefined,
 ): Promise<void> {
-  const kind = collection.kind as CollectionKindName
+  const kind = collection.kind as EntryKind
   const secrets = secret === undefined ? [] : [secret]
   const copy = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
   const { items, withLeased = items, extra, staleFrom } = copy
   if (staleFrom !== undefined)
     run.logger.warn('exporting the replica on %s without confirmation by a majority; it may lack acknowledged writes', sanitize(staleFrom))
   const [lifetimes, now] = [lifetimesOf(kind === 'map' ? extra : undefined), client.network.discovery.endpoint.clock.now()]
-  const entries = unpack(withLeased).map((item) => withExpiry(decodeItem(kind, item), now, lifetimes.get(item[0].toString('latin1'))))
+  const { entryOf } = formatOf(kind)
+  const entries = unpackItems(withLeased).map((item) => withExpiry(entryOf(item), now, lifetimes.get(item[0].toString('latin1'))))
   await exportTo(run, kind, entries.toArray())
 }
 
-export function exportCurrent(
-  run: Run<TransferFlags>,
-  { network }: NetworkClient,
-  kind: CollectionKindName,
-  handle: Collection<unknown>,
-): Promise<void> {
-  const adapter = KIND_ADAPTERS[kind] as KindAdapter<Collection<unknown>>
-  const { clock } = network.discovery.endpoint
+export function exportCurrent(run: TransferRun, kind: EntryKind): Promise<void> {
+  const { client, handle } = run
+  const adapter = KIND_ADAPTERS[kind]
+  const { clock } = client.network.discovery.endpoint
   const entries = Array.from(adapter.entries(handle), (entry) => withExpiry(entry, clock.now(), adapter.ttlOf?.(handle, entry)))
   return exportTo(run, kind, entries)
 }
@@ -83,7 +80,7 @@ function withExpiry(entry: CollectionEntry, now: number, ttl: number | undefined
 
 async function exportTo(
   { options, output, signal }: Run<TransferFlags>,
-  kind: CollectionKindName,
+  kind: EntryKind,
   entries: readonly CollectionEntry[],
 ): Promise<void> {
   const [file] = options.words
@@ -99,7 +96,7 @@ async function exportTo(
 }
 
 /** Reads and checks the file to import. This step needs no connection, so mistakes in the file are reported at once. */
-export async function readFor({ options, signal }: Run<TransferFlags>, kind: CollectionKindName): Promise<ReadEntries> {
+export async function readFor({ options, signal }: Run<TransferFlags>, kind: EntryKind): Promise<ReadEntries> {
   const [file = '-'] = options.words
   const { key, prefix, format } = options
   try {
@@ -109,31 +106,18 @@ export async function readFor({ options, signal }: Run<TransferFlags>, kind: Col
   }
 }
 
-export async function importFrom(
-  run: Run<TransferFlags>,
-  { network }: NetworkClient,
-  read: ReadEntries,
-  kind: CollectionKindName,
-  handle: Collection<unknown>,
-): Promise<void> {
-  const adapter = KIND_ADAPTERS[kind] as KindAdapter<Collection<unknown>>
-  const { options, output, signal } = run
+export async function importFrom(run: TransferRun, kind: EntryKind, read: ReadEntries): Promise<void> {
+  const adapter = KIND_ADAPTERS[kind]
+  const { client, handle, options, output, signal } = run
   const { entries } = read
-  const { clock } = network.discovery.endpoint
+  const { clock } = client.network.discovery.endpoint
   if (options.skip > entries.length)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `--skip is ${options.skip}, but the file has only ${plural(entries.length, 'entry', 'entries')}`,
-    )
+    throw invalidOption(`--skip is ${options.skip}, but the file has only ${plural(entries.length, 'entry', 'entries')}`)
   if (entries.length === 0 && read.unmatched > 0)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `--prefix is ${jsonText(options.prefix)}, but no key of the file begins with it; correct it`,
-    )
+    throw invalidOption(`--prefix is ${jsonText(options.prefix)}, but no key of the file begins with it; correct it`)
   const wanted = options.replace === true ? livingAt(entries, clock.now()) : undefined
   if (wanted?.length === 0)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
+    throw invalidOption(
       `${sanitize(read.file)} has ${entries.length === 0 ? 'no' : 'only expired'} entries, so nothing was replaced; to remove all entries, use clear`,
     )
   checkTypes(read, adapter.entries(handle), adapter.fields)

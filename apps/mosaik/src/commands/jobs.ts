@@ -2,11 +2,12 @@ import { InvalidArgumentError, Option, type ProgramCommand, wholeNumber } from '
 import { type JobInfo, type JobState, MosaikError, type WorkQueueWriter } from '@mosaik/node'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
+import { invalidOption } from '../errors.ts'
 import { JOB_STATE_ORDER, queueFacts } from '../monitor/collections.ts'
 import { outputDrained } from '../terminal/screen.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 import { formatCount, formatDate, plural } from '../terminal/units.ts'
-import { actionCommand, type ActionFlags, type ActionRun, durationFlag, quoted } from './actions.ts'
+import { actionCommand, type ActionFlags, type ActionRun, durationFlag } from './actions.ts'
 
 interface Flags {
   readonly id?: string
@@ -76,7 +77,7 @@ function showStatus({ handle, client, output, screen }: JobsRun): void {
 function stateOf(word: string): JobState {
   const state = JOB_STATE_ORDER.find((each) => each === word)
   if (state !== undefined) return state
-  throw new MosaikError('ERR_INVALID_OPTION', `${quoted(word)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
+  throw invalidOption(`${quoted(word)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
 }
 
 async function listJobs({ handle, client, options, output, screen, signal }: JobsRun): Promise<void> {

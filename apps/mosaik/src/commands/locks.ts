@@ -5,8 +5,8 @@ import { Option, type ProgramCommand } from '@mosaik/cli'
 import { type HeldLock, type LocksWriter, MosaikError } from '@mosaik/node'
 import { spawn } from 'cross-spawn'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
-import { sanitize } from '../terminal/text.ts'
-import { actionCommand, type ActionFlags, type ActionRun, durationFlag, quoted } from './actions.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
+import { actionCommand, type ActionFlags, type ActionRun, durationFlag } from './actions.ts'
 
 interface Flags {
   readonly shared?: boolean

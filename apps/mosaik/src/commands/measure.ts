@@ -1,19 +1,7 @@
+import type { EntryKind } from '@mosaik/collections/internal'
 import { type Clock, deadline } from '@mosaik/core'
-import {
-  type CellWriter,
-  type Collection,
-  type Committed,
-  defineStream,
-  type MapWriter,
-  MosaikError,
-  type Network,
-  type OnceWriter,
-  type PriorityQueueWriter,
-  type SetWriter,
-  type StreamDef,
-  type VecWriter,
-} from '@mosaik/node'
-import type { CollectionKindName } from '../data/collections/kinds.ts'
+import { type Collection, defineStream, MosaikError, type Network, type StreamDef } from '@mosaik/node'
+import { KIND_ADAPTERS } from '../data/collections/kinds.ts'
 
 /**
  * The stream that `mosaik bench stream` sends on. Nodes that run `mosaik beacon` consume its items and discard them.
@@ -65,24 +53,6 @@ export interface WriteSpeed {
 
 /** Number of writes in flight while throughput is measured. */
 export const CONCURRENT_WRITES = 64
-/** A key that no real collection is expected to contain. */
-const UNUSED_KEY = 'mosaik.bench 5d0f7b1c'
-
-/** For each kind of collection, a write that goes through consensus but changes nothing. */
-const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promise<Committed<unknown>>>> = {
-  map: (handle: MapWriter<unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
-  vec: (handle: VecWriter<unknown>) => handle.truncate(Number.MAX_SAFE_INTEGER),
-  set: (handle: SetWriter<unknown>) => handle.removeMany([UNUSED_KEY]),
-  cell: (handle: CellWriter<unknown>) => handle.compareExchange(UNUSED_KEY, UNUSED_KEY),
-  once: (handle: OnceWriter<unknown>) => {
-    if (!handle.isEmpty) return handle.write(UNUSED_KEY)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      'an empty once collection cannot be measured: the first write would set its value permanently',
-    )
-  },
-  'priority-queue': (handle: PriorityQueueWriter<number, unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
-}
 
 /**
  * Benchmarks writes for `ms` milliseconds. The first half measures latency with sequential writes. The second half
@@ -90,12 +60,12 @@ const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promi
  */
 export async function measureWrites(
   handle: Collection<unknown>,
-  kind: CollectionKindName,
+  kind: EntryKind,
   clock: Clock,
   ms: number,
   signal: AbortSignal,
 ): Promise<WriteSpeed> {
-  const write = (): Promise<Committed<unknown>> => NO_OP_WRITES[kind](handle as never)
+  const write = (): Promise<unknown> => KIND_ADAPTERS[kind].noOp(handle)
   const times: number[] = []
   for (const end = clock.monotonic() + ms / 2; clock.monotonic() < end || times.length === 0;) {
     signal.throwIfAborted()

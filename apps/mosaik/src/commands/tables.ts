@@ -4,7 +4,7 @@ import { functionTitle, isDropping, isFailing, shortPeer } from '../monitor/inde
 import type { GroupHealth, GroupState, NodeState, Overview } from '../monitor/index.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import type { Cell, Colour, Paint, TableColumn } from '../terminal/table.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, formatDuration, formatLatency, formatList, plural } from '../terminal/units.ts'
 
 type Row = readonly (Cell | string)[]
@@ -216,10 +216,7 @@ export function nodeCalled(name: string, { nodes }: Overview): PeerId {
   const [first, ...others] = found
   if (first !== undefined && others.length === 0) return first.peerId
   const known = nodes.map((node) => node.name)
-  const problem =
-    first === undefined
-      ? `there is no node ${JSON.stringify(sanitize(name))}`
-      : `${found.length} nodes are called ${JSON.stringify(sanitize(name))}`
+  const problem = first === undefined ? `there is no node ${quoted(name)}` : `${found.length} nodes are called ${quoted(name)}`
   throw new MosaikError('ERR_NOT_FOUND', problem + suggestNames(name, known))
 }
 

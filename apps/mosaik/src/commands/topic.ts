@@ -3,11 +3,12 @@ import { MosaikError, type TopicWriter } from '@mosaik/node'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { inputValues } from '../data/files/input.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
+import { invalidOption } from '../errors.ts'
 import { outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted, sanitize } from '../terminal/text.ts'
 import { formatCount, formatDate, plural } from '../terminal/units.ts'
-import { actionCommand, type ActionFlags, type ActionRun, quoted } from './actions.ts'
+import { actionCommand, type ActionFlags, type ActionRun } from './actions.ts'
 
 interface Flags {
   readonly id?: string
@@ -42,7 +43,7 @@ async function append(run: TopicRun): Promise<void> {
   const { handle, options, output, screen, signal } = run
   const { id, words } = options
   if (id !== undefined && words.length !== 1)
-    throw new MosaikError('ERR_INVALID_OPTION', `--id names one entry, but ${plural(words.length, 'value')} were given; give exactly one`)
+    throw invalidOption(`--id names one entry, but ${plural(words.length, 'value')} were given; give exactly one`)
   if (words.length === 0 && process.stdin.isTTY) screen.note('type one value per line; Ctrl+D ends the input')
   for await (const value of words.length > 0 ? words.map((word) => valueOf(word)) : inputValues(run)) {
     const { result: position } = await handle.append(value, { signal, ...(id !== undefined && { id }) })
@@ -107,9 +108,6 @@ async function deleteCursor({ handle, options, output, screen, signal }: TopicRu
 function positionOf(word: string, { start, end }: Topic): number {
   if (word === 'start' || word === 'end') return word === 'start' ? start : end
   if (!/^-?\d{1,15}$/.test(word))
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `${quoted(word)} is not a position; give a whole number, start, end, or -10 for ten before the end`,
-    )
+    throw invalidOption(`${quoted(word)} is not a position; give a whole number, start, end, or -10 for ten before the end`)
   return word.startsWith('-') ? Math.max(start, end + Number(word)) : Number(word)
 }

@@ -1,9 +1,9 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import type { CollectionKind } from '@mosaik/collections/internal'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { accessible, withFullName } from '../data/collections/find.ts'
-import type { AnyKindName } from '../data/collections/kinds.ts'
 import { homeOf, openFound } from '../data/collections/open.ts'
 import { referenceOf } from '../monitor/collections.ts'
 import type { Monitor } from '../monitor/index.ts'
@@ -46,7 +46,7 @@ export const ui: ProgramCommand<UiFlags> = {
         const found = overview.value.collections.find((collection) => referenceOf(collection) === group)
         if (found?.name === undefined)
           throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because no node reports its name')
-        const kind = found.kind as AnyKindName
+        const kind = found.kind as CollectionKind
         const allowed = await withFullName(client, accessible(found, undefined), signal)
         const handle = await openFound(client, allowed, { secret: undefined, isLive: true, signal })
         return { kind, handle, ...(found.database && { database: homeOf(client, handle) }) }

@@ -1,7 +1,8 @@
 import { defineFunction, defineStreamingFunction, type FunctionDef, MosaikError, type StreamingFunctionDef } from '@mosaik/node'
+import { invalidOption } from '../errors.ts'
 import type { FunctionState } from '../monitor/index.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted } from '../terminal/text.ts'
 
 /** Highest version that is tried for a function whose nodes do not report its version. */
 const MAX_VERSION = 10_000
@@ -49,13 +50,9 @@ export function findFunction(wanted: WantedFunction, functions: readonly Functio
   const fitting = variants.filter(
     ({ version, isStreaming }) => (functionVersion === undefined || version === given) && (isStreaming || !streaming),
   )
-  const quoted = JSON.stringify(sanitize(name))
   const choices = new Set(fitting.map(({ version }) => version ?? 'none'))
   if (choices.size > 1)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `there are several versions of ${quoted}; choose one with --function-version: ${[...choices].join(', ')}`,
-    )
+    throw invalidOption(`there are several versions of ${quoted(name)}; choose one with --function-version: ${[...choices].join(', ')}`)
   const [found] = fitting
   if (found !== undefined) return define(name, found, found.state)
   if (wanted.wait === true) return define(name, { version: given, isStreaming: streaming }, undefined)
@@ -64,7 +61,7 @@ export function findFunction(wanted: WantedFunction, functions: readonly Functio
   const hint = names.length === 0 && served.size > 0 ? '; the names of the served functions are not reported' : suggestNames(name, names)
   throw new MosaikError(
     'ERR_NOT_FOUND',
-    others.length > 0 ? `${where} ${quoted} in that form, only as ${others.join(', ')}` : `${where} ${quoted}${hint}`,
+    others.length > 0 ? `${where} ${quoted(name)} in that form, only as ${others.join(', ')}` : `${where} ${quoted(name)}${hint}`,
   )
 }
 

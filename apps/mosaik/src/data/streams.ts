@@ -1,9 +1,10 @@
 import { deriveId, uniqueId } from '@mosaik/core'
 import { defineStream, MosaikError } from '@mosaik/node'
 import type { StreamDef, StreamId } from '@mosaik/node'
+import { invalidOption } from '../errors.ts'
 import type { Overview } from '../monitor/index.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
-import { sanitize } from '../terminal/text.ts'
+import { quoted } from '../terminal/text.ts'
 
 /**
  * Highest version number to try when looking up a stream by name. Nodes report a stream's id, which is derived from its
@@ -21,16 +22,13 @@ export function streamOf(name: string, { streams }: Overview, given: number | un
   const versions = given === undefined ? versionsOf(name, streams.map(({ id }) => id)) : [given] // prettier-ignore
   if (versions.length > 1) {
     const listed = versions.map((version) => version ?? 'none').join(', ')
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `there are several versions of ${JSON.stringify(sanitize(name))}; choose one with --stream-version: ${listed}`,
-    )
+    throw invalidOption(`there are several versions of ${quoted(name)}; choose one with --stream-version: ${listed}`)
   }
   if (versions.length === 0 && !isFresh) {
     const known = streams.flatMap((stream) => stream.name ?? [])
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no node has a stream ${JSON.stringify(sanitize(name))}${suggestNames(name, known)} (give --wait to wait for the stream)`,
+      `no node has a stream ${quoted(name)}${suggestNames(name, known)} (give --wait to wait for the stream)`,
     )
   }
   const [version] = versions

@@ -1,5 +1,5 @@
 import { nearest } from '@mosaik/cli'
-import { sanitize } from './text.ts'
+import { quoted } from './text.ts'
 
 const LISTED = 5
 
@@ -23,7 +23,7 @@ export function suggestNames(name: string, known: Iterable<string | undefined>, 
   const listed = (names: readonly string[]): string =>
     names
       .slice(0, LISTED)
-      .map((each) => JSON.stringify(sanitize(each)))
+      .map((each) => quoted(each))
       .join(', ')
   if (meant.size > 0) return `; did you mean ${listed([...meant])}?`
   return `; there ${all.length === 1 ? 'is' : 'are'} ${listed(all)}${all.length > LISTED ? ` and ${Math.max(all.length, total) - LISTED} more` : ''}`

@@ -14,6 +14,11 @@ export function sanitize(text: string): string {
   return printable(text).replaceAll('\t', ' ')
 }
 
+/** Puts text from users in quotes, for a message. */
+export function quoted(text: string): string {
+  return JSON.stringify(sanitize(text))
+}
+
 /** Truncates text to at most `width` columns and marks the cut with an ellipsis. It never splits a character. */
 export function truncateToWidth(text: string, width: number): string {
   if (widthOf(text) <= width) return text

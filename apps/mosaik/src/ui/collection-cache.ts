@@ -1,11 +1,13 @@
+import type { CollectionKind, EntryKind } from '@mosaik/collections/internal'
 import type { Clock } from '@mosaik/core'
 import { type Collection, MosaikError } from '@mosaik/node'
-import { type AnyKindName, type CollectionKindName, hasAdapter, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
+import { hasAdapter, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
+import { invalidOption } from '../errors.ts'
 
 export type Handle = Collection<unknown>
 
 export interface CachedCollection {
-  readonly kind: AnyKindName
+  readonly kind: CollectionKind
   readonly handle: Handle
   /** The database that this node has joined for the handle. It closes with its last handle. */
   readonly database?: { close(): Promise<void> }
@@ -13,9 +15,9 @@ export interface CachedCollection {
 
 /** An open collection with the adapter for its kind. */
 export interface OpenCollection {
-  readonly kind: CollectionKindName
+  readonly kind: EntryKind
   readonly handle: Handle
-  readonly adapter: KindAdapter<Handle>
+  readonly adapter: KindAdapter
 }
 
 export interface CollectionCacheOptions {
@@ -48,8 +50,8 @@ interface CacheEntry {
 
 /** Adds the adapter for the collection's kind. Throws `ERR_INVALID_OPTION` for a kind without plain entries. */
 export function withAdapter({ kind, handle }: CachedCollection): OpenCollection {
-  if (!hasAdapter(kind)) throw new MosaikError('ERR_INVALID_OPTION', `a collection of the kind ${kind} has no entries to list or edit`)
-  return { kind, handle, adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Handle> }
+  if (!hasAdapter(kind)) throw invalidOption(`a collection of the kind ${kind} has no entries to list or edit`)
+  return { kind, handle, adapter: KIND_ADAPTERS[kind] }
 }
 
 /** Whether a database has dropped the handle's collection, and now has one of another kind or capacity under its name. */

@@ -1,14 +1,6 @@
-import {
-  type CellWriter,
-  type Committed,
-  type MapWriter,
-  MosaikError,
-  type OnceWriter,
-  type PriorityQueueWriter,
-  type SetWriter,
-  type VecWriter,
-} from '@mosaik/node'
-import type { CollectionKindName } from '../data/collections/kinds.ts'
+import type { EntryKind } from '@mosaik/collections/internal'
+import { type CellWriter, type Committed, type MapWriter, MosaikError, type OnceWriter, type SetWriter, type VecWriter } from '@mosaik/node'
+import type { Queue } from '../data/collections/kinds.ts'
 import { parseJson, parseLifetime, toJson, valueOf } from '../data/values.ts'
 import type { OpenCollection } from './collection-cache.ts'
 
@@ -34,13 +26,8 @@ export function editIn(body: unknown): CollectionEdit & { readonly group: string
 }
 
 type Fields = Readonly<Record<string, unknown>>
-type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
 
 interface Changes<Writer> {
-  /**
-   * The fields that the user must enter to add an entry. Replacing an entry requires the same fields, except the key.
-   */
-  readonly typed: readonly string[]
   add(handle: Writer, typed: Fields): Promise<Committed<unknown>>
   replace(handle: Writer, old: Fields, typed: Fields): Promise<Committed<unknown>>
   remove(handle: Writer, old: readonly Fields[]): Promise<Committed<unknown>>
@@ -73,17 +60,18 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
   if (put === undefined)
     return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
   if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, but "old" has ${shown.length}`)
-  const samples = [...first(adapter.entries(handle), SAMPLE)]
+  const samples = Iterator.from(adapter.entries(handle)).take(SAMPLE).toArray()
   const typed = mapped(put, (text, field) => field === 'ttl' ? text.trim() : valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
-  if (replaced === undefined) return changes.add(handle, complete(typed, changes.typed))
-  return changes.replace(handle, replaced, complete(typed, changes.typed.filter((field) => field !== 'key'))) // prettier-ignore
+  // The user never enters an index, and enters a key only for a new entry.
+  const required = adapter.fields.filter((field) => field !== 'index' && (field !== 'key' || replaced === undefined))
+  complete(typed, required)
+  return replaced === undefined ? changes.add(handle, typed) : changes.replace(handle, replaced, typed)
 }
 
 /** Number of existing entries that are sampled to decide whether an input is text or a number. */
 const SAMPLE = 100
 
 const map: Changes<MapWriter<unknown, unknown>> = {
-  typed: ['key', 'value'],
   add: async (handle, { key, value, ttl }) => {
     const written = await handle.compareExchange(key, undefined, value, parseLifetime((ttl as string) || 'never'))
     return written.result ? written : exists(key)
@@ -105,7 +93,6 @@ function remaining(handle: MapWriter<unknown, unknown>, key: unknown): { readonl
 }
 
 const set: Changes<SetWriter<unknown>> = {
-  typed: ['value'],
   add: (handle, { value }) => handle.insert(value),
   replace: () => fail('ERR_INVALID_OPTION', 'a value in a set cannot be edited; remove it and add another one'),
   remove: (handle, old) => handle.removeMany(old.map(({ value }) => value)),
@@ -120,7 +107,6 @@ const set: Changes<SetWriter<unknown>> = {
  *    value, and the edit then undoes the write.
  */
 const vec: Changes<VecWriter<unknown>> = {
-  typed: ['value'],
   add: (handle, { value }) => handle.pushBack(value),
   replace: async (handle, old, { value }) => {
     const index = await indexOf(handle, old)
@@ -135,14 +121,12 @@ const vec: Changes<VecWriter<unknown>> = {
 }
 
 const cell: Changes<CellWriter<unknown>> = {
-  typed: ['value'],
   add: async (handle, { value }) => checked(await handle.compareExchange(undefined, value)),
   replace: async (handle, old, { value }) => checked(await handle.compareExchange(old['value'], value)),
   remove: async (handle, [old]) => checked(await handle.compareExchange(old?.['value'])),
 }
 
 const once: Changes<OnceWriter<unknown>> = {
-  typed: ['value'],
   add: async (handle, { value }) => checked(await handle.write(value)),
   replace: () => fail('ERR_INVALID_OPTION', 'the value of a once collection cannot be changed or removed'),
   remove: () => fail('ERR_INVALID_OPTION', 'the value of a once collection cannot be changed or removed'),
@@ -160,7 +144,6 @@ const once: Changes<OnceWriter<unknown>> = {
  * 3. If the condition holds, it makes the real write.
  */
 const queue: Changes<Queue> = {
-  typed: ['priority', 'key', 'value'],
   add: async (handle, { priority, key, value }) => {
     await handle.compareExchangeValue(key, value, value)
     return handle.has(key) ? exists(key) : handle.insert(priority as number, key, value)
@@ -181,7 +164,7 @@ const queue: Changes<Queue> = {
     ),
 }
 
-const CHANGES: Readonly<Record<CollectionKindName, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
+const CHANGES: Readonly<Record<EntryKind, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
 
 /**
  * Removes entries that still match what the page displayed. If any entry had already changed before the call, nothing
@@ -271,12 +254,4 @@ function textOf(value: unknown): string {
 
 function mapped(texts: DisplayedEntry, read: (text: string, field: string) => unknown): Fields {
   return Object.fromEntries(Object.entries(texts).map(([field, text]) => [field, read(text, field)]))
-}
-
-function* first<T>(items: Iterable<T>, count: number): Generator<T> {
-  let left = count
-  for (const item of items) {
-    if (left-- === 0) return
-    yield item
-  }
 }

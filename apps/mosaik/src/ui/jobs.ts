@@ -1,6 +1,7 @@
 /** Lists and changes the jobs of a WorkQueue for the page. */
 import { type JobInfo, MosaikError, type WorkQueueWriter } from '@mosaik/node'
 import { toJson } from '../data/values.ts'
+import { invalidOption } from '../errors.ts'
 import { JOB_STATE_ORDER } from '../monitor/collections.ts'
 import type { CachedCollection } from './collection-cache.ts'
 import { queryOf, truncated } from './rows.ts'
@@ -10,7 +11,7 @@ type Queue = WorkQueueWriter<unknown, unknown>
 
 /** Returns the collection's handle. Throws `ERR_INVALID_OPTION` unless the collection is a WorkQueue. */
 export function queueOf({ kind, handle }: CachedCollection): Queue {
-  if (kind !== 'work-queue') throw new MosaikError('ERR_INVALID_OPTION', `the collection is a ${kind}, which has no jobs`)
+  if (kind !== 'work-queue') throw invalidOption(`the collection is a ${kind}, which has no jobs`)
   return handle as unknown as Queue
 }
 
@@ -32,8 +33,7 @@ export function jobChangeIn(body: unknown): JobEdit {
   const { group, action, id, state } = (body ?? {}) as Partial<JobEdit>
   const isValid = typeof group === 'string' && typeof id === 'string' && state !== undefined && JOB_STATE_ORDER.includes(state)
   if (isValid && (action === 'retry' || action === 'remove')) return { group, action, id, state }
-  throw new MosaikError(
-    'ERR_INVALID_OPTION',
+  throw invalidOption(
     'a change of a job must have the form {"group": id, "action": "retry" or "remove", "id": text, "state": the displayed state}',
   )
 }
@@ -54,8 +54,7 @@ export function queueChangeIn(body: unknown): QueueEdit {
   const { group, action, state } = (body ?? {}) as QueueEdit
   const actions = ['pause', 'resume', 'retryAll', 'removeAll']
   if (typeof group === 'string' && actions.includes(action) && JOB_STATE_ORDER.includes(state)) return { group, action, state }
-  throw new MosaikError(
-    'ERR_INVALID_OPTION',
+  throw invalidOption(
     `a change of a queue must have the form {"group": id, "action": one of ${actions.join(', ')}, "state": the displayed state}`,
   )
 }

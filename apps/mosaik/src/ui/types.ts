@@ -2,6 +2,7 @@
  * The JSON that the server sends to the page. Names and values in it come from users, and must never be treated as
  * markup.
  */
+import type { JobInfo } from '@mosaik/collections'
 import type { Alert } from '../monitor/alerts.ts'
 import type { JobCounts } from '../monitor/collections.ts'
 import type { CollectionState, FunctionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../monitor/index.ts'
@@ -80,20 +81,7 @@ export interface Rows {
 }
 
 /** A job with its data and result as JSON, which is truncated like the fields of `Rows`. */
-export interface JobRow {
-  readonly id: string
-  readonly data: string
-  readonly state: keyof JobCounts
-  readonly attempt: number
-  readonly worker?: string
-  readonly progress?: number
-  readonly result?: string
-  readonly error?: string
-  readonly stack?: string
-  readonly addedAt?: number
-  readonly startedAt?: number
-  readonly finishedAt?: number
-}
+export type JobRow = JobInfo<string, string>
 
 /** The jobs of a WorkQueue that a browser window displays. */
 export interface JobRows {

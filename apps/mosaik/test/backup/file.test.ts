@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { packEntries } from '@mosaik/collections/internal'
 import { expect, it } from 'vitest'
 import { decodeBackup, encodeBackup, readBackup } from '../../src/data/backup/file.ts'
-import { pack } from '../../src/data/collections/items.ts'
 
 const page = readFileSync(new URL('../../../../docs/protocol/backup.md', import.meta.url), 'utf8')
 const ID = 'ab'.repeat(32)
@@ -25,7 +25,7 @@ function fileOf(items: string, { format = 1, entries = 1 } = {}): Buffer {
 const plain = fileOf(ITEM)
 
 it('stores an entry as the page shows it', () => {
-  expect(Buffer.from(pack('map', [{ key: 'ETH', value: 1 }])).toString('hex')).toBe(ITEM.replaceAll(' ', ''))
+  expect(Buffer.from(packEntries('map', [{ key: 'ETH', value: 1 }])).toString('hex')).toBe(ITEM.replaceAll(' ', ''))
 })
 
 it.each([plain, gzipSync(plain), gzipSync(gzipSync(plain))])('reads and writes the documented format (%#)', async (stored) => {

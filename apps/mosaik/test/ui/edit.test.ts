@@ -1,8 +1,9 @@
+import type { EntryKind } from '@mosaik/collections/internal'
 import { sleep } from '@mosaik/core'
 import { defineCell, defineMap, definePriorityQueue, defineStream, defineVec, type Definition } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
-import { type CollectionKindName, KIND_ADAPTERS } from '../../src/data/collections/kinds.ts'
+import { KIND_ADAPTERS } from '../../src/data/collections/kinds.ts'
 import type { Handle, OpenCollection } from '../../src/ui/collection-cache.ts'
 import { type CollectionEdit, type DisplayedEntry, writeEdit } from '../../src/ui/edit.ts'
 import { peek } from '../../src/ui/peek.ts'
@@ -21,7 +22,7 @@ const LATENCY = 20
 type Test<Writer> = (owner: Writer, edit: (edit: CollectionEdit) => Promise<unknown>, world: SimWorld) => Promise<void>
 
 async function withPage<Writer extends Handle>(
-  kind: CollectionKindName,
+  kind: EntryKind,
   definition: Definition<unknown, Writer>,
   test: Test<Writer>,
 ): Promise<void> {

@@ -1,5 +1,6 @@
 /**
- * What the command line needs for databases. It is not a public API, and may change in any release.
+ * What the command line needs to reach databases and to work on stored items. It is not a public API, and may change in
+ * any release.
  *
  * ```ts
  * import { RemoteDatabase } from '@mosaik/collections/internal'
@@ -10,4 +11,11 @@
 export { holdDatabase, storedCollection } from '../database/database.ts'
 export { databaseKeyOf } from '../database/options.ts'
 export { type CopiedCollection, RemoteDatabase } from '../database/remote.ts'
+export { defineKind, groupKeyOf, storeIdOf } from '../definition.ts'
+export type { CollectionEntry, SplitSnapshot } from '../kinds/format.ts'
+export { lifetimesOf } from '../kinds/map/format.ts'
 export { CHARGED_BYTES } from '../kinds/map/logic/bounds.ts'
+export { decodeKey, encodeKey } from '../logic/keys/key-text.ts'
+export { concatItems, isSectionItem, type PackedItems, type StoredItem, unpackItems } from '../machine/packed-items.ts'
+export type { CollectionKind } from '../machine/types.ts'
+export { type EntryKind, formatOf, packEntries, splitSnapshot, type WholeKind } from './items.ts'

@@ -4,6 +4,7 @@ import type { Replica } from '../host/replica.ts'
 import type { CollectionCommand, KindMachine, MachineOptions } from '../machine/types.ts'
 import type { CollectionOptions } from '../types/collection.ts'
 import type { CollectionDetails } from '../types/details.ts'
+import type { KindFormat } from './format.ts'
 
 /**
  * Why a collection in a database has a replica on this node, from the weakest reason to the strongest: no reason,
@@ -26,6 +27,8 @@ export interface Kind<State = unknown, Settings = unknown> {
   readonly emptyKib: number
   /** The `preferredLevel` of the kind's machine. A database prefers the highest among all kinds. */
   readonly preferredLevel?: number
+  /** How the command line reads and writes the stored items. Undefined if a backup does not save the kind. */
+  readonly format: KindFormat | undefined
   /** The highest `leaseTimeout` that a handle may have. Default 1 h. */
   readonly maxLeaseTimeout?: Duration
   /** Whether the leader must open a gate before the collection grants anything. See `driveGate`. */

@@ -1,5 +1,6 @@
 import type { SnapshotItem } from '@mosaik/raft'
 import { LENGTHS_BYTES } from '../logic/structures/key-tree.ts'
+import { FIRST_SECTION, packInto } from './sections.ts'
 
 /**
  * Snapshot items in one array of bytes, as `readGroupState` returns them and a backup stores them. Each item is: key
@@ -20,4 +21,16 @@ export function* unpackItems(items: PackedItems): Generator<StoredItem, undefine
     yield [bytes.subarray(at + LENGTHS_BYTES, valueAt), bytes.subarray(valueAt, end)]
     at = end
   }
+}
+
+/** The inverse of `unpackItems`. */
+export function concatItems(items: readonly SnapshotItem[]): PackedItems {
+  const bytes = Buffer.alloc(items.reduce((sum, [key, value]) => sum + LENGTHS_BYTES + key.length + value.length, 0))
+  packInto(items, bytes, 0, Infinity)
+  return bytes
+}
+
+/** Whether an item belongs to a `Section`, and not to the collection's entries. */
+export function isSectionItem([key]: SnapshotItem): boolean {
+  return (key[0] ?? 0) >= FIRST_SECTION
 }

@@ -3,12 +3,19 @@ import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
 import { constants, createGzip, gunzip, type ZlibOptions } from 'node:zlib'
+import {
+  type EntryKind,
+  formatOf,
+  isSectionItem,
+  type PackedItems,
+  splitSnapshot,
+  unpackItems,
+  type WholeKind,
+} from '@mosaik/collections/internal'
 import { decodeCanonical, isUniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { CollectionState } from '../../monitor/index.ts'
-import { decodeItem, type PackedItems, unpack } from '../collections/items.ts'
-import { type AnyKindName, hasAdapter } from '../collections/kinds.ts'
-import { isSectionItem, splitSnapshot } from '../collections/sections.ts'
+import { hasAdapter } from '../collections/kinds.ts'
 import { refuseRedisFile } from '../files/redis-files.ts'
 
 /** The latest format. A file that needs nothing of it has format 1, so that older releases can read it. */
@@ -22,10 +29,10 @@ const GZIP = Buffer.of(0x1f, 0x8b)
 const [FIRST_LINE_BYTES, START_BYTES] = [32, 4_096]
 
 /** The kinds that a backup saves. Locks are left out, because a lock ends with its holder. */
-export type SavedKind = Exclude<AnyKindName, 'locks'>
+export type SavedKind = EntryKind | WholeKind
 
 export function isSavedKind(kind: string): kind is SavedKind {
-  return hasAdapter(kind) || kind === 'work-queue' || kind === 'topic'
+  return formatOf(kind) !== undefined
 }
 
 export interface SavedCollection extends Pick<CollectionState, 'id' | 'name' | 'group' | 'definition' | 'database'> {
@@ -141,16 +148,16 @@ function checked(saved: SavedCollection): SavedCollection {
   let count = 0
   let hasSections = false
   let previous: Buffer | undefined
-  for (const item of unpack(items)) {
+  for (const item of unpackItems(items)) {
     if (kind === 'map' && isSectionItem(item)) hasSections = true
-    else if (hasAdapter(kind)) decodeItem(kind, item)
+    else if (hasAdapter(kind)) formatOf(kind).entryOf(item)
     if (previous !== undefined && previous.compare(item[0]) >= 0)
       throw new RangeError('the keys of a saved collection are not in ascending order')
     ;[previous] = item
     count++
   }
   if (count !== entries) throw new RangeError(`a saved collection has ${count} entries, but the manifest declares ${entries}`)
-  if (extra !== undefined) for (const [, value] of unpack(extra)) decodeCanonical(value)
+  if (extra !== undefined) for (const [, value] of unpackItems(extra)) decodeCanonical(value)
   if (!hasSections) return saved
   // Releases up to 0.4.0 save the whole snapshot of a Map, including the sections that they do not know.
   const { count: kept, ...parts } = splitSnapshot(kind, items)

@@ -1,4 +1,14 @@
-import { holdDatabase } from '@mosaik/collections/internal'
+import {
+  type EntryKind,
+  formatOf,
+  holdDatabase,
+  lifetimesOf,
+  packEntries,
+  type SplitSnapshot,
+  type StoredItem,
+  unpackItems,
+  type WholeKind,
+} from '@mosaik/collections/internal'
 import { abortable, type Codec } from '@mosaik/core'
 import { type Collection, MosaikError, type WorkQueueReader } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
@@ -7,23 +17,21 @@ import { referenceOf } from '../../monitor/collections.ts'
 import { RestoreTargets, type TargetOptions } from './targets.ts'
 import { formatCount, plural } from '../../terminal/units.ts'
 import type { CollectionCopy } from '../collections/copy.ts'
-import { decodeItem, pack, type StoredItem, unpack } from '../collections/items.ts'
-import { type CollectionKindName, hasAdapter, KIND_ADAPTERS } from '../collections/kinds.ts'
+import { hasAdapter, KIND_ADAPTERS } from '../collections/kinds.ts'
 import { openFound } from '../collections/open.ts'
 import {
   countDifferences,
   type Differences,
   inBatches,
+  itemBytes,
   replaceEntries,
   type Replacement,
   whenRoom,
   whyNotReplaceable,
 } from '../collections/replace.ts'
-import { lifetimesOf } from '../collections/sections.ts'
 import { type Failure, isSavedKind, type SavedCollection } from './file.ts'
 import { freedBy, isRefilled, type Step, stepsToShrink } from './room.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
-import { assertRestored, itemsToRestore, refusedError } from './whole.ts'
 
 export interface RestoreOptions extends TargetOptions {
   /** Whether the restore may overwrite a collection that already has entries (`--replace`). */
@@ -47,7 +55,7 @@ export interface RestoreResult extends Differences {
 }
 
 /** A saved collection that is restored entry by entry. A WorkQueue or Topic is restored as a whole instead. */
-type SavedEntries = SavedCollection & { readonly kind: CollectionKindName }
+type SavedEntries = SavedCollection & { readonly kind: EntryKind }
 
 function hasEntries(saved: SavedCollection): saved is SavedEntries {
   return hasAdapter(saved.kind)
@@ -260,7 +268,7 @@ async function restoreWhole(
   await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
   const patience = { clock: client.network.discovery.endpoint.clock, signal: options.signal }
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
-  for (const batch of inBatches(itemsToRestore(saved), 'written')) {
+  for (const batch of inBatches(formatOf(saved.kind as WholeKind).restoreOrder(itemsOf(saved)), itemBytes)) {
     options.signal.throwIfAborted()
     const empties = isFirst
     await whenRoom(() => handle.restoreItems(batch, empties), patience)
@@ -275,6 +283,38 @@ async function restoreWhole(
     assertRestored(saved, copy, handle)
   }
   return result
+}
+
+/**
+ * Throws if the restore of a WorkQueue or Topic has lost items. `copy` comes from one of the application's replicas, and
+ * `handle` must have reached its version.
+ */
+function assertRestored(saved: SavedCollection, copy: SplitSnapshot, handle: Collection<unknown>): void {
+  const copied = new Map(itemsOf(copy).map(([key, value]) => [key.toString('latin1'), value]))
+  const { losses, named } = formatOf(saved.kind as WholeKind)
+  const lossOf = losses(handle)
+  const counts = { refused: 0, full: 0 }
+  for (const item of itemsOf(saved)) {
+    const loss = lossOf(item, copied.get(item[0].toString('latin1')))
+    if (loss !== undefined) counts[loss]++
+  }
+  if (counts.refused > 0) throw refusedError(counts.refused)
+  if (counts.full > 0)
+    throw new MosaikError(
+      'ERR_FULL',
+      `the collection has no room for ${formatCount(counts.full)} of the saved ${named.noun}, because it already has ${formatCount(named.max)}; remove unused ones`,
+    )
+}
+
+function itemsOf({ items, extra = new Uint8Array() }: Pick<SplitSnapshot, 'items' | 'extra'>): IteratorObject<StoredItem> {
+  return Iterator.from([items, extra]).flatMap(unpackItems)
+}
+
+function refusedError(count: number): MosaikError {
+  return new MosaikError(
+    'ERR_INVALID_DATUM',
+    `the collection's replicas refuse ${plural(count, 'entry', 'entries')}; define the collection with the codecs that it had when the backup was made`,
+  )
 }
 
 /**
@@ -294,7 +334,7 @@ async function isRefused(
 ): Promise<boolean> {
   if (lineage !== handle.version.lineage) return false
   await handle.when.reaches({ lineage, index }, { signal })
-  return handle.version.index === index && Buffer.compare(pack(kind, KIND_ADAPTERS[kind].entries(handle as never)), wanted) === 0
+  return handle.version.index === index && Buffer.compare(packEntries(kind, KIND_ADAPTERS[kind].entries(handle)), wanted) === 0
 }
 
 function hasOtherOptions(saved: SavedCollection, target: CollectionState): boolean {
@@ -304,6 +344,6 @@ function hasOtherOptions(saved: SavedCollection, target: CollectionState): boole
 }
 
 function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {
-  const [first] = unpack(wanted.length > 0 ? wanted : current)
-  return first !== undefined && decodeItem(kind, first)['priority'] instanceof Uint8Array
+  const [first] = unpackItems(wanted.length > 0 ? wanted : current)
+  return first !== undefined && formatOf(kind).entryOf(first)['priority'] instanceof Uint8Array
 }

@@ -1,11 +1,11 @@
-import { CHARGED_BYTES } from '@mosaik/collections/internal'
+import { CHARGED_BYTES, formatOf, lifetimesOf, type SplitSnapshot } from '@mosaik/collections/internal'
 import { MosaikError } from '@mosaik/node'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
 import { formatBytes } from '../../terminal/units.ts'
+import { hasAdapter } from '../collections/kinds.ts'
 import type { Differences } from '../collections/replace.ts'
-import { lifetimesOf, type SplitSnapshot } from '../collections/sections.ts'
-import type { SavedCollection, SavedKind } from './file.ts'
+import type { SavedCollection } from './file.ts'
 
 /** The restore of one collection. */
 export interface Step {
@@ -13,31 +13,23 @@ export interface Step {
   readonly target: CollectionState
   /** An estimate of the memory that the step frees, in bytes. It is negative if the collection grows. */
   readonly freed: number
-  /** What the check has found to do. */
+  /** The numbers of entries to write and to remove, as counted before the restore began. */
   readonly planned: Differences
 }
 
-/** The memory that a small entry takes beyond its stored bytes, as measured. */
-const OVERHEAD: Partial<Record<SavedKind, number>> = { topic: 7, vec: 13, map: 48, set: 64, 'priority-queue': 220, 'work-queue': 680 }
-
 /** Estimates `Step.freed`. Like a restore, `current` leaves out the leased entries of a Map. */
 export function freedBy(saved: SavedCollection, { size, bytes = 0 }: CollectionState, current: SplitSnapshot): number {
-  const { count, items, withLeased = items, isBounded = false } = current
+  const { count, items, withLeased = items, overhead: typical = formatOf(saved.kind)?.overhead ?? 0 } = current
   const ttlBytes = ({ extra }: Pick<SplitSnapshot, 'extra'>): number =>
     saved.kind === 'map' ? CHARGED_BYTES.ttl * lifetimesOf(extra).size : 0
   // The reported bytes tell what the present entries take. For new ones, there are only typical figures.
-  const overhead =
-    count > saved.entries
-      ? Math.max(0, bytes - withLeased.length - ttlBytes(current)) / Math.max(size, count)
-      : isBounded
-        ? CHARGED_BYTES.entry
-        : (OVERHEAD[saved.kind] ?? 0)
+  const overhead = count > saved.entries ? Math.max(0, bytes - withLeased.length - ttlBytes(current)) / Math.max(size, count) : typical
   return items.length - saved.items.length + ttlBytes(current) - ttlBytes(saved) + overhead * (count - saved.entries)
 }
 
 /** Whether making room removes entries that must be written again. */
 export function isRefilled({ saved: { kind, items, extra = items }, planned }: Step): boolean {
-  return kind === 'vec' ? planned.written > 0 : (kind === 'work-queue' || kind === 'topic') && items.length + extra.length > 0
+  return kind === 'vec' ? planned.written > 0 : !hasAdapter(kind) && items.length + extra.length > 0
 }
 
 /**

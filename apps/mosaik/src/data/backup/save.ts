@@ -1,11 +1,11 @@
+import { splitSnapshot } from '@mosaik/collections/internal'
 import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { sanitize } from '../../terminal/text.ts'
+import { quoted } from '../../terminal/text.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
 import { calledIn, isCalled } from '../collections/find.ts'
-import { splitSnapshot } from '../collections/sections.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedKind } from './file.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select, withoutSlash } from './selection.ts'
 
@@ -89,7 +89,7 @@ function selectOrExplain(
     if (!MosaikError.is(cause, 'ERR_NOT_FOUND')) throw cause
     const word = filter.only.find((each) => !candidates.some((candidate) => matches(candidate, each))) as string
     const isLocks = locks.some((each) => matches(each, word))
-    const message = isLocks ? `--only: ${JSON.stringify(sanitize(word))} names Locks, which a backup does not save` : cause.message
+    const message = isLocks ? `--only: ${quoted(word)} names Locks, which a backup does not save` : cause.message
     const elsewhere =
       unreadable && `\nThe collection may also be elsewhere, since the ${unreadable.title} could not be searched: ${unreadable.reason}`
     throw new MosaikError('ERR_NOT_FOUND', message + (elsewhere ?? ''))

@@ -1,9 +1,10 @@
 import { shortId, sleep, uniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
+import { invalidOption } from '../../errors.ts'
 import { commandNameOf, isCalled } from '../collections/find.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
-import { sanitize } from '../../terminal/text.ts'
+import { quoted, sanitize } from '../../terminal/text.ts'
 import { type NetworkClient, refreshMembers } from '../../connect.ts'
 
 /**
@@ -28,25 +29,18 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
   const unknown = only.find((word) => !candidates.some((each) => matches(each, word)))
   if (unknown !== undefined) {
     const known = candidates.map(({ name }) => name)
-    throw new MosaikError(
-      'ERR_NOT_FOUND',
-      `--only: there is no collection ${JSON.stringify(sanitize(unknown))}${suggestNames(unknown, known)}`,
-    )
+    throw new MosaikError('ERR_NOT_FOUND', `--only: there is no collection ${quoted(unknown)}${suggestNames(unknown, known)}`)
   }
   for (const word of [...only, ...exclude]) {
     const groups = new Set(candidates.flatMap(({ id, group }) => (word.length >= MIN_PREFIX && id?.startsWith(word) ? group : [])))
     if (groups.size > 1)
-      throw new MosaikError(
-        'ERR_INVALID_OPTION',
+      throw invalidOption(
         `${sanitize(word)} stands for a name that ${groups.size} databases or groups have (${[...groups].map(shortId).join(', ')}); give that name for all of them, or combine --only NAME with --exclude DATABASE`,
       )
     const isCollection = candidates.some((each) => each.kind !== 'database' && hasName(each, word))
     if (!isCollection || !candidates.some((each) => isOfDatabase(each, word))) continue
     const name = sanitize(word)
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `${name} names both a database and a collection; write ${name}/ for the database, or /${name} for the collection`,
-    )
+    throw invalidOption(`${name} names both a database and a collection; write ${name}/ for the database, or /${name} for the collection`)
   }
   const isAmong = (each: T, words: readonly string[]): boolean => words.some((word) => matches(each, word))
   return candidates.filter((each) => (only.length === 0 || isAmong(each, only)) && !isAmong(each, exclude))

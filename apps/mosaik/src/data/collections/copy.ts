@@ -1,12 +1,18 @@
-import { type CopiedCollection, databaseKeyOf, RemoteDatabase } from '@mosaik/collections/internal'
-import { deadline, deriveId, uniqueId } from '@mosaik/core'
+import {
+  type CopiedCollection,
+  databaseKeyOf,
+  groupKeyOf,
+  RemoteDatabase,
+  type SplitSnapshot,
+  splitSnapshot,
+} from '@mosaik/collections/internal'
+import { deadline } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
-import { groupKey, MosaikError } from '@mosaik/node'
+import { MosaikError } from '@mosaik/node'
 import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
-import { type SplitSnapshot, splitSnapshot } from './sections.ts'
 
 /**
  * Maximum number of replicas that are asked for a copy, one after the other. If all of them fail, the collection counts
@@ -149,10 +155,7 @@ async function copyWith<T extends { readonly index: number }>(
   const { signal, onProgress = () => {} } = options
   const { id, group } = collection
   const database = collection.kind === 'database' ? collection : collection.database
-  const key =
-    database === undefined
-      ? groupKey(secret === undefined ? deriveId(id, 'collection') : deriveId(uniqueId(secret), id))
-      : databaseKeyOf(database.id, secret)
+  const key = database === undefined ? groupKeyOf(id, secret) : databaseKeyOf(database.id, secret)
   const read = ({ peerId: member }: ReplicaState, stale: boolean): Promise<T> => ask({ member, group, key, stale, signal, onProgress })
   const replicas = collection.replicas.toSorted((a, b) => b.version - a.version)
   const state = client.monitor.overview.value.groups.find((each) => each.id === group)

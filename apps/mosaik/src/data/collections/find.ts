@@ -1,28 +1,17 @@
+import { type CollectionKind, defineKind, storeIdOf } from '@mosaik/collections/internal'
 import { deriveId, isUniqueId, shortId, uniqueId } from '@mosaik/core'
-import {
-  defineCell,
-  defineLocks,
-  defineMap,
-  defineOnce,
-  definePriorityQueue,
-  defineSet,
-  defineTopic,
-  defineVec,
-  defineWorkQueue,
-  MosaikError,
-} from '@mosaik/node'
+import { type Collection, type CollectionOptions, type Definition, MosaikError } from '@mosaik/node'
 import { type NetworkClient, refreshMembers } from '../../connect.ts'
+import { invalidOption } from '../../errors.ts'
 import { copyDatabase, type CopyOptions, openedIn, stateIn } from './copy.ts'
-import type { Collection, Definition } from '@mosaik/node'
 import { isCutShort, referenceOf } from '../../monitor/collections.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
-import { sanitize } from '../../terminal/text.ts'
-import type { AnyKindName } from './kinds.ts'
+import { quoted, sanitize } from '../../terminal/text.ts'
 
 export interface CollectionQuery {
   readonly name: string
-  readonly kind: AnyKindName
+  readonly kind: CollectionKind
   /** Secret that the collection is defined with. */
   readonly secret: string | undefined
   /** Prefix of the group id, which distinguishes collections with the same name. */
@@ -31,30 +20,10 @@ export interface CollectionQuery {
   readonly database?: string | undefined
 }
 
-const DEFINE = {
-  map: defineMap,
-  vec: defineVec,
-  set: defineSet,
-  cell: defineCell,
-  once: defineOnce,
-  'priority-queue': definePriorityQueue,
-  locks: (name: string, _types: unknown, options: object) => defineLocks(name, options),
-  'work-queue': defineWorkQueue,
-  topic: defineTopic,
-}
-
 /**
- * Returns the definition that this node needs to join a collection. Some program in the network must have the
- * collection open.
- *
- * Throws `ERR_NOT_FOUND` if no collection matches. Throws `ERR_INVALID_OPTION` if the collection is of another kind, if
- * several match, or if this node cannot become a member.
+ * Returns the reported state of a collection that some program has open. Throws `ERR_NOT_FOUND` if no collection matches.
+ * Throws `ERR_INVALID_OPTION` if the collection is of another kind, if several match, or if this node cannot become a member.
  */
-export function definitionOf(wanted: CollectionQuery, { collections }: Overview): Definition<unknown, unknown> {
-  return definitionFor(findCollection(wanted, collections), wanted.secret, wanted.name)
-}
-
-/** Finds a collection as `definitionOf` does, with the same errors, but returns its reported state. */
 export function findCollection(wanted: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
   const found = choose(wanted, collections)
   const isById = found.database !== undefined && isId(wanted.name)
@@ -65,10 +34,11 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 export function accessible(found: CollectionState, secret: string | undefined): CollectionState {
   const { name = '', kind } = found
   const { hasSecret, validators } = found.definition
-  const title = `${kind} ${JSON.stringify(sanitize(name))}`
-  if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot present; use a program of your own`)
-  if (hasSecret && secret === undefined) throw refused(`the ${title} has a secret; give it with --collection-secret`)
-  if (!hasSecret && secret !== undefined) throw refused(`the ${title} has no secret; leave out --collection-secret`)
+  const title = `${kind} ${quoted(name)}`
+  if (validators > 0)
+    throw invalidOption(`members of the ${title} need a ticket, which this program cannot present; use a program of your own`)
+  if (hasSecret && secret === undefined) throw invalidOption(`the ${title} has a secret; give it with --collection-secret`)
+  if (!hasSecret && secret !== undefined) throw invalidOption(`the ${title} has no secret; leave out --collection-secret`)
   return found
 }
 
@@ -157,7 +127,7 @@ export function databasesCalled(name: string, { databases }: Overview): readonly
     name,
     databases.map((each) => (each.name === undefined ? undefined : `${each.name}${nameOrIdOf(each) === each.name ? '' : '…'}`)),
   )
-  throw new MosaikError('ERR_NOT_FOUND', `no program has a database ${JSON.stringify(sanitize(name))} open${hint}`)
+  throw new MosaikError('ERR_NOT_FOUND', `no program has a database ${quoted(name)} open${hint}`)
 }
 
 /**
@@ -177,10 +147,10 @@ export function definitionFor(
     ...definition.options,
     ...(name === undefined && { version: undefined }),
     ...(secret !== undefined && database === undefined && { secret }),
+    // A topic with entries has its limits. One node's definition must not replace those that another has set.
+    ...(kind === 'topic' && size > 0 && { retention: undefined }),
   }
-  const define = DEFINE[kind as AnyKindName] as (name: string, types: unknown, options: object) => Definition<unknown, Collection<unknown>>
-  // A topic with entries has its limits. One node's definition must not replace those that another has set.
-  return define(name ?? id, types, kind === 'topic' && size > 0 ? { ...options, retention: undefined } : options)
+  return defineKind(kind as CollectionKind, name ?? id, types, options as CollectionOptions)
 }
 
 /** Returns an id that `--group` takes besides the group's. The versions of a collection in one database have the same group. */
@@ -213,11 +183,11 @@ export function chooseAmong(
         database === undefined ? 'standalone' : `in ${sanitize(database.name ?? 'a database')}, ${JSON.stringify(definition.options)}`
       return isAlone ? `--database ${sanitize(database.name as string)}` : `--group ${shortId(selectorOf(each))} (${place})`
     })
-    throw refused(`${fitting.length} collections are called ${JSON.stringify(sanitize(name))}; choose one with ${listed.join(' or ')}`)
+    throw invalidOption(`${fitting.length} collections are called ${quoted(name)}; choose one with ${listed.join(' or ')}`)
   }
   const listed = fitting.map((each) => `${shortId(each.group)} (${each.size} entries, ${JSON.stringify(each.definition.options)})`)
-  throw refused(
-    `${fitting.length} collections are called ${JSON.stringify(sanitize(name))}, with different options; choose one with --group: ${listed.join(', ')}`,
+  throw invalidOption(
+    `${fitting.length} collections are called ${quoted(name)}, with different options; choose one with --group: ${listed.join(', ')}`,
   )
 }
 
@@ -229,15 +199,15 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   if (ids.length > 0)
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no ${kind} ${JSON.stringify(sanitize(name))} is in a group ${JSON.stringify(sanitize(group ?? ''))}; leave out --group, or give ${[...new Set(ids)].join(' or ')}`,
+      `no ${kind} ${quoted(name)} is in a group ${quoted(group ?? '')}; leave out --group, or give ${[...new Set(ids)].join(' or ')}`,
     )
   const [other] = named
   if (other !== undefined && group === undefined)
-    throw refused(`${JSON.stringify(sanitize(name))} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
+    throw invalidOption(`${quoted(name)} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
   if (collections.some(({ id }) => shortId(id) === name))
-    throw refused(`${name} is the id of a collection; give its name, as the program defines it`)
+    throw invalidOption(`${name} is the id of a collection; give its name, as the program defines it`)
   const known = collections.filter((each) => each.kind === kind).map((each) => each.name)
-  throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
+  throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${quoted(name)} open${suggestNames(name, known)}`)
 }
 
 /**
@@ -245,9 +215,7 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
  * node reports the name.
  */
 export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'definition'>, name: string): boolean {
-  const { version } = definition.options
-  const plain = uniqueId(name)
-  return id === (version === undefined ? plain : deriveId(plain, `v${version}`))
+  return id === storeIdOf(name, definition.options.version)
 }
 
 /** Returns a database's name, or its id if a report has withheld the name or cut it short. An id stands for its name. */
@@ -262,8 +230,4 @@ export function isId(word: string): boolean {
 
 export function commandNameOf(kind: string): string {
   return kind === 'priority-queue' ? 'queue' : kind === 'work-queue' ? 'jobs' : kind
-}
-
-function refused(message: string): MosaikError {
-  return new MosaikError('ERR_INVALID_OPTION', message)
 }

@@ -1,32 +1,22 @@
-import {
-  type CellWriter,
-  type Committed,
-  type MapWriter,
-  MosaikError,
-  type OnceWriter,
-  type PriorityEntry,
-  type PriorityQueueWriter,
-  type SetWriter,
-  type VecWriter,
+import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
+import type {
+  CellWriter,
+  Collection,
+  Committed,
+  MapWriter,
+  OnceWriter,
+  PriorityEntry,
+  PriorityQueueWriter,
+  SetWriter,
+  VecWriter,
 } from '@mosaik/node'
+import { invalidOption } from '../../errors.ts'
 import { displayText, possibleKeys, valueOf } from '../values.ts'
 
-// prettier-ignore
-
-export type CollectionKindName = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
-
-/** Every kind of collection: those with plain entries, which have a `KindAdapter`, and those with commands of their own. */
-export type AnyKindName = CollectionKindName | 'locks' | 'work-queue' | 'topic'
-
-export function hasAdapter(kind: string): kind is CollectionKindName {
+/** Whether a kind has plain entries. The other kinds have commands of their own. */
+export function hasAdapter(kind: string): kind is EntryKind {
   return Object.hasOwn(KIND_ADAPTERS, kind)
 }
-
-/**
- * An entry of a collection, as an object such as `{ key, value }`. `KindAdapter.fields` lists the property names for
- * each kind of collection.
- */
-export type CollectionEntry = Readonly<Record<string, unknown>>
 
 type Written = Promise<Committed<unknown>>
 
@@ -34,7 +24,10 @@ type Written = Promise<Committed<unknown>>
  * Implements the command-line actions for one kind of collection. `Handle` is the collection's writer, and `words` are
  * the action's arguments.
  */
-export interface KindAdapter<Handle> {
+export interface KindAdapter<Handle = Collection<unknown>> {
+  /** The first words of the command's help text. */
+  readonly description: string
+  /** The property names of a `CollectionEntry`. */
   readonly fields: readonly string[]
   /** The arguments of `set`, `get` and `delete`, as help texts show them. */
   readonly usage: { readonly set: string; readonly get: string; readonly delete: string }
@@ -54,9 +47,15 @@ export interface KindAdapter<Handle> {
    * depth of each is two levels lower, because they are sent inside a list of tuples.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Promise<unknown>
+  /** Makes a write that goes through consensus but changes nothing. */
+  noOp(handle: Handle): Written
 }
 
+/** A key that no real collection is expected to contain. */
+const UNUSED_KEY = 'mosaik.bench 5d0f7b1c'
+
 const map: KindAdapter<MapWriter<unknown, unknown>> = {
+  description: 'Reads and writes a Map',
   fields: ['key', 'value'],
   usage: { set: 'KEY VALUE', get: 'KEY', delete: 'KEY…' },
   *entries(handle) {
@@ -73,9 +72,11 @@ const map: KindAdapter<MapWriter<unknown, unknown>> = {
     else if (lasting.length > 1) writes.push(handle.extend(lasting.map(({ key, value }) => [key, value])))
     return Promise.all(writes)
   },
+  noOp: (handle) => handle.removeMany([UNUSED_KEY]),
 }
 
 const vec: KindAdapter<VecWriter<unknown>> = {
+  description: 'Reads and writes a list',
   fields: ['index', 'value'],
   usage: { set: 'INDEX VALUE (to append, give the length as INDEX)', get: 'INDEX', delete: 'INDEX' },
   *entries(handle) {
@@ -88,20 +89,22 @@ const vec: KindAdapter<VecWriter<unknown>> = {
     const value = valueOf(text, handle)
     if (index === handle.length) return handle.pushBack(value)
     if (handle.at(index) === undefined)
-      throw refused(`there is no index ${index}: the list has ${handle.length} items; use index ${handle.length} to append`)
+      throw invalidOption(`there is no index ${index}: the list has ${handle.length} items; use index ${handle.length} to append`)
     return handle.set(index < 0 ? handle.length + index : index, value)
   },
   delete: async (handle, [word = '', ...others]) => {
-    if (others.length > 0) throw refused('give only one index: each removal shifts the later items')
+    if (others.length > 0) throw invalidOption('give only one index: each removal shifts the later items')
     const index = indexOf(word)
     if (handle.at(index) === undefined) return 0
     await handle.remove(index < 0 ? handle.length + index : index)
     return 1
   },
   add: (handle, entries) => (entries.length === 1 ? handle.pushBack(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
+  noOp: (handle) => handle.truncate(Number.MAX_SAFE_INTEGER),
 }
 
 const set: KindAdapter<SetWriter<unknown>> = {
+  description: 'Reads and writes a Set',
   fields: ['value'],
   usage: { set: 'VALUE', get: 'VALUE', delete: 'VALUE…' },
   *entries(handle) {
@@ -114,33 +117,40 @@ const set: KindAdapter<SetWriter<unknown>> = {
   set: (handle, [word = '']) => handle.insert(keyIn(handle, word)),
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
   add: (handle, entries) => (entries.length === 1 ? handle.insert(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
+  noOp: (handle) => handle.removeMany([UNUSED_KEY]),
+}
+
+/** What the adapters of a Cell and a Once share. */
+const single: Pick<KindAdapter<CellWriter<unknown> | OnceWriter<unknown>>, 'fields' | 'usage' | 'entries' | 'get'> = {
+  fields: ['value'],
+  usage: { set: 'VALUE', get: '', delete: '' },
+  entries: (handle) => (handle.isEmpty ? [] : [{ value: handle.get() }]),
+  get: (handle) => found(handle.get()),
 }
 
 const cell: KindAdapter<CellWriter<unknown>> = {
-  fields: ['value'],
-  usage: { set: 'VALUE', get: '', delete: '' },
-  *entries(handle) {
-    if (!handle.isEmpty) yield { value: handle.get() }
-  },
-  get: (handle) => found(handle.get()),
+  ...single,
+  description: 'Reads and writes a single value',
   set: (handle, [word = '']) => handle.write(valueOf(word, handle.isEmpty ? [] : [handle.get()])),
   delete: async (handle) => ((await handle.clear()).result === undefined ? 0 : 1),
   add: (handle, entries) => handle.write(onlyOne(entries)),
+  noOp: (handle) => handle.compareExchange(UNUSED_KEY, UNUSED_KEY),
 }
 
 const once: KindAdapter<OnceWriter<unknown>> = {
-  fields: ['value'],
-  usage: { set: 'VALUE', get: '', delete: '' },
-  *entries(handle) {
-    if (!handle.isEmpty) yield { value: handle.get() }
-  },
-  get: (handle) => found(handle.get()),
+  ...single,
+  description: 'Reads or sets a value that can be written only once',
   set: async (handle, [word = '']) => writeOnce(handle, valueOf(word)),
-  delete: () => Promise.reject(refused('the value of a once collection cannot be deleted')),
+  delete: () => Promise.reject(invalidOption('the value of a once collection cannot be deleted')),
   add: async (handle, entries) => writeOnce(handle, onlyOne(entries)),
+  noOp: (handle) => {
+    if (!handle.isEmpty) return handle.write(UNUSED_KEY)
+    throw invalidOption('an empty once collection cannot be measured: the first write would set its value permanently')
+  },
 }
 
 const queue: KindAdapter<Queue> = {
+  description: 'Reads and writes entries ordered by priority',
   fields: ['priority', 'key', 'value'],
   usage: { set: 'PRIORITY KEY VALUE', get: 'KEY', delete: 'KEY…' },
   *entries(handle) {
@@ -155,17 +165,11 @@ const queue: KindAdapter<Queue> = {
     const [first] = all
     return first !== undefined && all.length === 1 ? handle.insert(...first) : handle.extend(all)
   },
+  noOp: (handle) => handle.removeMany([UNUSED_KEY]),
 }
 
 /** The adapter for each kind of collection. */
-export const KIND_ADAPTERS: Readonly<Record<CollectionKindName, KindAdapter<never>>> = {
-  map,
-  vec,
-  set,
-  cell,
-  once,
-  'priority-queue': queue,
-}
+export const KIND_ADAPTERS: Readonly<Record<EntryKind, KindAdapter>> = { map, vec, set, cell, once, 'priority-queue': queue }
 
 interface Keyed {
   has(key: unknown): boolean
@@ -182,7 +186,7 @@ export function keyIn(handle: Keyed, word: string): unknown {
   return value !== word && !handle.has(value) && handle.has(word) ? word : valueOf(word, handle.keys())
 }
 
-type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
+export type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
 
 function keysOf(handle: Queue): Keyed {
   return { has: (key) => handle.has(key), keys: () => partOf(handle, 1) }
@@ -201,22 +205,19 @@ function numberOf({ result }: Committed<unknown>): number {
 }
 
 function indexOf(word: string): number {
-  if (!/^-?\d+$/.test(word)) throw refused(`${JSON.stringify(word)} is not an index; give a whole number, -1 for the last item`)
+  if (!/^-?\d+$/.test(word)) throw invalidOption(`${JSON.stringify(word)} is not an index; give a whole number, -1 for the last item`)
   return Number(word)
 }
 
 function onlyOne(entries: readonly CollectionEntry[]): unknown {
   const [entry, ...others] = entries
-  if (entry === undefined || others.length > 0) throw refused(`the collection takes exactly one value, but ${entries.length} were given`)
+  if (entry === undefined || others.length > 0)
+    throw invalidOption(`the collection takes exactly one value, but ${entries.length} were given`)
   return entry['value']
 }
 
 async function writeOnce(handle: OnceWriter<unknown>, value: unknown): Promise<Committed<boolean>> {
   const written = await handle.write(value)
-  if (!written.result) throw refused(`the once collection has a value already, which cannot change: ${displayText(handle.get())}`)
+  if (!written.result) throw invalidOption(`the once collection has a value already, which cannot change: ${displayText(handle.get())}`)
   return written
-}
-
-function refused(message: string): MosaikError {
-  return new MosaikError('ERR_INVALID_OPTION', message)
 }

@@ -2,23 +2,30 @@
  * Replaces the contents of a collection by writing only the differences. Readers of a map, set or queue therefore keep
  * seeing the unchanged entries throughout.
  */
-import { CHARGED_BYTES } from '@mosaik/collections/internal'
+import {
+  CHARGED_BYTES,
+  decodeKey,
+  type EntryKind,
+  formatOf,
+  type PackedItems,
+  type StoredItem,
+  unpackItems,
+} from '@mosaik/collections/internal'
 import { type Clock, sleep } from '@mosaik/core'
 import { type CellWriter, type Collection, type MapWriter, MosaikError, type VecWriter } from '@mosaik/node'
-import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
-import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
+import { KIND_ADAPTERS } from './kinds.ts'
 
 /**
  * Size limits of one write, in bytes and in entries. They apply when an import or a replacement is split into several
  * writes.
  */
-export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
+const BATCH = { bytes: 1024 * 1024, entries: 10_000 }
 
-/** A follower that lags needs some seconds to apply a removal. */
+/** How long and how often `whenRoom` retries. A follower that lags needs some seconds to apply a removal. */
 const ROOM = { waitMs: 15_000, pauseMs: 100 }
 
 export interface Replacement {
-  readonly kind: CollectionKindName
+  readonly kind: EntryKind
   readonly current: PackedItems
   readonly wanted: PackedItems
   /** The `ttl` of the wanted entries of a Map that have one, as `lifetimesOf` returns them. */
@@ -68,7 +75,7 @@ export async function replaceEntries(
   const { kind } = replacement
   if (kind === 'vec') {
     const [, first] = differences(replacement).next().value ?? []
-    if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
+    if (first !== undefined) await (handle as VecWriter<unknown>).truncate(formatOf(kind).entryOf(first)['index'] as number)
   }
   // Making room first keeps the collection from growing beyond both its old and its new size. Otherwise it could reach the
   // memory limit, or a bounded Map or queue could evict an entry that must stay.
@@ -76,7 +83,8 @@ export async function replaceEntries(
   let done = 0
   for (const step of steps) {
     if (step === 'written' && options.onlyShrinks === true) return
-    for (const batch of inBatches(itemsTo(step, replacement), step)) {
+    const affected = differences(replacement).flatMap(([each, item]) => (each === step ? [item] : []))
+    for (const batch of inBatches(affected, step === 'removed' ? ([key]) => key.length : itemBytes)) {
       signal.throwIfAborted()
       await sendOrSplit(batch, (items) =>
         step === 'removed' ? removeItems(handle, kind, items) : whenRoom(() => writeItems(handle, replacement, items), options),
@@ -106,15 +114,9 @@ export async function whenRoom<T>(write: () => Promise<T>, { clock, signal }: Pa
  * Compares the current and the wanted contents, and yields the stored entries to write and to remove, in key order. A
  * vec is rewritten from its first difference to its end.
  */
-function* differences({
-  kind,
-  current,
-  wanted,
-  lifetimes,
-  expiring,
-  renews,
-}: Replacement): Generator<readonly [Step, StoredItem], undefined> {
-  const [olds, news] = [unpack(current), unpack(wanted)]
+function* differences(replacement: Replacement): Generator<readonly [Step, StoredItem], undefined> {
+  const { kind, current, wanted, lifetimes, expiring, renews } = replacement
+  const [olds, news] = [unpackItems(current), unpackItems(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
   let isRewriting = false
   const isRenewed = ([key]: StoredItem): boolean => renews === true && lifetimes?.has(key.toString('latin1')) === true
@@ -134,15 +136,16 @@ function* differences({
   }
 }
 
-function* itemsTo(wanted: Step, replacement: Replacement): Generator<StoredItem> {
-  for (const [step, item] of differences(replacement)) if (step === wanted) yield item
+export function itemBytes([key, value]: StoredItem): number {
+  return key.length + value.length
 }
 
-export function* inBatches(items: Iterable<StoredItem>, step: Step): Generator<readonly StoredItem[]> {
-  let batch: StoredItem[] = []
+/** Groups items into writes within the limits of `BATCH`. A larger item gets a write of its own. */
+export function* inBatches<T>(items: Iterable<T>, bytesOf: (item: T) => number): Generator<readonly T[]> {
+  let batch: T[] = []
   let bytes = 0
   for (const item of items) {
-    const size = item[0].length + (step === 'removed' ? 0 : item[1].length)
+    const size = bytesOf(item)
     if (batch.length > 0 && (bytes + size > BATCH.bytes || batch.length >= BATCH.entries)) {
       yield batch
       batch = []
@@ -172,11 +175,11 @@ async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly 
 }
 
 function writeItems(handle: Collection<unknown>, { kind, lifetimes }: Replacement, items: readonly StoredItem[]): Promise<unknown> {
-  const entries = items.map((item) => ({ ...decodeItem(kind, item), ttl: lifetimes?.get(item[0].toString('latin1')) }))
-  return KIND_ADAPTERS[kind].add(handle as never, entries)
+  const entries = items.map((item) => ({ ...formatOf(kind).entryOf(item), ttl: lifetimes?.get(item[0].toString('latin1')) }))
+  return KIND_ADAPTERS[kind].add(handle, entries)
 }
 
-function removeItems(handle: Collection<unknown>, kind: CollectionKindName, items: readonly StoredItem[]): Promise<unknown> {
+function removeItems(handle: Collection<unknown>, kind: EntryKind, items: readonly StoredItem[]): Promise<unknown> {
   if (kind === 'cell') return (handle as CellWriter<unknown>).clear()
   const keyed = handle as MapWriter<unknown, unknown>
   const keys = items.map(([key]) => decodeKey(key))

@@ -1,5 +1,5 @@
+import type { CollectionEntry } from '@mosaik/collections/internal'
 import type { Collection, PriorityQueueReader } from '@mosaik/node'
-import type { CollectionEntry } from '../collections/kinds.ts'
 import { quotedValue } from './check.ts'
 import type { ReadEntries } from './read.ts'
 import { LineError } from './line-error.ts'

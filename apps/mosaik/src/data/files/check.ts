@@ -1,6 +1,7 @@
 import { getHeapStatistics } from 'node:v8'
+import { type CollectionEntry, type EntryKind, formatOf } from '@mosaik/collections/internal'
 import { canonical, canonicalPooled, type CanonicalValue } from '@mosaik/core'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
+import { KIND_ADAPTERS } from '../collections/kinds.ts'
 import { toJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
 import type { LocatedEntry } from './shape.ts'
@@ -33,33 +34,27 @@ const MAX_DEPTH = 30
  * collection.
  */
 const MAX_HEAP = 0.6
-/**
- * For each kind of collection, the name of the method that writes one entry. The name is encoded in the write, so it
- * counts towards the size limit `MAX_WRITE`.
- */
-const METHODS: Readonly<Record<CollectionKindName, string>> = {
-  map: 'insert', vec: 'pushBack', set: 'insert', cell: 'write', once: 'write', 'priority-queue': 'insert',
-} // prettier-ignore
 
 /**
  * Checks the entries of an import file. Throws a `LineError` at the first one that the collection would reject, or that
  * would overwrite an earlier entry of the file.
  */
-export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKindName): Checked {
+export function checkEntries(found: Iterable<LocatedEntry>, kind: EntryKind): Checked {
   const fields = KIND_ADAPTERS[kind].fields.filter((field) => field !== 'index')
+  const { commandOf } = formatOf(kind)
   const identity = kind === 'set' ? 'value' : fields.find((field) => field === 'key')
   const [entries, lines, sizes]: [CollectionEntry[], number[], number[]] = [[], [], []]
-  const client = new Map<unknown, number>()
+  const firstLines = new Map<unknown, number>()
   let repeated = 0
   let lastIndex = -1
   for (const { place, entry } of found) {
     checkImportLimits(place, entries.length)
-    const size = sizeOf(place, entry, fields, METHODS[kind])
+    const size = sizeOf(place, entry, fields, commandOf(entry) as CanonicalValue)
     if ((kind === 'cell' || kind === 'once') && entries.length > 0)
       throw new LineError(place, `a ${kind} collection holds one value at most, but the file has a second one`)
     if ('priority' in entry) checkPriority(place, entry['priority'])
     if ('index' in entry) lastIndex = checkIndex(place, entry['index'], lastIndex)
-    const first = identity === undefined ? undefined : firstLineOf(place, entry[identity], client)
+    const first = identity === undefined ? undefined : firstLineOf(place, entry[identity], firstLines)
     if (first !== undefined && kind !== 'set')
       throw new LineError(place, `the key ${quotedValue(entry['key'])} appears twice, first in line ${first}; remove one`)
     if (first !== undefined) repeated++
@@ -91,8 +86,7 @@ export function quotedValue(value: unknown): string {
   return excerpt(JSON.stringify(toJson(value)))
 }
 
-function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], method: string): number {
-  const command = [method, ...fields.map((field) => entry[field])] as CanonicalValue
+function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], command: CanonicalValue): number {
   // Compute two encoded sizes of the entry:
   // - `shared`, if it is sent in a batch with other entries. `command` is then wrapped in three arrays.
   // - `alone`, if it is sent as a write of its own. `command` is then wrapped in one array.
@@ -124,16 +118,16 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
 }
 
 /**
- * Detects duplicate keys in a file. The map `client` holds the line number of every key seen so far. If `key` is in it,
+ * Detects duplicate keys in a file. `firstLines` holds the line number of every key seen so far. If `key` is in it,
  * returns that line number. Otherwise adds the key and returns undefined.
  */
-function firstLineOf(place: FilePosition, key: unknown, client: Map<unknown, number>): number | undefined {
+function firstLineOf(place: FilePosition, key: unknown, firstLines: Map<unknown, number>): number | undefined {
   if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key, because it is not equal to any value')
   // Convert an object key to a string, so that equal objects count as the same key. The `\udc00` prefix prevents
   // collisions with text keys: it is a lone surrogate, which stored text never contains.
   const identity = typeof key === 'object' ? `\udc00${Buffer.from(canonicalPooled(key as CanonicalValue)).toString('latin1')}` : key
-  const first = client.get(identity)
-  if (first === undefined) client.set(identity, place.line)
+  const first = firstLines.get(identity)
+  if (first === undefined) firstLines.set(identity, place.line)
   return first
 }
 

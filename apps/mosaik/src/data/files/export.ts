@@ -1,4 +1,4 @@
-import type { CollectionEntry } from '../collections/kinds.ts'
+import type { CollectionEntry } from '@mosaik/collections/internal'
 import { toJson } from '../values.ts'
 import { isPlainText, safeJson, safeJsonCell } from './cells.ts'
 import { EXPIRES } from './lifetimes.ts'

@@ -1,8 +1,8 @@
+import { type CollectionEntry, encodeKey, type EntryKind, packEntries } from '@mosaik/collections/internal'
 import type { Clock } from '@mosaik/core'
-import { type Collection, type MapReader, MosaikError } from '@mosaik/node'
-import { decodeKey, encodeKey, pack, unpack } from '../collections/items.ts'
-import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../collections/kinds.ts'
-import { BATCH, countDifferences, type Differences, type Patience, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
+import { type Collection, MosaikError } from '@mosaik/node'
+import { KIND_ADAPTERS, type KindAdapter } from '../collections/kinds.ts'
+import { countDifferences, type Differences, inBatches, type Patience, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
 import type { Checked } from './check.ts'
 import { isExpiring, livingAt } from './lifetimes.ts'
 
@@ -12,19 +12,11 @@ const ONE_WRITE = 4 * 1024 * 1024
 /** Splits entries with these encoded sizes into batches, one per write. Each batch is an index range [from, to). */
 export function batchesOf(sizes: readonly number[], oneWrite: number = ONE_WRITE): readonly (readonly [from: number, to: number])[] {
   if (sizes.reduce((a, b) => a + b, 0) <= oneWrite) return sizes.length === 0 ? [] : [[0, sizes.length]]
-  const batches: [number, number][] = []
-  let size = 0
-  for (const [i, bytes] of sizes.entries()) {
-    const last = batches.at(-1)
-    if (last === undefined || size + bytes > BATCH.bytes || i - last[0] >= BATCH.entries) {
-      batches.push([i, i + 1])
-      size = bytes
-    } else {
-      last[1] = i + 1
-      size += bytes
-    }
-  }
-  return batches
+  let end = 0
+  return Array.from(
+    inBatches(sizes, (size) => size),
+    ({ length }) => [end, (end += length)],
+  )
 }
 
 interface Importing {
@@ -84,17 +76,20 @@ function interrupted(written: number, under: number | undefined, isList: boolean
  */
 export async function importReplacing(
   handle: Collection<unknown> & { readonly capacity?: number | undefined },
-  kind: CollectionKindName,
+  kind: EntryKind,
   entries: readonly CollectionEntry[],
   { clock, signal, progress }: Patience & { readonly progress: (done: number, total: number) => void },
 ): Promise<Differences> {
-  const current = pack(kind, KIND_ADAPTERS[kind].entries(handle as never))
-  const expiring = new Set<string>()
-  if (kind === 'map')
-    for (const [key] of unpack(current))
-      if ((handle as MapReader<unknown, unknown>).ttlOf(decodeKey(key)) !== undefined) expiring.add(key.toString('latin1'))
-  const lifetimes = new Map(entries.filter(isExpiring).map(({ key, ttl }) => [encodeKey(key).toString('latin1'), ttl as number]))
-  const replacement = { kind, current, wanted: pack(kind, entries), expiring, lifetimes, renews: true }
+  const adapter = KIND_ADAPTERS[kind]
+  const current = (): IteratorObject<CollectionEntry> => Iterator.from(adapter.entries(handle))
+  const idOf = ({ key }: CollectionEntry): string => Buffer.from(encodeKey(key)).toString('latin1')
+  const expiring = new Set(
+    current()
+      .filter((entry) => adapter.ttlOf?.(handle, entry) !== undefined)
+      .map(idOf),
+  )
+  const lifetimes = new Map(entries.filter(isExpiring).map((entry) => [idOf(entry), entry['ttl'] as number]))
+  const replacement = { kind, current: packEntries(kind, current()), wanted: packEntries(kind, entries), expiring, lifetimes, renews: true }
   const obstacle = whyNotReplaceable(replacement, entries.length, handle.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', `the collection cannot be replaced: ${obstacle}`)
   const { written, removed } = countDifferences(replacement)

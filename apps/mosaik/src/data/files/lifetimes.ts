@@ -1,5 +1,5 @@
 /** The lifetimes of a Map's entries in files. An entry has either `ttl`, in ms from its import, or `expiresAt`, in Unix ms. */
-import type { CollectionEntry } from '../collections/kinds.ts'
+import type { CollectionEntry } from '@mosaik/collections/internal'
 import { valueAt } from '../values.ts'
 import { type FilePosition, LineError } from './line-error.ts'
 

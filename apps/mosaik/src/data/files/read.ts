@@ -1,5 +1,6 @@
+import type { EntryKind } from '@mosaik/collections/internal'
 import { type FileRecord, readRecords, type RecordRules } from '@mosaik/cli/files'
-import { type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
+import { KIND_ADAPTERS } from '../collections/kinds.ts'
 import { type Checked, checkEntries, checkImportLimits } from './check.ts'
 import type { ColumnType, TableRow } from './columns.ts'
 import { tableDoubts } from './doubts.ts'
@@ -25,7 +26,7 @@ export interface ReadEntries extends Checked {
 }
 
 export interface ReadRules {
-  readonly kind: CollectionKindName
+  readonly kind: EntryKind
   /** Name of the column or JSON field with the keys. */
   readonly key: string
   /** Whether to read all cells of a table as text, even those that look like numbers. */

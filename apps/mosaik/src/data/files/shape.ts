@@ -1,4 +1,4 @@
-import type { CollectionEntry } from '../collections/kinds.ts'
+import type { CollectionEntry } from '@mosaik/collections/internal'
 import type { FilePosition } from './line-error.ts'
 
 /** The shape of the entries that a file's records are converted to. */

@@ -11,6 +11,7 @@ export const LOCKS: Kind<LocksState> = {
   optionNames: [],
   metricName: 'locks',
   emptyKib: 16,
+  format: undefined,
   maxLeaseTimeout: `${MAX_LOCK_LEASE_MS / 1_000}s`,
   hasGate: true,
   machine: locksMachine,

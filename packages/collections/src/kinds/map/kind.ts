@@ -2,6 +2,7 @@ import type { Kind } from '../kind.ts'
 import type { GivenLimits } from './driver/limits.ts'
 import { driveMap } from './driver/map-driver.ts'
 import { undoRevivals } from './driver/revivals.ts'
+import { mapFormat } from './format.ts'
 import { MapReaderHandle, MapWriterHandle } from './handles.ts'
 import type { MapEntries } from './machine/entries.ts'
 import { mapMachine } from './machine/machine.ts'
@@ -12,6 +13,7 @@ export const MAP: Kind<MapEntries<unknown, unknown>, GivenLimits> = {
   optionNames: ['maxEntries', 'maxBytes'],
   metricName: 'map',
   emptyKib: 16,
+  format: mapFormat,
   machine: mapMachine,
   reader: (context) => new MapReaderHandle(context),
   settings: givenLimits,

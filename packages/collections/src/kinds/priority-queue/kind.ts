@@ -1,5 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 import type { Kind } from '../kind.ts'
+import { priorityQueueFormat } from './format.ts'
 import { PriorityQueueReaderHandle, PriorityQueueWriterHandle } from './handles.ts'
 import { priorityQueueMachine, type PriorityQueueState } from './machine.ts'
 import type { Priority } from './types.ts'
@@ -9,6 +10,7 @@ export const PRIORITY_QUEUE: Kind<PriorityQueueState<Priority, unknown, unknown>
   optionNames: [],
   metricName: 'depq',
   emptyKib: 12,
+  format: priorityQueueFormat,
   machine: priorityQueueMachine,
   reader: (context) => new PriorityQueueReaderHandle(context),
   writer: (context) => new PriorityQueueWriterHandle(context),

@@ -1,4 +1,5 @@
 import type { Kind } from '../kind.ts'
+import { setFormat } from './format.ts'
 import { SetReaderHandle, SetWriterHandle } from './handles.ts'
 import { setMachine, type SetState } from './machine.ts'
 
@@ -7,6 +8,7 @@ export const SET: Kind<SetState<unknown>> = {
   optionNames: [],
   metricName: 'set',
   emptyKib: 8,
+  format: setFormat,
   machine: setMachine,
   reader: (context) => new SetReaderHandle(context),
   writer: (context) => new SetWriterHandle(context),

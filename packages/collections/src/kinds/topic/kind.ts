@@ -3,6 +3,7 @@ import { type GivenRetention, givenRetention } from '../../logic/retention.ts'
 import type { CollectionDetails } from '../../types/details.ts'
 import type { Kind } from '../kind.ts'
 import { publicCursorName } from './consumer.ts'
+import { topicFormat } from './format.ts'
 import { holdEarlyWrites, TopicReaderHandle, TopicWriterHandle } from './handles.ts'
 import { TOPIC_LEVEL, topicMachine } from './machine.ts'
 import type { TopicState } from './state.ts'
@@ -14,6 +15,7 @@ export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
   metricName: 'topic',
   emptyKib: 16,
   preferredLevel: TOPIC_LEVEL,
+  format: topicFormat,
   machine: topicMachine,
   reader: (context) => new TopicReaderHandle(context),
   settings: (options?: TopicOptions) => givenRetention(options?.retention),

@@ -1,4 +1,5 @@
 import type { Kind } from '../kind.ts'
+import { vecFormat } from './format.ts'
 import { VecReaderHandle, VecWriterHandle } from './handles.ts'
 import { vecMachine, type VecState } from './machine.ts'
 
@@ -7,6 +8,7 @@ export const VEC: Kind<VecState<unknown>> = {
   optionNames: [],
   metricName: 'vec',
   emptyKib: 8,
+  format: vecFormat,
   machine: vecMachine,
   reader: (context) => new VecReaderHandle(context),
   writer: (context) => new VecWriterHandle(context),

@@ -1,5 +1,6 @@
 import { type Kind, NEED } from '../kind.ts'
 import { driveQueue, queueDetails } from './driver/queue-driver.ts'
+import { workQueueFormat } from './format.ts'
 import { WorkQueueReaderHandle, WorkQueueWriterHandle } from './handles.ts'
 import { type QueueSettings, queueSettings } from './logic/settings.ts'
 import { QUEUE_LEVEL, workQueueMachine } from './machine/machine.ts'
@@ -11,6 +12,7 @@ export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> =
   metricName: 'jobs',
   emptyKib: 24,
   preferredLevel: QUEUE_LEVEL,
+  format: workQueueFormat,
   machine: workQueueMachine,
   reader: (context) => new WorkQueueReaderHandle(context),
   settings: queueSettings,

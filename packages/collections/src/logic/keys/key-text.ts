@@ -82,6 +82,17 @@ export function keyTextOfBytes(bytes: Uint8Array): string {
   return text ?? keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
 }
 
+/** Returns the bytes that represent a key in a snapshot. Throws like `keyText`. */
+export function encodeKey(key: unknown): Uint8Array {
+  return bytesOfKeyText(keyText(key as CanonicalValue))
+}
+
+/** The inverse of `encodeKey`. Throws if the bytes are malformed. */
+export function decodeKey(bytes: Uint8Array): CanonicalValue {
+  if ([TEXT, NUMBER, OTHER].includes(String.fromCharCode(bytes[0] ?? 0))) return keyOfText(keyTextOfBytes(bytes))
+  throw new RangeError('the key of a stored entry starts with an unknown type byte')
+}
+
 /** Like `keyTextOfBytes`, for a part of a buffer. */
 export function keyTextAt(bytes: Buffer, start: number, end: number): string {
   const letter = start < end ? (bytes[start] as number) : MARK_BYTE

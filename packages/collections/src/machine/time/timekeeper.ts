@@ -176,7 +176,7 @@ export class Timekeeper {
         timerData,
         () => {
           const timers = new Timers()
-          return { add: (key, data) => restoreTimer(timers, key, data), commit: () => void (this.timers = timers) }
+          return { add: (key, data) => restoreTimer(timers, timerOf(key, data)), commit: () => void (this.timers = timers) }
         },
       ),
       treeSection(
@@ -235,9 +235,13 @@ function timerData({ ms, serial, due }: Timer): CanonicalValue {
   return due === undefined ? [ms, serial] : [ms, serial, due]
 }
 
-function restoreTimer(timers: Timers, key: string, data: CanonicalValue): Timer {
+/** Decodes the item of a timer in a snapshot. Throws if it is malformed. */
+export function timerOf(key: string, data: CanonicalValue): Timer {
   const [ms, serial, due] = asArray(data, 'timer', 2, 3) as [number, number, number?]
-  const timer = { key, ms, serial, due }
+  return { key, ms, serial, due }
+}
+
+function restoreTimer(timers: Timers, timer: Timer): Timer {
   timers.put(timer)
   return timer
 }
