@@ -90,13 +90,13 @@ function clocks(nodes: readonly NodeState[]): Finding {
 
 function versions(nodes: readonly NodeState[]): Finding {
   const found = Map.groupBy(nodes, ({ mosaik }) => mosaik ?? 'unknown')
-  const unsupported = found.get('0.1.0') // the version that releases 0.2.0 to 0.4.0 announce
-  if (unsupported !== undefined)
+  const unsupported = nodes.filter(({ mosaik = '' }) => /^0\.[15]\./.test(mosaik)) // releases 0.2.0 to 0.4.0 announce 0.1.0
+  if (unsupported.length > 0)
     return {
       check: 'versions',
       verdict: 'problem',
-      text: `a release of Mosaik before 0.5 on ${formatList(unsupported.map(({ name }) => name))}`,
-      help: 'upgrade to 0.5.1 first, or stop all nodes and start them with this release',
+      text: `a release of Mosaik before 0.6 on ${formatList(unsupported.map(({ name }) => name))}`,
+      help: 'upgrade one release at a time, or stop all nodes and start them with this release',
     }
   const text = Array.from(
     found,
@@ -108,7 +108,7 @@ function versions(nodes: readonly NodeState[]): Finding {
     verdict: 'warning',
     text: `Mosaik ${text.join('; ')}`,
     help: found.has('unknown')
-      ? 'a node without a version has `about: false`, or runs 0.1.0 and must be upgraded to 0.5.1 first'
+      ? 'a node without a version has `about: false`, or runs 0.1.0 and must be upgraded one release at a time'
       : 'finish the upgrade',
   }
 }

@@ -119,9 +119,9 @@ it('a command finds any collection, and reads one key without downloading the ot
     expect(await mosaik('map orders get 9999 --database other')).toEqual(['other'])
   }))
 
-it('a service of release 0.5.1 moves into a database by the steps of the manual', () =>
+it('a service of release 0.6.0 moves into a database by the steps of the manual', () =>
   inWorld(async ({ world, save, restore }) => {
-    const old = release('0.5.1')
+    const old = release('0.6.0')
     const three = (start) => Array.fromAsync({ length: 3 }, start)
     const before = await three(async () => {
       const endpoint = await world.endpoint('shop')

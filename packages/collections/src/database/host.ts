@@ -4,7 +4,7 @@ import type { CollectionLog } from '../host/log.ts'
 import type { MemoryBudget } from '../host/memory-budget.ts'
 import type { HostedSlots } from '../host/replica-host.ts'
 import type { CollectionOptions } from '../types/collection.ts'
-import { type DatabaseCommand, partsOf } from './machine/commands.ts'
+import { type DatabaseCommand, transactionParts } from './machine/commands.ts'
 import { DatabaseMachine } from './machine/machine.ts'
 import type { Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
@@ -46,6 +46,6 @@ function routeLeases(command: DatabaseCommand): DatabaseCommand {
 /** Whether a command creates a collection other than Locks, which must work while memory is full. An empty one takes memory too. */
 function createsData(command: DatabaseCommand): boolean {
   const { to } = command
-  if (to === undefined) return partsOf(command)?.some(createsData) === true
+  if (to === undefined) return transactionParts(command)?.some(createsData) === true
   return !to.exists && to.kind !== 'locks' && to.machine.creates(command)
 }

@@ -18,7 +18,7 @@ export interface CollectionCommand {
 }
 
 /** How a command relates to readers and to a database. Most commands take one of the four constants below. */
-export interface Role {
+export interface CommandRole {
   /**
    * How readers learn of the command.
    * - `automatic`: `changes()` reports the command with its arguments and its result.
@@ -32,10 +32,10 @@ export interface Role {
   readonly isUrgent: boolean
 }
 
-export const WRITE: Role = { reports: 'automatic', creates: true, isUrgent: false }
-export const CUSTOM_WRITE: Role = { reports: 'custom', creates: true, isUrgent: false }
-export const HOUSEKEEPING: Role = { reports: 'housekeeping', creates: false, isUrgent: false }
-export const URGENT: Role = { reports: 'housekeeping', creates: false, isUrgent: true }
+export const WRITE: CommandRole = { reports: 'automatic', creates: true, isUrgent: false }
+export const CUSTOM_WRITE: CommandRole = { reports: 'custom', creates: true, isUrgent: false }
+export const HOUSEKEEPING: CommandRole = { reports: 'housekeeping', creates: false, isUrgent: false }
+export const URGENT: CommandRole = { reports: 'housekeeping', creates: false, isUrgent: true }
 
 /** A form that an earlier release gave a command: its first `length` arguments. `apply` gets undefined for the others. */
 export interface OlderForm {
@@ -47,7 +47,7 @@ export interface OlderForm {
 
 /** What the runtime must know about a command with the arguments `A`. */
 export interface Traits<A extends readonly unknown[]> {
-  readonly role: Role
+  readonly role: CommandRole
   /**
    * The level that a group needs for the command with all its arguments. A new command or argument takes the level of
    * the release that adds it (`MAX_LEVEL` of raft), written as a number.

@@ -1,7 +1,7 @@
 // All that the pinned bytes need of the package's internals. When those move or change their shape, only this file follows.
 import { decodeCanonical } from '@mosaik/core'
 import type { MergingStateMachine } from '@mosaik/raft'
-import { databaseMethods, partsOf } from '../../src/database/machine/commands.ts'
+import { databaseMethods, transactionParts } from '../../src/database/machine/commands.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
 import { addressText } from '../../src/database/machine/slots.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
@@ -58,7 +58,7 @@ export function knownForms(): Map<string, number> {
 /** Returns a decoded command as its sender has it, so that encoding it converts every argument again. */
 export function asSent(decoded: unknown, bytes: Uint8Array): unknown {
   const command = { ...(decoded as CollectionCommand), sent: undefined, encoded: undefined }
-  const parts = bytes[0] === 0 ? partsOf(command) : undefined
+  const parts = bytes[0] === 0 ? transactionParts(command) : undefined
   if (parts !== undefined) return { ...command, args: [parts.map((part) => ({ ...part, encoded: undefined }))] }
   if (command.method !== 'restore' && command.method !== 'load') return command
   // A queue decodes the items of a backup to jobs, which its codec does not accept. Only a database's command begins with 0.

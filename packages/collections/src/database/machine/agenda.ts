@@ -9,12 +9,17 @@ export const TICK_COLLECTIONS = 256
 /** A collection's `Slot.serial`, and the result of its `Timekeeper.seen`. */
 export type Seen = readonly [collection: number, serial: number, end: number]
 
-/** Finds the collections of a database that need a tick, without looking at the others. It is derived from their timers. */
+/**
+ * An index of the collections that need a tick, so that a tick costs nothing for the others. It presents their timers to the
+ * `TickDriver` as one `TimeView`. The index is derived from the timers, and is brought up to date when it is next read.
+ */
 export class Agenda implements TimeView {
   readonly #clock: Timekeeper
+  /** The collections that have changed since the index was last read. */
   readonly #stale = new Set<Slot>()
+  /** What the index holds for each collection, so that it can be removed again. */
   readonly #listed = new Map<Slot, { readonly order: string; readonly serial: number; readonly waiting: number }>()
-  /** By due time and serial. */
+  /** The listed collections, by the due time of their next timer and then by serial. */
   readonly #due = createKeyTree<Slot>()
   /** The collections with timers or ages that no tick has started, by serial, in the order in which they began to wait. */
   readonly #unstarted = new Map<number, Slot>()
@@ -38,7 +43,7 @@ export class Agenda implements TimeView {
   get first(): Slot | undefined {
     return this.#current.#due.first()
   }
-  /** It is above `TICK_LIMIT` whenever one tick cannot start all timers. */
+  /** Number of timers that wait for a tick to start them. It is above `TICK_LIMIT` whenever one tick cannot start all timers. */
   get waiting(): number {
     return this.#current.#unstarted.size > TICK_COLLECTIONS ? TICK_LIMIT + 1 : this.#waiting
   }
@@ -52,6 +57,7 @@ export class Agenda implements TimeView {
     return this.#current.#periods
   }
 
+  /** Returns the argument with which the next tick starts the waiting timers. */
   seen(): readonly [readonly Seen[]] {
     const seen: Seen[] = []
     let timers = 0
@@ -66,6 +72,7 @@ export class Agenda implements TimeView {
     return [seen]
   }
 
+  /** Returns the collection with this serial, if it has timers or ages that no tick has started. */
   unstarted(serial: number): Slot | undefined {
     return this.#current.#unstarted.get(serial)
   }

@@ -20,7 +20,7 @@ export interface DatabaseCommand extends CollectionCommand {
 }
 
 /** Returns the commands that a transaction consists of. Any other command has none. */
-export function partsOf({ to, method, args }: DatabaseCommand): readonly DatabaseCommand[] | undefined {
+export function transactionParts({ to, method, args }: DatabaseCommand): readonly DatabaseCommand[] | undefined {
   return to === undefined && method === 'transaction' ? (args[0] as readonly DatabaseCommand[]) : undefined
 }
 

@@ -8,7 +8,7 @@ import { replyCodec, replyText } from '../../machine/reply.ts'
 import type { Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, CollectionMachine, CollectionReply, MachineObserver } from '../../machine/types.ts'
 import type { Displaced } from '../../types/collection.ts'
-import { databaseCodec, type DatabaseCommand, databaseMethods, partsOf } from './commands.ts'
+import { databaseCodec, type DatabaseCommand, databaseMethods, transactionParts } from './commands.ts'
 import { abridgeRecord, databaseRecords, lowerRecord, mergeDatabase } from './merge.ts'
 import { databaseReceiver, databaseSource, databaseStamps } from './snapshot.ts'
 import { DATABASE_LEVEL, DatabaseState } from './state.ts'
@@ -76,7 +76,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   levelOf(command: DatabaseCommand): number {
     const own = command.to?.machine.levelOf(command) ?? commandLevel(this.methods.get(command.method), command)
     let level = Math.max(DATABASE_LEVEL, own)
-    for (const part of partsOf(command) ?? []) level = Math.max(level, this.levelOf(part))
+    for (const part of transactionParts(command) ?? []) level = Math.max(level, this.levelOf(part))
     return level
   }
 
@@ -84,7 +84,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
     const level = Math.max(DATABASE_LEVEL, groupLevel)
     if (this.levelOf(command) <= level) return undefined
     const { to, method } = command
-    const parts = partsOf(command)
+    const parts = transactionParts(command)
     if (parts !== undefined) return { method, args: [parts.map((part) => this.fallback(part, level) ?? part)] }
     const older = commandFallback((to?.machine ?? this).methods.get(method), command, level)
     return older && { ...older, to }
@@ -96,7 +96,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
 
   reveal(command: DatabaseCommand): CollectionCommand & { readonly collection?: string } {
     const { to, method, args } = command
-    if (to === undefined) return { method, args: partsOf(command)?.map((part) => this.reveal(part)) ?? args }
+    if (to === undefined) return { method, args: transactionParts(command)?.map((part) => this.reveal(part)) ?? args }
     try {
       return { ...(to.machine.reveal?.({ method, args }) as CollectionCommand), collection: to.name }
     } catch {

@@ -7,10 +7,13 @@ import { addressed, splitAddressed } from './commands.ts'
 import type { Slot } from './slots.ts'
 import type { DatabaseState } from './state.ts'
 
-/** Number of records and collections that a merge passes before it yields. */
+/** Number of records or collections that a merge handles before it yields to the event loop. */
 const STEP = 32
 
-/** Returns the merge records of all collections, each behind its address. The last fencing token outlasts its collection. */
+/**
+ * Returns the merge records of all collections, each prefixed with its address. A record with an empty address holds the last
+ * fencing token, which must survive even if the Locks that granted it were dropped.
+ */
 export function databaseRecords({ slots, token }: DatabaseState): Iterable<Uint8Array> {
   const all = Array.from(slots.existing.values(), ({ address, machine }) => ({ address, records: machine.merging.records() }))
   return {
@@ -38,8 +41,9 @@ export function abridgeRecord({ slots }: DatabaseState, record: Uint8Array, winn
 }
 
 /**
- * Merges collection by collection. A collection that a side lacks counts as empty there. `committed` gets the incoming
- * collections that are lost, because this side has another kind under their name, and the displaced values that no replica reports.
+ * Merges another lineage's records into the database, collection by collection. A collection that one side lacks counts as
+ * empty on that side. After the commit, `committed` gets what no replica reports: the displaced values of collections that
+ * are not open on this node, and the incoming collections that were discarded because this side has another kind under their name.
  */
 export function* mergeDatabase(
   state: DatabaseState,
@@ -72,7 +76,8 @@ export function* mergeDatabase(
     for (const [slot, prepared] of merges) {
       const ours = slots.existing.get(slot.identity) ?? slot
       if (ours !== slot) {
-        // Ours has been merged already. If nothing is left of it, as after a drop on the other side, it gives way.
+        // This side has another kind under the name, and its merge has already committed. The incoming collection replaces it
+        // only if it is now empty, as after a drop on the other side.
         if (!isEmpty(ours)) {
           displaced.push(() => ({ key: ours.name, kept: ours.shape, value: slot.shape }))
           continue
@@ -87,7 +92,7 @@ export function* mergeDatabase(
         })
       prepared.commit()
       if (!isObserved) machine.observe(undefined)
-      if (slot.exists) state.date(slot, Infinity)
+      if (slot.exists) state.setChangedAt(slot, Infinity)
       else state.create(slot, Infinity)
     }
     committed(displaced)
@@ -95,7 +100,10 @@ export function* mergeDatabase(
   return { isChanged: token > state.token || [...merges.values(), ...outdating].some(({ isChanged }) => isChanged), commit }
 }
 
-/** The records also show what is not an entry, such as a schedule or a consumer's position. The database keeps the last token of Locks. */
+/**
+ * Whether a collection holds nothing. Its merge records also show what `size` does not count, such as a schedule. The record of
+ * Locks does not matter, because the database keeps their last token.
+ */
 function isEmpty({ machine, kind }: Slot): boolean {
   if (machine.size > 0 || machine.use !== undefined) return false
   return kind === 'locks' || Iterator.from(machine.merging.records()).next().done === true

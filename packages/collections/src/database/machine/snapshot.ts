@@ -7,14 +7,16 @@ import { packInto, receiverWithSections, type Section, sourceWithSections, value
 import type { Slot } from './slots.ts'
 import type { DatabaseState } from './state.ts'
 
-// A database's snapshot is a series of parts: the shared state, and then a head and the items of each collection. Each
-// key starts with the number of its part. The stamps have one part for each collection.
+// A database's snapshot is a series of numbered parts, and each key begins with the number of its part. Part 0 is the shared
+// state. Each collection then has two parts: an odd one with its head, and an even one with the items that its standalone
+// snapshot would have. The stamps, which merges need, have one part for each collection. See docs/protocol/database.md.
 
 export const PART_BYTES = 4
 
+/** The single item that describes a collection. The fields are those of `Slot`, and `size` is the number of entries. */
 export type SlotHead = readonly [address: Uint8Array, serial: number, changedAt: number, size: number]
 
-/** Returns a snapshot. With the further arguments, it has only some collections, or only some items of each. */
+/** Returns a snapshot of `slots`, each with the items that `itemsOf` selects. By default it is the whole database. */
 export function databaseSource(
   state: DatabaseState,
   slots: Iterable<Slot> = state.slots.existing.values(),
@@ -33,6 +35,7 @@ export function databaseStamps({ slots }: DatabaseState): SnapshotSource {
   return concatenated(Array.from(slots.existing.values(), ({ machine }) => machine.stamps()))
 }
 
+/** Returns a receiver that replaces the whole database when it commits, and then calls `replaced`. */
 export function databaseReceiver(
   state: DatabaseState,
   replaced: () => void,
@@ -64,7 +67,7 @@ export function databaseReceiver(
     commit: () => {
       shared.commit()
       state.history.hasGaps = true
-      // The snapshot may span both the creation and the drop of a collection that is absent here.
+      // Even a collection that is missing before and after may have been created and dropped in between, so its readers must look again.
       for (const slot of state.slots.all()) if (!received.has(slot)) state.empty(slot, Infinity)
       state.slots.existing.clear()
       for (const [slot, each] of received) {
@@ -100,6 +103,7 @@ function keyIn(part: number, key: Uint8Array): Uint8Array {
   return whole
 }
 
+/** Groups consecutive items by their part, and removes the part's number from their keys. */
 function splitParts(items: readonly SnapshotItem[]): [part: number, items: SnapshotItem[]][] {
   const runs: [number, SnapshotItem[]][] = []
   for (const [key, value] of items) {

@@ -23,17 +23,17 @@ export class DatabaseState implements SharedState {
   attempt = 0
   /** The last `Slot.serial`. */
   serial = 0
-  /** Number of leases without an owner. A restore holds one. */
+  /** Number of leases that belong to no collection. A restore takes one, to keep workers and consumers waiting. */
   holds = 0
   readonly history: HistoryBudget = new HistoryBudget()
   readonly removals: RemovalLog = new RemovalLog()
   readonly active: SharedState['active'] = createFifo()
   readonly slots: SlotTable = new SlotTable(this)
   readonly agenda: Agenda = new Agenda(this.time)
-  /** The slots that may have changed since the driver last emptied this set. */
+  /** The slots that may have changed since `SlotReplicas` last woke their replicas. */
   readonly touched: Set<Slot> = new Set()
-  /** The slots whose `changedAt` the next command sets. */
-  readonly undated: Set<Slot> = new Set()
+  /** The slots that a snapshot or merge has changed. Their `changedAt` is `Infinity` until the next command shows the log index. */
+  readonly awaitingIndex: Set<Slot> = new Set()
   // The position and the stamp of the command that is being applied.
   context!: ApplyContext
   #session = ''
@@ -66,12 +66,12 @@ export class DatabaseState implements SharedState {
     this.#session = session
     this.#number = number
     this.#coverage = coverage
-    if (this.undated.size === 0) return
-    for (const slot of this.undated) slot.changedAt = context.index - 1
-    this.undated.clear()
+    if (this.awaitingIndex.size === 0) return
+    for (const slot of this.awaitingIndex) slot.changedAt = context.index - 1
+    this.awaitingIndex.clear()
   }
 
-  /** Returns why a command cannot create those of `slots` that are missing, if it cannot. It only reads those that are not `written`. */
+  /** Returns the refusal for a command that uses `slots` and would create the missing ones among `written`, or undefined if it may. */
   refusalOf(slots: readonly Slot[], written: readonly Slot[] = slots): Refusal | undefined {
     const missing = slots.filter(({ exists }) => !exists)
     if (missing.length > 1 && new Set(missing.map(({ identity }) => identity)).size < missing.length)
@@ -103,7 +103,7 @@ export class DatabaseState implements SharedState {
   create(slot: Slot, changedAt: number, serial: number = ++this.serial): void {
     slot.serial = serial
     this.slots.existing.set(slot.identity, slot)
-    this.date(slot, changedAt)
+    this.setChangedAt(slot, changedAt)
   }
 
   drop(slot: Slot): void {
@@ -116,13 +116,13 @@ export class DatabaseState implements SharedState {
     slot.serial = 0
     this.history.hasGaps = true
     slot.machine.receiver().commit()
-    this.date(slot, changedAt)
+    this.setChangedAt(slot, changedAt)
   }
 
-  date(slot: Slot, changedAt: number): void {
+  setChangedAt(slot: Slot, changedAt: number): void {
     slot.changedAt = changedAt
-    if (changedAt === Infinity) this.undated.add(slot)
-    else this.undated.delete(slot)
+    if (changedAt === Infinity) this.awaitingIndex.add(slot)
+    else this.awaitingIndex.delete(slot)
     this.changed(slot)
   }
 

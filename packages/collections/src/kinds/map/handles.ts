@@ -17,7 +17,7 @@ import type { CollectionCommand } from '../../machine/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../../types/index.ts'
 import type { MapLimiter } from './types.ts'
 import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from '../../host/handle.ts'
-import { callOptionsOf, checkLifetime, checkRemovedRange, checkTtl, hasLifetime, LIFETIME, RANGE, WATCH, WRITE } from './options.ts'
+import { callOptionsOf, checkLifetime, checkRemovedRange, checkTtl, hasLifetime, LIFETIME, RANGE, WATCH, WRITE_OPTIONS } from './options.ts'
 import { MapWatcher } from './watch.ts'
 
 type WriteOptions = CallOptions & Lifetime
@@ -193,7 +193,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   update(key: K, change: (value: V | undefined) => V | undefined, options?: WriteOptions): Write<V | undefined> {
     return rejecting(key, () => {
       checkFunction('change', change)
-      const lifetime = hasLifetime(this.known(WRITE, options)) ? checkLifetime(options) : null
+      const lifetime = hasLifetime(this.known(WRITE_OPTIONS, options)) ? checkLifetime(options) : null
       const body = (drafts: Drafts): V | undefined => {
         const tx = this.writable(drafts)
         const next = change(tx.get(key))
@@ -248,7 +248,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   /** Sends a write whose options name a lifetime. */
   #sendEnding<R>(method: string, args: readonly unknown[], given: unknown, options: WriteOptions): Write<R> {
     return rejecting(given, () => {
-      const lifetime = checkLifetime(this.known(WRITE, options))
+      const lifetime = checkLifetime(this.known(WRITE_OPTIONS, options))
       const call = callOptionsOf(options)
       const isIncrement = method === 'increment'
       if (!isIncrement && lifetime.ttl === 0 && !lifetime.lease) return this.send(method, args, given, call)

@@ -17,7 +17,7 @@ export const WATCH: OptionNames = optionNames<KeyRange<string> & { since?: Versi
   since: true,
   signal: true,
 })
-export const WRITE: OptionNames = optionNames<CallOptions & Lifetime>('a write to a Map', {
+export const WRITE_OPTIONS: OptionNames = optionNames<CallOptions & Lifetime>('a write to a Map', {
   signal: true,
   timeout: true,
   ttl: true,

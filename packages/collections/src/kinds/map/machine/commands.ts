@@ -19,7 +19,7 @@ import {
   CUSTOM_WRITE,
   HOUSEKEEPING,
   type Method,
-  type Role,
+  type CommandRole,
   type Traits,
   WRITE,
 } from '../../../machine/command.ts'
@@ -53,7 +53,7 @@ export interface MapMethod extends Method {
 type Pairs<K, V> = readonly (readonly [K, Stored<V>])[]
 
 /** A write that `changes()` reports as one `insert` or `remove` for each key that it changes. */
-const PER_KEY: Role = CUSTOM_WRITE
+const PER_KEY: CommandRole = CUSTOM_WRITE
 
 /** Declares the commands of a Map. docs/protocol/map.md describes them. */
 export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
@@ -175,7 +175,10 @@ function resultOf<V>(element: StoredElement<V>, stored: Stored<V> | undefined): 
 function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
   const [write, writeList, leases] = [declarerOf(entries), writesArgument(entries), leasesArgument()]
   const commit = [readsArgument(), writeList, textArgument('node', 64), countArgument('patience')] as const
-  const role: Role = { ...PER_KEY, creates: ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~') }
+  const role: CommandRole = {
+    ...PER_KEY,
+    creates: ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~'),
+  }
   const grows = (_: unknown, writes: readonly KeyWrite<V>[]): boolean =>
     writes.reduce((sum, { text, value }) => sum + growthOf(entries, text, value), 0) > 0
   return {
