@@ -266,6 +266,16 @@ export class Replica<State> {
     review()
   }
 
+  /** Logs a warning that starts with the collection's public name. Other nodes can read its first line. */
+  warn(format: string, ...args: unknown[]): void {
+    this.logger.warn(`collection %s: ${format}`, this.publicName, ...args)
+  }
+
+  /** Like `warn`, at the level `error`. */
+  logError(format: string, ...args: unknown[]): void {
+    this.logger.error(`collection %s: ${format}`, this.publicName, ...args)
+  }
+
   /** Repeats `attempt` while it fails with a transient error, until `signal` aborts or the log ends. */
   retry<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
     return retryTransient(this.clock, attempt, signal, this.host.signal)

@@ -13,7 +13,7 @@ const TRY_TIMEOUT_MS = 15_000
 /** The time that such a call gains once if it has met a closed gate, ms. */
 const GATE_TIMEOUT_MS = MAX_LOCK_LEASE_MS + 5_000
 const GATE_IS_CLOSED =
-  'collection %s: free locks are not granted for up to 20 s, because a holder in another Raft log (lineage) may still be at work; calls wait until then. %s'
+  'free locks are not granted for up to 20 s, because a holder in another Raft log (lineage) may still be at work; calls wait until then. %s'
 
 export interface Asked {
   readonly name: string
@@ -115,7 +115,7 @@ export class LockRequests {
   /** Sends a request until the group has answered it. The group accepts a repeated request only once. */
   async #send(request: OwnRequest): Promise<void> {
     const { lease, number, call } = request
-    const { clock, log, machine } = this.#replica
+    const { clock, log, machine, name } = this.#replica
     const ask = async (): Promise<AcquireResult | undefined> => {
       if (!this.#isWaiting(request)) return undefined
       const args = [lease.id, number, call.name, call.mode, call.mayWait, wallTime(clock)]
@@ -126,7 +126,8 @@ export class LockRequests {
     for (;;) {
       const asked = machine.state.gate
       const result = await this.#replica.retry(ask, lease.signal)
-      if (result === 'full') throw this.#full()
+      if (result === 'full')
+        throw new MosaikError('ERR_FULL', `${MAX_LOCK_REQUESTS} requests already hold or wait for the locks of ${name}; release some`)
       if (result !== 'busy' && result !== 'undecided') return
       // A closed gate also gives the result `busy`. The lock may then be free.
       const wasOpen = asked.isOpen && asked === machine.state.gate
@@ -147,7 +148,7 @@ export class LockRequests {
 
   /** Warns once for each time that a closed gate keeps a call of this handle waiting. */
   #logWait(): void {
-    const { machine, log, logger, publicName } = this.#replica
+    const { machine, log } = this.#replica
     if (machine.state.gate.isOpen) this.#isWaitLogged = false
     if (this.#isWaitLogged || !this.#isGateClosed || !this.#requests.values().some(({ lock }) => lock === undefined)) return
     this.#isWaitLogged = true
@@ -156,7 +157,7 @@ export class LockRequests {
       situation?.isOnDisks === true || situation?.isChild === true
         ? 'This follows a recovery or a fork'
         : 'Replicas on disks start without this wait'
-    logger.warn(GATE_IS_CLOSED, publicName, cause)
+    this.#replica.warn(GATE_IS_CLOSED, cause)
   }
 
   #isWaiting(request: OwnRequest): boolean {
@@ -197,7 +198,7 @@ export class LockRequests {
 
   /** Brings one request of this handle in line with the replica's state. */
   #check(lease: Lease, number: number): void {
-    const { machine, log, peer, name } = this.#replica
+    const { machine, log, name } = this.#replica
     const { table, gate } = machine.state
     const listed = table.find(lease.id, number)
     const grant = listed?.grant
@@ -217,12 +218,8 @@ export class LockRequests {
       return lock.end(() => new MosaikError('ERR_LEASE_LOST', `the lock ${call.name} of ${name} is lost, because ${why}`))
     }
     if (grant === undefined || lock !== undefined) return
-    request.lock = new GrantedLock(
-      { peer, mode: call.mode, token: grant.token },
-      call.name,
-      { replica: this.#replica, lease, number },
-      () => this.#release(lease, number),
-    )
+    const source = { replica: this.#replica, lease, number, release: () => this.#release(lease, number) }
+    request.lock = new GrantedLock(call, grant.token, source)
     call.resolve(request.lock)
   }
 
@@ -257,20 +254,14 @@ export class LockRequests {
     const message = `the lock ${name} of ${this.#replica.name} was not granted within ${timeout} ms: ${missing ?? whileOnline}`
     return new MosaikError(mayWait || missing === undefined ? 'ERR_TIMEOUT' : 'ERR_OFFLINE', message)
   }
-
-  #full(): MosaikError {
-    return new MosaikError(
-      'ERR_FULL',
-      `${MAX_LOCK_REQUESTS} requests already hold or wait for the locks of ${this.#replica.name}; release some`,
-    )
-  }
 }
 
-/** Identifies the request behind a held lock. */
+/** The request behind a held lock. */
 interface LockSource {
   readonly replica: Replica<LocksState>
   readonly lease: Lease
   readonly number: number
+  release(): Promise<void>
 }
 
 export class GrantedLock implements HeldLock {
@@ -279,7 +270,6 @@ export class GrantedLock implements HeldLock {
   readonly token: number
   readonly #name: string
   readonly #source: LockSource
-  readonly #release: () => Promise<void>
   // Most holders never read `signal`, so the controller and its reason are created only on demand.
   #ending: AbortController | undefined
   #reason: (() => Error) | undefined
@@ -289,13 +279,12 @@ export class GrantedLock implements HeldLock {
     return lock instanceof GrantedLock ? lock.#source : undefined
   }
 
-  constructor({ peer, mode, token }: LockHolder, name: string, source: LockSource, release: () => Promise<void>) {
-    this.peer = peer
+  constructor({ name, mode }: Asked, token: number, source: LockSource) {
+    this.peer = source.replica.peer
     this.mode = mode
     this.token = token
     this.#name = name
     this.#source = source
-    this.#release = release
   }
 
   get signal(): AbortSignal {
@@ -309,7 +298,7 @@ export class GrantedLock implements HeldLock {
   release(): Promise<void> {
     if (this.#released !== undefined) return this.#released
     // The command leaves this node after the current task, so the signal aborts before anyone else can get the lock.
-    this.#released = this.#release()
+    this.#released = this.#source.release()
     this.end(() => new MosaikError('ERR_CLOSED', `the lock ${this.#name} was released`))
     return this.#released
   }

@@ -1,10 +1,12 @@
 import { callSite, check, type Duration, MosaikError, type OptionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../../host/log.ts'
+import type { Replica } from '../../host/replica.ts'
+import { Contention } from './driver/contention.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
 import { type GivenLimits, MapLimitSender } from './driver/limits.ts'
-import { driversOf } from './driver/map-driver.ts'
-import { TRANSACTION, type TransactionCall } from '../../host/transactions.ts'
+import { undoRevivals } from './driver/revivals.ts'
+import { TRANSACTION, type TransactionCall, Transactions } from '../../host/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from './logic/key-range.ts'
 import { findKeyText, keyOfText } from '../../logic/keys/key-text.ts'
 import type { Stored } from '../../logic/values/stored.ts'
@@ -21,6 +23,24 @@ import { callOptionsOf, checkLifetime, checkRemovedRange, checkTtl, hasLifetime,
 import { MapWatcher } from './watch.ts'
 
 type WriteOptions = CallOptions & Lifetime
+type MapDrivers<K, V> = { readonly contention: Contention<K, V>; readonly transactions: Transactions }
+
+/** For each replica, the drivers that all its handles share. */
+const drivers = new WeakMap<object, unknown>()
+
+/** Connects the state of a Map's replica to its metrics and drivers, and tells its history where a replaced state begins. */
+export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
+  const { state } = replica.machine
+  const expired = replica.metrics.counter('map.expired')
+  const evicted = replica.metrics.counter('map.evicted')
+  state.onExpired = (cause) => (cause === 'limit' ? evicted : expired).add()
+  // The machine of a database's Map may be older than its replica, and may outlive it.
+  state.history.reached(replica.version.index || replica.log.applied)
+  replica.signal.addEventListener('abort', () => (state.onExpired = state.onTransaction = undefined))
+  replica.onReplaced(() => state.history.reached(replica.version.index))
+  drivers.set(replica, { contention: new Contention(replica), transactions: new Transactions(replica, 'collection') })
+  undoRevivals(replica, state, (args) => replica.execute('transaction', args))
+}
 
 export class MapReaderHandle<K, V>
   extends CollectionHandle<MapEntries<K, V>, ReadonlyMap<K, V>, MapChange<K, V>>
@@ -86,7 +106,7 @@ export class MapReaderHandle<K, V>
   protected override transactional(drafts: Drafts): TransactionMap<K, V> {
     const lifetimeOf = (given: Lifetime | undefined) => checkLifetime(this.known(LIFETIME, given))
     return {
-      get: (key) => drafts.ofMap(this.replica, driversOf(this.replica).contention).get(key),
+      get: (key) => drafts.ofMap(this.replica, (drivers.get(this.replica) as MapDrivers<K, V>).contention).get(key),
       insert: (key, value, lifetime) => this.writable(drafts).insert(key, value, lifetimeOf(lifetime)),
       remove: (key) => this.writable(drafts).remove(key),
       increment: (key, by, lifetime) => this.writable(drafts).increment(key, by === undefined ? 1 : by, lifetimeOf(lifetime)),
@@ -119,7 +139,7 @@ export class MapReaderHandle<K, V>
 export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapWriter<K, V> {
   /** Undefined until the handle first writes a leased entry. */
   #leased: LeasedEntries<K, V> | undefined
-  readonly #drivers = driversOf(this.replica)
+  readonly #drivers = drivers.get(this.replica) as MapDrivers<K, V>
   readonly #writer: DraftWriter = {
     withLease: (options, send) => this.#withLease(true, options, send),
     sent: (commit, isRemoved) => {
@@ -192,7 +212,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   }
   update(key: K, change: (value: V | undefined) => V | undefined, options?: WriteOptions): Write<V | undefined> {
     return rejecting(key, () => {
-      checkFunction('change', change)
+      check.callback('change', change ?? null)
       const lifetime = hasLifetime(this.known(WRITE_OPTIONS, options)) ? checkLifetime(options) : null
       const body = (drafts: Drafts): V | undefined => {
         const tx = this.writable(drafts)
@@ -207,7 +227,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   }
   transaction<R>(body: (tx: MapTransaction<K, V>) => R, options?: CallOptions): Write<R> {
     return rejecting(undefined, () => {
-      checkFunction('body', body)
+      check.callback('body', body ?? null)
       const run = (drafts: Drafts): R => {
         const { get, insert, remove } = this.transactional(drafts)
         return body({ get, insert, remove })
@@ -287,8 +307,4 @@ function rejecting<R>(given: unknown, start: () => Write<R>): Write<R> {
   } catch (error) {
     return ofWrite(Promise.reject(attachInput(error, given) as Error))
   }
-}
-
-function checkFunction(name: string, given: unknown): void {
-  check.callback(name, given ?? null)
 }

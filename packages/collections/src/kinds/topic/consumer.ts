@@ -84,9 +84,8 @@ export function publicCursorName({ name, publicName }: Replica<unknown>, cursor:
 export function warnBeyondEnd<T>(replica: Replica<TopicState<T>>, position: number, cursor?: string): void {
   const { end } = replica.machine.state.log
   if (position <= end) return
-  replica.logger.warn(
-    'collection %s: position %d is beyond the end of the topic (%d), so the next %d entries are skipped; unless that is intended, use a position up to the end\nby %s',
-    replica.publicName,
+  replica.warn(
+    'position %d is beyond the end of the topic (%d), so the next %d entries are skipped; unless that is intended, use a position up to the end\nby %s',
     position,
     end,
     position - end,
@@ -99,6 +98,8 @@ export class TopicConsumer<T> implements WorkLoop {
   readonly #init: ConsumerInit<T>
   readonly #state: TopicState<T>
   readonly #key: string
+  /** The cursor's name in log lines. */
+  readonly #publicName: string
   readonly #wakeups = createWatch(0)
   /** Aborts when `close` no longer waits for the handler. */
   readonly #abandoned = new AbortController()
@@ -122,6 +123,7 @@ export class TopicConsumer<T> implements WorkLoop {
     this.#init = init
     this.#state = replica.machine.state
     this.#key = keyText(init.cursor)
+    this.#publicName = publicCursorName(replica, init.cursor)
     this.#from = init.from
     this.#wakeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#wake())
     this.#storeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#storeProgress())
@@ -160,20 +162,14 @@ export class TopicConsumer<T> implements WorkLoop {
   }
 
   async #run(): Promise<void> {
-    const { replica, cursor } = this.#init
+    const { replica } = this.#init
     for (let hasWarned = false; !this.#isClosing;) {
       try {
         await replica.retry(() => this.#takeTurn(), this.#abandoned.signal)
         hasWarned = false
       } catch (error) {
         if (!isCreationRefused(error)) throw error
-        if (!hasWarned)
-          replica.logger.warn(
-            'collection %s: a consumer waits\ncursor %j: %s',
-            replica.publicName,
-            publicCursorName(replica, cursor),
-            error.message,
-          )
+        if (!hasWarned) replica.warn('a consumer waits\ncursor %j: %s', this.#publicName, error.message)
         hasWarned = true
         this.#lease = undefined
         await this.#pause(REFUSED_MS, () => this.#isClosing)
@@ -204,7 +200,7 @@ export class TopicConsumer<T> implements WorkLoop {
 
   /** Waits until the cursor can be claimed, or the consumer closes. */
   async #untilFree(): Promise<void> {
-    const { replica, cursor } = this.#init
+    const { replica } = this.#init
     let hasWarned = false
     await this.#until(() => {
       if (this.#isClosing || !replica.isOnline) return this.#isClosing
@@ -212,11 +208,10 @@ export class TopicConsumer<T> implements WorkLoop {
       if (this.#state.hasRoomFor(this.#key)) return this.#state.ownerOf(this.#cursor) === undefined || this.#isOwner()
       if (hasWarned) return false
       hasWarned = true
-      replica.logger.warn(
-        'collection %s: the topic already has %d cursors, so the consumer of a new cursor waits; remove unused cursors with seek(name, undefined)\ncursor: %j',
-        replica.publicName,
+      replica.warn(
+        'the topic already has %d cursors, so the consumer of a new cursor waits; remove unused cursors with seek(name, undefined)\ncursor: %j',
         MAX_CURSORS,
-        publicCursorName(replica, cursor),
+        this.#publicName,
       )
       return false
     })
@@ -336,14 +331,8 @@ export class TopicConsumer<T> implements WorkLoop {
   }
 
   #fail(error: unknown): void {
-    const { replica, cursor } = this.#init
     if (!this.#isClosing && !MosaikError.is(error, 'ERR_CLOSED'))
-      replica.logger.error(
-        'collection %s: a consumer has stopped\ncursor %j: %o',
-        replica.publicName,
-        publicCursorName(replica, cursor),
-        error,
-      )
+      this.#init.replica.logError('a consumer has stopped\ncursor %j: %o', this.#publicName, error)
     void this.close({ timeout: 0 })
   }
 
@@ -351,40 +340,27 @@ export class TopicConsumer<T> implements WorkLoop {
   async #onFailure(turn: Turn, position: number, entry: DeliveredEntry<T> | undefined, error: unknown): Promise<boolean> {
     const { replica, attempts, onFailure } = this.#init
     const isAborted = (): boolean => turn.lease.signal.aborted || turn.signal.aborted
+    // Other nodes can read the first line of a warning, and the error may quote the entry.
+    const warn = (text: string, cause: unknown, ...numbers: number[]): void =>
+      replica.warn(`${text}\ncursor %j: %o`, position, ...numbers, this.#publicName, cause)
     if (isAborted()) return false
     if (this.#isClosing) {
-      this.#warn(
-        'a handler failed at position %d while its consumer was closing; the next consumer gets that entry again',
-        [position],
-        error,
-      )
+      warn('a handler failed at position %d while its consumer was closing; the next consumer gets that entry again', error)
       return false
     }
     const isFinal = ++turn.failures >= attempts
     const seconds = retryDelay(turn.failures) / 1_000
-    if (isFinal)
-      this.#warn('a handler failed at position %d in the last of %d attempts, so that entry is skipped', [position, attempts], error)
-    else
-      this.#warn(
-        'a handler failed at position %d, and gets that entry again in %d s; to skip the entry, seek past it',
-        [position, seconds],
-        error,
-      )
+    if (isFinal) warn('a handler failed at position %d in the last of %d attempts, so that entry is skipped', error, attempts)
+    else warn('a handler failed at position %d, and gets that entry again in %d s; to skip the entry, seek past it', error, seconds)
     try {
       if (entry !== undefined) await onFailure?.(entry, error, { isFinal })
     } catch (thrown) {
-      this.#warn('onFailure has thrown for the entry at position %d', [position], thrown)
+      warn('onFailure has thrown for the entry at position %d', thrown)
       if (this.#isClosing) return false
     }
     if (!isFinal || isAborted()) return false
     replica.metrics.counter('topic.skipped').add()
     return true
-  }
-
-  #warn(text: string, numbers: readonly number[], error: unknown): void {
-    const { replica, cursor } = this.#init
-    // Other nodes can read the first line of a warning, and the error may quote the entry.
-    replica.logger.warn(`collection %s: ${text}\ncursor %j: %o`, replica.publicName, ...numbers, publicCursorName(replica, cursor), error)
   }
 
   #pause(ms: number, isCutShort: () => boolean): Promise<unknown> {

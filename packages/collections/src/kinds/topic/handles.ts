@@ -1,5 +1,5 @@
 import { check, MosaikError, optionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
-import { bindContext, timeSlice } from '@mosaik/core/internal'
+import { allPending, bindContext, timeSlice } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { HeldWrites } from '../../host/held-writes.ts'
 import type { Execution } from '../../host/log.ts'
@@ -104,17 +104,17 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   }
 
   append(value: T, options?: CallOptions & { id?: string }): Write<number> {
-    if (options === undefined) return this.send('append', this.#appendArguments(value, null), value, options)
+    if (options === undefined) return this.send('append', this.#appendArguments(value, undefined), value, options)
     try {
       const { id, ...call } = check.options('options', options)
-      return this.send('append', this.#appendArguments(value, id === undefined ? null : checkName('id', id)), value, call)
+      return this.send('append', this.#appendArguments(value, id), value, call)
     } catch (error) {
       return Promise.reject(error as Error)
     }
   }
 
-  #appendArguments(value: T, id: string | null): readonly unknown[] {
-    return [value, id, null, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
+  #appendArguments(value: T, id: string | undefined): readonly unknown[] {
+    return [value, id === undefined ? null : checkName('id', id), null, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
   }
 
   consume(cursor: string, handler: EntryHandler<T>, options?: TopicConsumeOptions<T>): WorkLoop {
@@ -165,7 +165,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
       append: (value, options) => {
         const { id } = check.options('options', options)
         warnUnknownOptions(this.replica.logger, APPEND, options)
-        drafts.add(this.replica, { method: 'append', args: this.#appendArguments(value, id === undefined ? null : checkName('id', id)) })
+        drafts.add(this.replica, { method: 'append', args: this.#appendArguments(value, id) })
       },
     }
   }
@@ -176,8 +176,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
 
   protected override drain(timeout: number): Promise<void> | undefined {
     this.#early.release()
-    if (this.#consumers.size === 0) return undefined
-    return Promise.all([...this.#consumers].map((consumer) => consumer.close({ timeout }))).then(() => {})
+    return allPending(Array.from(this.#consumers, (consumer) => consumer.close({ timeout })))
   }
 }
 

@@ -7,13 +7,14 @@ import {
   mustAwait,
   optionNames,
   type Prng,
+  sleep,
   traced,
   waitNames,
   type WaitOptions,
   warnUnknownOptions,
 } from '@mosaik/core'
+import { allPending } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
-import { writeInBulk } from './driver/bulk.ts'
 import { type AddReply, CapacityLine } from './driver/capacity.ts'
 import { scheduleTimes } from './driver/cron.ts'
 import { QueueLimitSender } from './driver/limits.ts'
@@ -23,7 +24,8 @@ import { JobWorker } from './driver/worker.ts'
 import { wallTime } from '../../host/time/lease-keeper.ts'
 import type { Drafts } from '../../host/transaction-attempt.ts'
 import type { TransactionQueue } from '../../types/database.ts'
-import { JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from './logic/job.ts'
+import { stateLabel } from './logic/job-index.ts'
+import { isSelected, JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from './logic/job.ts'
 import { jobSpec, MAX_WAIT_MS, type QueueSettings, retentionAfter, timeOption } from './logic/settings.ts'
 import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { FULL } from './machine/queue.ts'
@@ -58,6 +60,9 @@ interface PlannedJob {
   readonly at: number | null
   readonly metadata: string | null
 }
+
+/** Number of jobs that one step of `retryAll` or `removeAll` looks at. A command with that many ids stays below its size limit. */
+const BULK_STEP = 1_024
 
 const ofWrite = mustAwait('a write to a collection', ['version', 'result', 'id'])
 const BACKOFF = optionNames<NonNullable<RetryOptions['backoff']>>('backoff', { initial: true, factor: true, max: true, jitter: true })
@@ -121,19 +126,9 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   async #add(data: T, options: AddOptions | undefined): Promise<Added> {
     const { clock, machine } = this.replica
     const { capacity } = this.#settings
-    const {
-      job: planned,
-      timeout,
-      signal,
-    } = this.#checked(data, () => {
-      const given = check.options('options', options)
-      warnUnknownOptions(this.replica.logger, ADD, options)
-      return {
-        job: this.#plan(data, given),
-        timeout: given.timeout === undefined ? 15_000 : check.duration('timeout', given.timeout),
-        signal: given.signal,
-      }
-    })
+    const planned = this.#checked(data, () => this.#plan(data, options))
+    const timeout = options?.timeout === undefined ? 15_000 : this.#checked(data, () => check.duration('timeout', options.timeout))
+    const signal = options?.signal
     const { id, spec } = planned
     const deadline = clock.monotonic() + timeout
     // The caller may modify `data` while the call waits for room, so a waiting call sends the data as it is now.
@@ -150,8 +145,10 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return { version: reply.version, result: reply.result === true, id }
   }
 
-  #plan(data: T, given: AddOptions): PlannedJob {
-    const { clock, prng } = this.replica
+  #plan(data: T, options: AddOptions | undefined): PlannedJob {
+    const { clock, prng, logger } = this.replica
+    const given = check.options('options', options)
+    warnUnknownOptions(logger, ADD, options)
     const id = given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME })
     return {
       id,
@@ -170,8 +167,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   protected override transactional(drafts: Drafts): TransactionQueue<T> {
     return {
       add: (data, options) => {
-        warnUnknownOptions(this.replica.logger, ADD, options)
-        const job = this.#plan(data, check.options('options', options))
+        const job = this.#plan(data, options)
         this.beforeWrite()
         drafts.add(this.replica, { method: 'add', args: this.#addArguments(job, job.spec) })
         return job.id
@@ -218,6 +214,10 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return ofWrite(this.#inBulk('remove', options))
   }
 
+  /**
+   * Changes the jobs that are selected when the call begins. It sends many short commands, so that it never blocks the
+   * members, and it visits each job once, so that it ends although retried jobs fail again.
+   */
   async #inBulk(action: 'retry' | 'remove', options: BulkOptions | undefined): Write<number> {
     const { state, finishedBefore, ...limits } = check.options('options', options)
     const invalid = (message: string): MosaikError => new MosaikError('ERR_INVALID_OPTION', `${action}All() ${message}`, { value: options })
@@ -229,12 +229,32 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       throw invalid("needs a state or finishedBefore, as in { state: 'failed' }")
     const possible: readonly JobState[] = action === 'retry' ? ['failed'] : before === null ? JOB_STATES : ['completed', 'failed']
     this.closed.throwIfAborted()
-    return await writeInBulk(this.replica, {
-      states: state === undefined ? possible : [check.oneOf('state', state, possible)],
-      before,
-      limits,
-      send: (ids, only) => this.send(`${action}Many`, [ids, only, before, wallTime(this.replica.clock)], undefined, limits),
-    })
+    const states = state === undefined ? possible : [check.oneOf('state', state, possible)]
+    const { replica } = this
+    await replica.log.read(limits)
+    const jobs = replica.machine.state.queue.index.byOrder.clone()
+    let total: Committed<number> = { version: replica.version, result: 0 }
+    for (const only of states) {
+      let ids: string[] = []
+      let left = jobs.count(stateLabel(only))
+      for (const job of jobs.values(stateLabel(only))) {
+        if (isSelected(job, only, before)) ids.push(job.id)
+        if (--left % BULK_STEP > 0) continue
+        if (ids.length === 0) await sleep(replica.clock, 0, limits)
+        else {
+          // The command checks each job again, and returns the number that it has changed.
+          const { version, result } = await this.send<number>(
+            `${action}Many`,
+            [ids, only, before, wallTime(replica.clock)],
+            undefined,
+            limits,
+          )
+          total = { version, result: total.result + result }
+          ids = []
+        }
+      }
+    }
+    return total
   }
 
   pause(options?: CallOptions): Write<boolean> {
@@ -295,8 +315,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   protected override drain(timeout: number): Promise<void> | undefined {
-    if (this.#workers.size === 0) return undefined
-    return Promise.all(Array.from(this.#workers, (worker) => worker.close({ timeout }))).then(() => {})
+    return allPending(Array.from(this.#workers, (worker) => worker.close({ timeout })))
   }
 
   protected override beforeWrite(): void {

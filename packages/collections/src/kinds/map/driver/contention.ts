@@ -1,6 +1,6 @@
 import type { Counter } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { Contender, MapEntries } from '../machine/entries.ts'
+import type { MapEntries } from '../machine/entries.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
 import type { Execution } from '../../../host/log.ts'
 import type { Replica } from '../../../host/replica.ts'
@@ -22,13 +22,11 @@ export class Contention<K, V> {
     this.#replica = replica
     this.conflicts = replica.metrics.counter('map.conflicts')
     this.starvationGuard = new StarvationGuard(replica)
-  }
-
-  /** Records a transaction of any node that was applied at the log index `index`. */
-  applied(contender: Contender, isCommitted: boolean, index: number): void {
-    const now = this.#replica.clock.monotonic()
-    this.fairQueues.applied(contender, isCommitted, index, now)
-    this.starvationGuard.applied(contender, isCommitted, now)
+    replica.machine.state.onTransaction = (contender, isCommitted, index) => {
+      const now = replica.clock.monotonic()
+      this.fairQueues.applied(contender, isCommitted, index, now)
+      this.starvationGuard.applied(contender, isCommitted, now)
+    }
   }
 
   /** Sends any write of a handle. A repeated transaction passes the writes that are held back, since they were called after it. */

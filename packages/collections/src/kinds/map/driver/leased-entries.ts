@@ -213,11 +213,9 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   }
 
   #giveUp(error: unknown): void {
-    const { logger, publicName, ended } = this.#replica
-    if (!MosaikError.is(error, 'ERR_CLOSED') && ended === undefined) {
-      const text = 'collection %s: %d leased entries could not be inserted again after a lost lease; insert them yourself. Cause: %s'
-      logger.warn(text, publicName, this.#lost.size, (error as Error).message)
-    }
+    const text = '%d leased entries could not be inserted again after a lost lease; insert them yourself. Cause: %s'
+    const isClosed = MosaikError.is(error, 'ERR_CLOSED') || this.#replica.ended !== undefined
+    if (!isClosed) this.#replica.warn(text, this.#lost.size, (error as Error).message)
     this.#lost.clear()
   }
 }

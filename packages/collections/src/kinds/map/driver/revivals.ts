@@ -18,37 +18,30 @@ type Transact = (args: readonly unknown[]) => Promise<unknown>
 
 /** Makes a member take part in this. `replica` is the Map's own or its database's; the first call decides. */
 export function undoRevivals<K, V>(replica: Replica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
-  state.onRemovalsUndone ??= (texts) => announceRemovals(replica, transact, texts)
-  state.onAnnounced ??= (keys) => removeRevived(replica, state, transact, keys)
-}
-
-function announceRemovals(replica: Replica<unknown>, transact: Transact, texts: readonly string[]): void {
-  afterApplying(replica, async () => {
-    if (replica.log.level === 0) return // no side has used `expire`
-    for (let next = 0; next < texts.length;) {
-      const reads: unknown[] = []
-      for (let size = 0; size < BATCH_SIZE && next < texts.length;) {
-        const text = texts[next++] as string
-        reads.push({ text, digest: NO_BYTES, isWanted: false })
-        size += text.length + 32
-      }
-      await replica.retry(() => transact([reads, [], ANNOUNCER, 0]), replica.signal)
-    }
-  })
-}
-
-function removeRevived<K, V>(
-  replica: Replica<unknown>,
-  state: MapEntries<K, V>,
-  transact: Transact,
-  announced: readonly { readonly text: string }[],
-): void {
-  const remove = async (text: string): Promise<void> => {
-    if (!state.isRevived(text)) return
-    const read = { text, digest: valueDigestOf(state.value, state.tree.get(text)), isWanted: false }
-    await transact([[read], [{ text, value: undefined, ending: null }], '~', 0])
+  state.onRemovalsUndone ??= (texts) => afterApplying(replica, () => announceRemovals(replica, transact, texts))
+  state.onAnnounced ??= (keys) => {
+    const remove = (text: string): Promise<void> => replica.retry(() => removeIfRevived(state, transact, text), replica.signal)
+    afterApplying(replica, () => Promise.all(keys.map(({ text }) => remove(text))))
   }
-  afterApplying(replica, () => Promise.all(announced.map(({ text }) => replica.retry(() => remove(text), replica.signal))))
+}
+
+async function announceRemovals(replica: Replica<unknown>, transact: Transact, texts: readonly string[]): Promise<void> {
+  if (replica.log.level === 0) return // no side has used `expire`
+  for (let next = 0; next < texts.length;) {
+    const reads: unknown[] = []
+    for (let size = 0; size < BATCH_SIZE && next < texts.length;) {
+      const text = texts[next++] as string
+      reads.push({ text, digest: NO_BYTES, isWanted: false })
+      size += text.length + 32
+    }
+    await replica.retry(() => transact([reads, [], ANNOUNCER, 0]), replica.signal)
+  }
+}
+
+async function removeIfRevived<K, V>(state: MapEntries<K, V>, transact: Transact, text: string): Promise<void> {
+  if (!state.isRevived(text)) return
+  const read = { text, digest: valueDigestOf(state.value, state.tree.get(text)), isWanted: false }
+  await transact([[read], [{ text, value: undefined, ending: null }], '~', 0])
 }
 
 function afterApplying(replica: Replica<unknown>, send: () => Promise<unknown>): void {
@@ -58,9 +51,8 @@ function afterApplying(replica: Replica<unknown>, send: () => Promise<unknown>):
     .then(send)
     .catch((error: unknown) => {
       if (replica.signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) return
-      replica.logger.warn(
-        'collection %s: entries that one side of a merge had removed may be back, because the other side renewed them; remove them again\n%s',
-        replica.publicName,
+      replica.warn(
+        'entries that one side of a merge had removed may be back, because the other side renewed them; remove them again\n%s',
         renderError(error).message,
       )
     })

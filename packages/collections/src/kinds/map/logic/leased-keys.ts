@@ -2,17 +2,13 @@ import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.
 
 /** Records which lease each leased key of a Map belongs to. All lease ids have the same length. */
 export class LeasedKeys {
-  #byKey: KeyTree<string> = createKeyTree()
+  /** The id of each key's lease. */
+  byKey: KeyTree<string> = createKeyTree()
   /** The same keys, each stored under its lease's id followed by the key. */
   #byLease: KeyTree<string> = createKeyTree()
 
-  /** The id of each key's lease. */
-  get byKey(): KeyTree<string> {
-    return this.#byKey
-  }
-
   leaseOf(text: string): string | undefined {
-    return this.#byKey.size === 0 ? undefined : this.#byKey.get(text)
+    return this.byKey.size === 0 ? undefined : this.byKey.get(text)
   }
 
   /** Yields the keys of a lease in order. This object must not be modified meanwhile. */
@@ -28,15 +24,15 @@ export class LeasedKeys {
     const before = this.leaseOf(text)
     if (before === lease) return
     if (before !== undefined) this.#byLease.delete(before + text)
-    if (lease === undefined) return void this.#byKey.delete(text)
-    this.#byKey.set(text, lease, 0)
+    if (lease === undefined) return void this.byKey.delete(text)
+    this.byKey.set(text, lease, 0)
     this.#byLease.set(lease + text, text, 0)
   }
 
   /** Returns an independent copy in O(1). */
   clone(): LeasedKeys {
     const copy = new LeasedKeys()
-    copy.#byKey = this.#byKey.clone()
+    copy.byKey = this.byKey.clone()
     copy.#byLease = this.#byLease.clone()
     return copy
   }

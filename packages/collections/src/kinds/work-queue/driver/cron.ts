@@ -192,9 +192,8 @@ export class CronDriver {
     try {
       return nextTime(repeat as CronRepeat, after)
     } catch (error) {
-      this.#replica.logger.warn(
-        'collection %s: a cron schedule adds no jobs while this node leads, because this node cannot compute its times; upgrade Node and Mosaik here\nschedule %j: %s',
-        this.#replica.publicName,
+      this.#replica.warn(
+        'a cron schedule adds no jobs while this node leads, because this node cannot compute its times; upgrade Node and Mosaik here\nschedule %j: %s',
         name,
         failureMessage(error),
       )

@@ -49,8 +49,7 @@ export class QueueLimitSender {
     } catch (error) {
       // A database that refuses the queue also refuses the handle's other writes, which then try again.
       if (isCreationRefused(error)) this.#isSending = false
-      else if (!MosaikError.is(error, 'ERR_CLOSED'))
-        replica.logger.error("collection %s: the queue's limits could not be set:\n%o", replica.publicName, error)
+      else if (!MosaikError.is(error, 'ERR_CLOSED')) replica.logError("the queue's limits could not be set:\n%o", error)
     }
   }
 }

@@ -82,9 +82,8 @@ function reportFailures(replica: QueueReplica): void {
     if (job?.state !== 'failed' || before?.state !== 'active' || !replica.isLeading) return
     failures.add()
     if (job.error !== WORKER_LOST) return
-    replica.logger.warn(
-      'collection %s: a job has failed for good, because its worker was lost in attempt %d; check whether it crashes or blocks its process\njob: %j',
-      replica.publicName,
+    replica.warn(
+      'a job has failed for good, because its worker was lost in attempt %d; check whether it crashes or blocks its process\njob: %j',
       job.attempt,
       id,
     )
@@ -109,7 +108,7 @@ function reportSkippedTimes(replica: QueueReplica): void {
       reason === 'full'
         ? `the queue is at its capacity of ${capacity} jobs; start workers, remove failed jobs, or raise \`capacity\``
         : 'its previous job has not finished; check that a worker runs, and give the worker a `timeout` if the job hangs'
-    replica.logger.warn('collection %s: a schedule has skipped a time, because %s\nschedule: %j', replica.publicName, why, name)
+    replica.warn('a schedule has skipped a time, because %s\nschedule: %j', why, name)
   }
 }
 

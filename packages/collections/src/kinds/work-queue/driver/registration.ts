@@ -105,14 +105,8 @@ export class Registration {
   }
 
   reportArguments(reports: readonly AttemptReport[], stacks: readonly string[]): readonly unknown[] {
-    return [
-      this.id,
-      reports,
-      retentionAfter(this.#retention, this.replica.machine.state.queue.retention),
-      this.#retention,
-      this.#now(),
-      stacks,
-    ]
+    const belowLevel2 = retentionAfter(this.#retention, this.replica.machine.state.queue.retention)
+    return [this.id, reports, belowLevel2, this.#retention, this.#now(), stacks]
   }
 
   readonly #flush = (): void => {
@@ -141,9 +135,8 @@ export class Registration {
 
   #onFailed(method: string, error: unknown): void {
     if (this.lease.signal.aborted) return // the end of the lease removes the worker, and frees its jobs
-    const { logger, publicName } = this.replica
-    if (!isCreationRefused(error)) return logger.error("collection %s: a worker's %s command has failed:\n%o", publicName, method, error)
-    if (!this.#hasWarnedOfRefusal) logger.warn('collection %s: a worker waits\n%s', publicName, error.message)
+    if (!isCreationRefused(error)) return this.replica.logError("a worker's %s command has failed:\n%o", method, error)
+    if (!this.#hasWarnedOfRefusal) this.replica.warn('a worker waits\n%s', error.message)
     this.#hasWarnedOfRefusal = true
   }
 
@@ -154,9 +147,8 @@ export class Registration {
   #warnOfLimit(): void {
     if (this.#hasWarnedOfLimit) return
     this.#hasWarnedOfLimit = true
-    this.replica.logger.warn(
-      'collection %s: a worker gets no jobs until another one closes, because the queue already has %d workers; start fewer, with a higher `concurrency`',
-      this.replica.publicName,
+    this.replica.warn(
+      'a worker gets no jobs until another one closes, because the queue already has %d workers; start fewer, with a higher `concurrency`',
       MAX_WORKERS,
     )
   }

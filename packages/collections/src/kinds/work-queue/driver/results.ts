@@ -131,23 +131,24 @@ export class ResultWaiters {
   }
 
   #settle(id: string, job: Job | undefined, whyMissing?: string, only?: readonly Waiter[]): void {
-    const { name, machine } = this.#replica
     for (const waiter of this.#take(id, only)) {
-      if (waiter.signal?.aborted === true) waiter.reject(waiter.signal.reason)
-      else if (job?.state === 'completed')
-        resolveWith(waiter, () => (job.result === undefined ? undefined : machine.state.queue.elements.result.copy(job.result)))
-      else if (job === undefined)
-        waiter.reject(
-          this.#replica.mismatch ?? new MosaikError('ERR_NOT_FOUND', `the queue ${name} has no job ${JSON.stringify(id)}: ${whyMissing}`),
-        )
-      else
-        waiter.reject(
-          new MosaikError(
-            'ERR_JOB_FAILED',
-            `the job ${JSON.stringify(id)} of the queue ${name} has failed in attempt ${job.attempt}: ${job.error}`,
-          ),
-        )
+      try {
+        waiter.signal?.throwIfAborted()
+        waiter.resolve(this.#resultOf(id, job, whyMissing))
+      } catch (error) {
+        waiter.reject(error)
+      }
     }
+  }
+
+  /** Returns a copy of a job's result. Throws if the job is missing or has failed, or if this node's codec cannot read the result. */
+  #resultOf(id: string, job: Job | undefined, whyMissing: string | undefined): unknown {
+    const { name, machine } = this.#replica
+    if (job?.state === 'completed') return job.result === undefined ? undefined : machine.state.queue.elements.result.copy(job.result)
+    const quoted = JSON.stringify(id)
+    if (job === undefined)
+      throw this.#replica.mismatch ?? new MosaikError('ERR_NOT_FOUND', `the queue ${name} has no job ${quoted}: ${whyMissing}`)
+    throw new MosaikError('ERR_JOB_FAILED', `the job ${quoted} of the queue ${name} has failed in attempt ${job.attempt}: ${job.error}`)
   }
 
   /** Removes and returns the waiters for a job: all of them, or those among `only`. */
@@ -157,14 +158,5 @@ export class ResultWaiters {
     if (waiters.size === 0) for (const byId of [this.#waiters, this.#latest]) byId.delete(id)
     for (const waiter of taken) if (waiter.signal !== undefined) this.#aborts.release(waiter.signal, waiter)
     return taken
-  }
-}
-
-/** In a database, a result may be stored that this node's codec cannot read. */
-function resolveWith(waiter: Waiter, read: () => unknown): void {
-  try {
-    waiter.resolve(read())
-  } catch (error) {
-    waiter.reject(error)
   }
 }

@@ -124,11 +124,9 @@ export class AttemptRunner {
 
   /** Passes on a job whose data does not fit this node's schema. */
   #reject(attempt: JobAttempt, misfit: string): void {
-    const { logger, publicName } = this.#init.replica
     if (!this.#hasRejected)
-      logger.warn(
-        "collection %s: this node's schema rejects a job, which waits for another worker; deploy a worker that accepts it, or remove it. Further such jobs are counted but not logged\njob %j: %s",
-        publicName,
+      this.#init.replica.warn(
+        "this node's schema rejects a job, which waits for another worker; deploy a worker that accepts it, or remove it. Further such jobs are counted but not logged\njob %j: %s",
         attempt.job.id,
         misfit,
       )
@@ -155,12 +153,12 @@ export class AttemptRunner {
 
   #fail(attempt: JobAttempt, outcome: Outcome, error: unknown, isFatal: boolean): void {
     if (attempt.isGone) return void this.#end(attempt, 'removed')
-    const { prng, logger, publicName } = this.#init.replica
+    const { replica } = this.#init
     const { job, registration } = attempt
-    const delay = isFatal || job.attempt >= job.spec.attempts ? null : backoffAfter(job.attempt, job.spec.backoff, prng.float())
+    const delay = isFatal || job.attempt >= job.spec.attempts ? null : backoffAfter(job.attempt, job.spec.backoff, replica.prng.float())
     const consequence = delay === null ? 'stays until it is retried or removed' : 'is tried again'
     // Other nodes can read the first line of a warning, so the job's id and error are on the second.
-    logger.warn('collection %s: a job has failed in attempt %d, and %s\njob %j: %o', publicName, job.attempt, consequence, job.id, error)
+    replica.warn('a job has failed in attempt %d, and %s\njob %j: %o', job.attempt, consequence, job.id, error)
     const { message, stack = '' } = renderError(error)
     // The errors that the worker or `fatal` has created say all in their message, which programs may compare.
     const isOwn = (isFatal || outcome !== 'failed') && (error as Error).cause === undefined
@@ -181,12 +179,7 @@ export class AttemptRunner {
     try {
       if (!attempt.isCompleted) await onFailure(shown, error, { isFinal })
     } catch (thrown) {
-      replica.logger.error(
-        'collection %s: onFailure has thrown, which does not affect the job\njob %j: %o',
-        replica.publicName,
-        job.id,
-        thrown,
-      )
+      replica.logError('onFailure has thrown, which does not affect the job\njob %j: %o', job.id, thrown)
     }
     this.#hooks--
     if (this.isIdle) this.#onIdle()

@@ -4,7 +4,7 @@ import type { JobTrace } from '../types.ts'
 import type { Replica } from '../../../host/replica.ts'
 import { requestOf } from './attempt.ts'
 
-type Queue = Pick<Replica<unknown>, 'publicName' | 'logger'>
+type Queue = Pick<Replica<unknown>, 'publicName' | 'warn'>
 
 const addChannel = channel('mosaik.jobs.add')
 const runChannel: TracingChannel<JobTrace, JobTrace> = tracingChannel('mosaik.jobs.run')
@@ -21,12 +21,7 @@ export function traceAdd(queue: Queue, id: string): string | null {
     if (String(fields).length <= MAX_METADATA) continue
     fields.delete(name)
     if (!warned.has(queue))
-      queue.logger.warn(
-        "collection %s: a job's metadata exceeds %d bytes, so its field %j is left out; shorten it. This is logged once",
-        trace.name,
-        MAX_METADATA,
-        name,
-      )
+      queue.warn("a job's metadata exceeds %d bytes, so its field %j is left out; shorten it. This is logged once", MAX_METADATA, name)
     warned.add(queue)
   }
   return String(fields) || null

@@ -119,14 +119,12 @@ export class VoterGuard {
   }
 
   #warnOfWait([, suspects, withheld]: Clearance): void {
-    const { machine, logger, publicName } = this.#replica
-    const firsts = machine.state.queue.index.restricted.values().map((jobs) => jobs.first() as Job)
+    const firsts = this.#replica.machine.state.queue.index.restricted.values().map((jobs) => jobs.first() as Job)
     const isHolding = suspects === 0 && firsts.some((job) => isSuspect(job) || withheld.includes(job.lostBy as PeerId))
     this.#holds = isHolding ? this.#holds + 1 : 0
     if (this.#holds !== WARN_AFTER) return
-    logger.warn(
-      'collection %s: jobs that may have blocked or crashed their worker wait until the group can spare a voter; restart or replace the missing replica, and run blocking handlers with inThreads()',
-      publicName,
+    this.#replica.warn(
+      'jobs that may have blocked or crashed their worker wait until the group can spare a voter; restart or replace the missing replica, and run blocking handlers with inThreads()',
     )
   }
 }

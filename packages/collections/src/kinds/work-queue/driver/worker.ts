@@ -96,16 +96,12 @@ export class JobWorker implements WorkLoop {
 
   #reviewNeed(): void {
     const { byHandle } = awaitedJobsOf(this.#init.replica)
-    const awaits = (holds: (job: Job) => boolean): boolean =>
-      byHandle.values().some((calls) =>
-        calls
-          .keys()
-          .map((id) => this.#queue.job(id))
-          .some((job) => job !== undefined && holds(job)),
-      )
+    const ids = byHandle.values().flatMap((calls) => calls.keys())
+    const awaited = ids.map((id) => this.#queue.job(id)).filter((job) => job !== undefined)
     const isAlone = (): boolean =>
       this.#queue.workers.byId.entries().every(([id, { places }]) => places === 0 || id === this.#registration?.id)
-    this.#isNeeded = this.#isNeeded === true ? awaits((job) => !isFinished(job)) : awaits(({ state }) => state === 'waiting') && isAlone()
+    if (this.#isNeeded === true) this.#isNeeded = awaited.some((job) => !isFinished(job))
+    else this.#isNeeded = awaited.some(({ state }) => state === 'waiting') && isAlone()
     if (this.#isNeeded) this.#registration?.resume()
     else this.#registration?.pause()
   }
@@ -142,8 +138,7 @@ export class JobWorker implements WorkLoop {
   }
 
   #stop(error: unknown): void {
-    const { logger, publicName } = this.#init.replica
-    if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('collection %s: a worker has stopped:\n%o', publicName, error)
+    if (!MosaikError.is(error, 'ERR_CLOSED')) this.#init.replica.logError('a worker has stopped:\n%o', error)
     this.#leave()
   }
 
@@ -237,13 +232,9 @@ export class JobWorker implements WorkLoop {
   /** Called when an attempt is no longer in the replicated state. `job` is what the queue has under that id now. */
   #forget({ id, order }: Job, job: Job | undefined): void {
     this.#known.delete(id)
-    if (job?.order !== order)
-      this.#runner.abort(id, 'removed', () => new MosaikError('ERR_NOT_FOUND', 'the job was removed from its queue'))
-    else
-      this.#runner.abort(
-        id,
-        'lost',
-        () => new MosaikError('ERR_LEASE_LOST', 'the queue has taken the job from this worker in a recovery or merge'),
-      )
+    const removed = (): Error => new MosaikError('ERR_NOT_FOUND', 'the job was removed from its queue')
+    const lost = (): Error => new MosaikError('ERR_LEASE_LOST', 'the queue has taken the job from this worker in a recovery or merge')
+    if (job?.order === order) this.#runner.abort(id, 'lost', lost)
+    else this.#runner.abort(id, 'removed', removed)
   }
 }
