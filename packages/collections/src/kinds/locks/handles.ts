@@ -70,7 +70,7 @@ export class LocksWriterHandle extends LocksReaderHandle implements LocksWriter 
   async #acquire(name: string, options: AcquireOptions | undefined, mayWait: boolean): Promise<HeldLock | undefined> {
     const { mode, timeout, signal } = check.options('options', options)
     warnUnknownOptions(this.replica.logger, ACQUIRE, options)
-    const asked = {
+    const given = {
       name: check.text<string>('name', name, { max: MAX_LOCK_NAME }),
       mode: check.oneOf<LockHolder['mode'], 'exclusive'>('mode', mode, MODES, { default: 'exclusive' }),
       timeout: check.duration('timeout', timeout, { default: undefined }),
@@ -79,6 +79,6 @@ export class LocksWriterHandle extends LocksReaderHandle implements LocksWriter 
     }
     this.assertLeasable()
     this.#requests ??= new LockRequests(this.replica, this.leases, this.closed)
-    return await this.#requests.acquire(asked)
+    return await this.#requests.acquire(given)
   }
 }

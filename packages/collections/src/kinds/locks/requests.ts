@@ -10,23 +10,24 @@ import { addListener, type Replica, endsLeases } from '../../host/replica.ts'
 
 /** The default timeout of `tryAcquire`, ms. */
 const TRY_TIMEOUT_MS = 15_000
-/** The time that such a call gains once if it has met a closed gate, ms. */
+/** One-time extension of that default for a call that has waited for a closed gate (see `host/logic/gate.ts`), ms. */
 const GATE_TIMEOUT_MS = MAX_LOCK_LEASE_MS + 5_000
 const GATE_IS_CLOSED =
   'free locks are not granted for up to 20 s, because a holder in another Raft log (lineage) may still be at work; calls wait until then. %s'
 
-export interface Asked {
+/** The checked arguments of `acquire` or `tryAcquire`. */
+export interface AcquireArguments {
   readonly name: string
   readonly mode: LockHolder['mode']
   /** False for `tryAcquire`. */
   readonly mayWait: boolean
-  /** In ms. Undefined for the default. */
+  /** Time limit of the call, ms. Undefined for the default. */
   readonly timeout: number | undefined
   readonly signal: AbortSignal | undefined
 }
 
-/** One call of `acquire` or `tryAcquire` that has not been answered. */
-interface Call extends Asked {
+/** One call of `acquire` or `tryAcquire` that is still pending. */
+interface Call extends AcquireArguments {
   resolve(lock: HeldLock | undefined): void
   reject(error: unknown): void
   /** The call's current request. A call makes a new one when it loses its lease. */
@@ -34,6 +35,7 @@ interface Call extends Asked {
   hasMetClosedGate?: boolean
 }
 
+/** A request of this handle. Its lease and number identify it in the replicated state. */
 interface OwnRequest {
   readonly lease: Lease
   readonly number: number
@@ -46,10 +48,10 @@ export class LockRequests {
   readonly #replica: Replica<LocksState>
   readonly #leases: LeaseKeeper
   readonly #requests = new Map<number, OwnRequest>()
-  /** Grants to this handle's lease that have been applied, but have not been passed on yet. */
+  /** Grants to this handle's lease that have been applied, but have not been delivered to their calls yet. */
   #granted: LockRequest[] = []
   #lease: Lease | undefined
-  #numbers = 0
+  #lastNumber = 0
   /** Number of locks whose release has not been committed yet. */
   #releasing = 0
   /** Whether the current wait for the gate has been logged. */
@@ -60,7 +62,7 @@ export class LockRequests {
     this.#replica = replica
     this.#leases = leases
     const onGrant = (request: LockRequest): void => void (request.lease === this.#lease?.id && this.#granted.push(request))
-    replica.listen(() => this.#passOnGrants(), closed)
+    replica.listen(() => this.#deliverGrants(), closed)
     replica.listen(() => this.#logWait(), closed)
     replica.onReplaced((cause) => !endsLeases(cause) && this.#checkAll(), closed)
     addListener(replica.machine.state.onGrant, onGrant, closed)
@@ -70,22 +72,23 @@ export class LockRequests {
     return this.#requests.size > 0 || this.#releasing > 0
   }
 
-  acquire(asked: Asked): Promise<HeldLock | undefined> {
+  acquire(given: AcquireArguments): Promise<HeldLock | undefined> {
     return new Promise((resolve, reject) => {
-      const { signal, mayWait, timeout = mayWait ? undefined : TRY_TIMEOUT_MS } = asked
+      const { signal, mayWait, timeout = mayWait ? undefined : TRY_TIMEOUT_MS } = given
       const { clock } = this.#replica
       signal?.throwIfAborted()
       const onAbort = (): void => this.#giveUp(call, signal?.reason)
       const expire = (ms: number): void => {
-        if (asked.timeout !== undefined || ms > TRY_TIMEOUT_MS || call.hasMetClosedGate !== true) this.#giveUp(call, this.#late(call, ms))
+        if (given.timeout !== undefined || ms > TRY_TIMEOUT_MS || call.hasMetClosedGate !== true)
+          this.#giveUp(call, this.#timeoutError(call, ms))
         else cancel = clock.after(GATE_TIMEOUT_MS, () => expire(ms + GATE_TIMEOUT_MS))
       }
       let cancel = timeout === undefined ? undefined : clock.after(timeout, () => expire(timeout))
-      const answered = (): void => {
+      const cleanUp = (): void => {
         cancel?.()
         signal?.removeEventListener('abort', onAbort)
       }
-      const call: Call = { ...asked, resolve: (lock) => (answered(), resolve(lock)), reject: (error) => (answered(), reject(error)) }
+      const call: Call = { ...given, resolve: (lock) => (cleanUp(), resolve(lock)), reject: (error) => (cleanUp(), reject(error)) }
       signal?.addEventListener('abort', onAbort)
       withoutContext(() => this.#begin(call))
     })
@@ -106,13 +109,13 @@ export class LockRequests {
         () => {},
       )
     }
-    const request: OwnRequest = { lease, number: ++this.#numbers, call }
+    const request: OwnRequest = { lease, number: ++this.#lastNumber, call }
     call.request = request
     this.#requests.set(request.number, request)
     this.#send(request).catch((error: unknown) => this.#isWaiting(request) && this.#giveUp(call, error))
   }
 
-  /** Sends a request until the group has answered it. The group accepts a repeated request only once. */
+  /** Sends a request until the group has decided it. The group accepts a repeated request only once. */
   async #send(request: OwnRequest): Promise<void> {
     const { lease, number, call } = request
     const { clock, log, machine, name } = this.#replica
@@ -124,13 +127,13 @@ export class LockRequests {
     const isTaken = (): boolean =>
       machine.state.table.holdersOf(call.name).some(({ mode }) => mode === 'exclusive' || call.mode === 'exclusive')
     for (;;) {
-      const asked = machine.state.gate
+      const gateBefore = machine.state.gate
       const result = await this.#replica.retry(ask, lease.signal)
       if (result === 'full')
         throw new MosaikError('ERR_FULL', `${MAX_LOCK_REQUESTS} requests already hold or wait for the locks of ${name}; release some`)
       if (result !== 'busy' && result !== 'undecided') return
       // A closed gate also gives the result `busy`. The lock may then be free.
-      const wasOpen = asked.isOpen && asked === machine.state.gate
+      const wasOpen = gateBefore.isOpen && gateBefore === machine.state.gate
       if (result === 'busy' && (wasOpen || isTaken())) return void (this.#requests.delete(number) && call.resolve(undefined))
       const mayAskAgain = (): boolean => {
         call.hasMetClosedGate ||= this.#isGateClosed
@@ -168,26 +171,26 @@ export class LockRequests {
     const { lease, number } = call.request as OwnRequest
     this.#requests.delete(number)
     call.reject(error)
-    // If the withdrawal fails, `#passOnGrants` releases the lock when it is granted.
+    // If the withdrawal fails, `#deliverGrants` releases the lock when it is granted.
     this.#replica.execute('release', [lease.id, number, wallTime(this.#replica.clock)], { signal: lease.signal }).catch(() => {})
   }
 
-  #passOnGrants(): void {
+  #deliverGrants(): void {
     if (this.#granted.length === 0) return
     const granted = this.#granted
     this.#granted = []
-    for (const { lease, number } of granted) if (lease === this.#lease?.id) this.#checkInTurn(this.#lease, number)
+    for (const { lease, number } of granted) if (lease === this.#lease?.id) this.#checkInTimeSlice(this.#lease, number)
   }
 
   #checkAll(): void {
     const lease = this.#lease
     if (lease === undefined) return
     const listed = this.#replica.machine.state.table.ofLease(lease.id).map(({ number }) => number)
-    for (const number of new Set([...this.#requests.keys(), ...listed])) this.#checkInTurn(lease, number)
+    for (const number of new Set([...this.#requests.keys(), ...listed])) this.#checkInTimeSlice(lease, number)
   }
 
   /** A grant starts the program's code, so many grants share the time slice. The loss of a lock never waits. */
-  #checkInTurn(lease: Lease, number: number): void {
+  #checkInTimeSlice(lease: Lease, number: number): void {
     const request = this.#requests.get(number)
     if (request === undefined || request.lock !== undefined) return this.#check(lease, number)
     timeSlice(this.#replica.clock).start(() => {
@@ -208,7 +211,7 @@ export class LockRequests {
     if (request === undefined) return void (grant !== undefined && this.#release(lease, number))
     const { call, lock } = request
     // A new leader also commits the entries that an earlier one had only appended, and the earlier gate grants their locks.
-    // Another lineage may have granted the same locks since, so a grant is passed on only if the new leader's gate is open.
+    // Another lineage may have granted the same locks since, so a grant is delivered only if the new leader's gate is open.
     const isNew = grant !== undefined && lock === undefined
     if (isNew && (gate.term !== log.term || gate.lineage !== log.lineage)) return void this.#granted.push(listed as LockRequest)
     if (grant?.isOutdated === true || (isNew && !gate.isOpen) || (grant === undefined && lock !== undefined)) {
@@ -244,7 +247,7 @@ export class LockRequests {
     for (const { lock } of ended) lock?.end(() => reason)
   }
 
-  #late({ name, mayWait }: Call, timeout: number): MosaikError {
+  #timeoutError({ name, mayWait }: Call, timeout: number): MosaikError {
     const { log, machine } = this.#replica
     const { missing } = log
     const holders = machine.state.table.holdersOf(name).length
@@ -279,7 +282,7 @@ export class GrantedLock implements HeldLock {
     return lock instanceof GrantedLock ? lock.#source : undefined
   }
 
-  constructor({ name, mode }: Asked, token: number, source: LockSource) {
+  constructor({ name, mode }: AcquireArguments, token: number, source: LockSource) {
     this.peer = source.replica.peer
     this.mode = mode
     this.token = token

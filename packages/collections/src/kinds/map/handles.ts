@@ -120,7 +120,7 @@ export class MapReaderHandle<K, V>
     )
   }
 
-  /** Returns `options`, after a warning for each name that `names` lacks. */
+  /** Logs a warning for each option that is not in `names`, and returns `options`. */
   protected known<O>(names: OptionNames, options: O): O {
     warnUnknownOptions(this.replica.logger, names, options)
     return options
@@ -156,13 +156,13 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
     const entry = [key, value]
-    return hasLifetime(options) ? this.#sendEnding('insert', entry, entry, options) : this.send('insert', entry, entry, options)
+    return hasLifetime(options) ? this.#sendWithLifetime('insert', entry, entry, options) : this.send('insert', entry, entry, options)
   }
   extend(entries: Iterable<readonly [K, V]>, options?: WriteOptions): Write<number> {
     if (!hasLifetime(options)) return this.sendAll('extend', entries, () => 0, options)
     return rejecting(undefined, () => {
       const list = [...entries]
-      if (list.length > 0) return this.#sendEnding('extend', [list], list, options)
+      if (list.length > 0) return this.#sendWithLifetime('extend', [list], list, options)
       checkLifetime(options)
       return this.sendAll('extend', list, () => 0, callOptionsOf(options))
     })
@@ -183,7 +183,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   compareExchange(key: K, expected?: V, next?: V, options?: WriteOptions): Write<boolean> {
     const args = [key, expected, next]
     const exchange = hasLifetime(options)
-      ? this.#sendEnding<boolean>('compareExchange', args, args, options)
+      ? this.#sendWithLifetime<boolean>('compareExchange', args, args, options)
       : this.send<boolean>('compareExchange', args, args, options)
     if (expected !== undefined && next === undefined) this.#leased?.removing(exchange, () => this.#matcher([key]), true)
     return exchange
@@ -207,7 +207,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   increment(key: K, by: number = 1, options?: WriteOptions): Write<number> {
     const args = [key, by]
     return hasLifetime(options)
-      ? this.#sendEnding('increment', args, args, options)
+      ? this.#sendWithLifetime('increment', args, args, options)
       : this.send('increment', [key, by, NEVER], args, options)
   }
   update(key: K, change: (value: V | undefined) => V | undefined, options?: WriteOptions): Write<V | undefined> {
@@ -265,8 +265,8 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     return this.#leased?.needs(id) === true
   }
 
-  /** Sends a write whose options name a lifetime. */
-  #sendEnding<R>(method: string, args: readonly unknown[], given: unknown, options: WriteOptions): Write<R> {
+  /** Sends a write whose options have `ttl` or `lease`. */
+  #sendWithLifetime<R>(method: string, args: readonly unknown[], given: unknown, options: WriteOptions): Write<R> {
     return rejecting(given, () => {
       const lifetime = checkLifetime(this.known(WRITE_OPTIONS, options))
       const call = callOptionsOf(options)

@@ -15,7 +15,7 @@ export interface WatchInit<K, V> {
   readonly replica: Replica<MapEntries<K, V>>
   readonly interval: KeyInterval
   readonly since: Version | undefined
-  /** Whether the reader has taken the evictions of the write after `since`. */
+  /** Whether the reader has already received the evictions of the write after `since`. */
   readonly hasEvicted: boolean
   /** The caller's signal, whose abort rejects the iteration. */
   readonly signal: AbortSignal | undefined
@@ -35,7 +35,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #initial: { readonly tree: RecordTree<Stored<V>>; readonly version: Version } | undefined
   /** The changes that the reader has not taken yet. Undefined after a gap, when the next event must be a `reset`. */
   #queue: ChangeQueue<Stored<V>> | undefined
-  /** A write whose evictions have just been yielded. */
+  /** The event of a write whose evictions have just been yielded. It is the next event. */
   #evicting: MapEvent<K, V> | undefined
   /** The index of the write whose evictions an earlier watch has yielded, until the first event. */
   #evictedAt: number | undefined
@@ -103,7 +103,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     return this.#since === undefined && ((this.#initial ?? this.#evicting) !== undefined || this.#queue?.writes !== 0)
   }
 
-  /** Takes the changes after `since` from the history, as soon as the replica can tell whether it has them. */
+  /** Queues the history's changes after `since`, as soon as the replica knows whether it has them. */
   #resume(): void {
     const [since, { replica }] = [this.#since, this.#init]
     if (since === undefined) return

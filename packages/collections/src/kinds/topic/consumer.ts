@@ -18,7 +18,7 @@ const CLAIM_AGAIN_MS = 50
 const REFUSED_MS = 1_000
 /** Minimum time that `close` waits for the cursor to be stored, ms. */
 const LAST_STORE_MS = 1_000
-/** Longest wait for that, however long the timeout of `close` is, ms. */
+/** Maximum of that wait, however long the timeout of `close` is, ms. */
 const MAX_LAST_STORE_MS = 4_000
 
 export type EntryHandler<T> = (entry: TopicEntry<T> & { readonly signal: AbortSignal }) => unknown
@@ -37,7 +37,7 @@ export interface ConsumerInit<T> {
   ended(): void
 }
 
-/** A period in which a consumer is active, under one lease and in one lineage. */
+/** A period in which a consumer owns the cursor, under one lease and in one lineage. */
 interface Turn {
   readonly lease: Lease
   readonly lineage: LineageId | undefined
@@ -289,7 +289,7 @@ export class TopicConsumer<T> implements WorkLoop {
   #storeProgress(): void {
     const turn = this.#turn
     if (turn === undefined || this.#abandoned.signal.aborted) return
-    // A failure needs no report: the turn has ended, and its entries since the last stored position come again.
+    // A failure needs no report: the turn has ended, and the entries after the last stored position are delivered again.
     this.#store(turn.lease, turn, false).catch(() => {})
   }
 
@@ -311,7 +311,7 @@ export class TopicConsumer<T> implements WorkLoop {
     this.#closeBy = Math.min(this.#closeBy, this.#now() + MAX_LAST_STORE_MS)
     const isPointless = (): boolean => replica.signal.aborted || (this.#turn === undefined && !replica.log.isOnline)
     await this.#until(() => isReleased || isPointless() || this.#hasPassed(Math.max(earliest, this.#closeBy)))
-    // If the leader is slow to answer, the release continues after `close` has returned.
+    // If the leader is slow to reply, the release continues after `close` has returned.
     void released.then(() => {
       this.#turn?.commands.abort()
       this.#ended.abort()
@@ -368,7 +368,7 @@ export class TopicConsumer<T> implements WorkLoop {
     return this.#until(() => isCutShort() || this.#hasPassed(end))
   }
 
-  /** Whether the monotonic time `at` has come. If not, the waits of `#until` are checked again at that time. */
+  /** Whether the monotonic time `at` has been reached. If not, the waits of `#until` are checked again at that time. */
   #hasPassed(at: number): boolean {
     if (this.#now() >= at) return true
     this.#wakeAlarm.ringBy(at)

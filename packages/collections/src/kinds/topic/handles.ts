@@ -96,6 +96,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   readonly #retention: GivenRetention | null
   readonly #consumers = new Set<TopicConsumer<T>>()
   readonly #early = earlyWrites.get(this.replica) as HeldWrites
+  /** Number of `consume` calls so far. */
   #started = 0
 
   constructor(context: HandleContext<TopicState<T>>, retention: GivenRetention) {

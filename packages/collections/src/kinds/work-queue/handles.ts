@@ -15,7 +15,7 @@ import {
 } from '@mosaik/core'
 import { allPending } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
-import { type AddReply, CapacityLine } from './driver/capacity.ts'
+import { type AddReply, CapacityWaiters } from './driver/capacity.ts'
 import { scheduleTimes } from './driver/cron.ts'
 import { QueueLimitSender } from './driver/limits.ts'
 import { ResultWaiters } from './driver/results.ts'
@@ -53,6 +53,7 @@ import { attachInput, CollectionHandle, type HandleContext } from '../../host/ha
 type Added = Committed<boolean> & { readonly id: string }
 type BulkOptions = Parameters<WorkQueueWriter<unknown, unknown>['removeAll']>[0]
 
+/** The checked arguments of one `add` call. */
 interface PlannedJob {
   readonly id: string
   readonly spec: JobSpec
@@ -110,7 +111,7 @@ export class WorkQueueReaderHandle<T, R>
 export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> implements WorkQueueWriter<T, R> {
   readonly #settings: QueueSettings
   readonly #workers = new Set<JobWorker>()
-  #line: CapacityLine | undefined
+  #capacityWaiters: CapacityWaiters | undefined
   readonly #limits: QueueLimitSender | undefined
 
   constructor(context: HandleContext<WorkQueueState<T, R>>, settings: QueueSettings) {
@@ -136,11 +137,11 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     const send = (ms: number, job: JobSpec): Promise<AddReply> =>
       this.send('add', this.#addArguments(planned, job), data, { timeout: ms, ...(signal !== undefined && { signal }) })
     // A call does not overtake those that wait for room, unless its job is already there.
-    let reply = this.#line?.isEmpty === false && machine.state.get(id) === undefined ? undefined : await send(timeout, spec)
+    let reply = this.#capacityWaiters?.isEmpty === false && machine.state.get(id) === undefined ? undefined : await send(timeout, spec)
     if (reply === undefined || reply.result === FULL) {
-      this.#line ??= new CapacityLine(this.replica, capacity, this.closed)
+      this.#capacityWaiters ??= new CapacityWaiters(this.replica, capacity, this.closed)
       const job = saved === undefined ? spec : { ...spec, data: decodeCanonical(saved) }
-      reply = await this.#line.join({ id, data, deadline, signal, send: (ms) => send(ms, job) })
+      reply = await this.#capacityWaiters.join({ id, data, deadline, signal, send: (ms) => send(ms, job) })
     }
     return { version: reply.version, result: reply.result === true, id }
   }
@@ -161,7 +162,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
 
   #addArguments({ id, delay, at, metadata }: PlannedJob, spec: JobSpec): readonly unknown[] {
     const wait = at === null ? delay : Math.max(0, at - wallTime(this.replica.clock))
-    return [id, spec, wait, this.#settings.capacity, ...this.#trailer(), this.#isCheckable, at, metadata]
+    return [id, spec, wait, this.#settings.capacity, ...this.#retentionAndTime(), this.#isCheckable, at, metadata]
   }
 
   protected override transactional(drafts: Drafts): TransactionQueue<T> {
@@ -199,11 +200,11 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   retry(id: string, options?: CallOptions): Write<boolean> {
-    return this.send('retry', [id, ...this.#trailer()], id, options)
+    return this.send('retry', [id, ...this.#retentionAndTime()], id, options)
   }
 
   remove(id: string, options?: CallOptions): Write<boolean> {
-    return this.send('remove', [id, ...this.#trailer()], id, options)
+    return this.send('remove', [id, ...this.#retentionAndTime()], id, options)
   }
 
   retryAll(options?: Omit<BulkOptions, 'state'>): Write<number> {
@@ -282,7 +283,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     const limits = { ...(signal !== undefined && { signal }), ...(timeout !== undefined && { timeout }) }
     const { version, result } = await this.send<boolean | typeof FULL>(
       'schedule',
-      [...args, capacity, ...this.#trailer(), this.#isCheckable],
+      [...args, capacity, ...this.#retentionAndTime(), this.#isCheckable],
       data,
       limits,
     )
@@ -292,12 +293,12 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   unschedule(name: string, options?: CallOptions): Write<boolean> {
-    return this.send('unschedule', [name, ...this.#trailer()], name, options)
+    return this.send('unschedule', [name, ...this.#retentionAndTime()], name, options)
   }
 
   /**
    * Stores the next items of a backup, which is a snapshot. `isFirst` first removes all jobs and schedules. Active jobs
-   * wait again, and delays and intervals count anew. It is not part of the public type; `mosaik restore` calls it.
+   * wait again, and delays and intervals start again. It is not part of the public type; `mosaik restore` calls it.
    */
   async restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
     const { clock, machine } = this.replica
@@ -323,7 +324,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   /** Returns the last arguments of a write: the retention for a group below level 2, the named limits, and the time. */
-  #trailer(): readonly unknown[] {
+  #retentionAndTime(): readonly unknown[] {
     const { clock, machine, isOnline } = this.replica
     const { retention } = this.#settings
     // A replica that has not caught up cannot fill in the limits that other programs have set.

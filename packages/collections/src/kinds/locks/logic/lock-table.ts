@@ -5,7 +5,7 @@ import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.
 
 /** A request that holds a lock or waits for it. */
 export interface LockRequest {
-  /** The request's place in the order of arrival, among all locks of the collection. */
+  /** The request's position in the order of arrival, among all locks of the collection. */
   readonly serial: number
   readonly name: string
   readonly mode: LockHolder['mode']
@@ -21,7 +21,7 @@ export interface Grant {
   readonly token: number
   /** Log index of the command that granted the lock. */
   readonly index: number
-  /** Whether a merge has made the token useless. The holder must then release the lock. */
+  /** Whether a merge has shown that another lineage gave out a higher token. The holder must then release the lock. */
   readonly isOutdated: boolean
 }
 

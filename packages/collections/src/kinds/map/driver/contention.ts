@@ -14,7 +14,7 @@ export class Contention<K, V> {
   readonly conflicts: Counter
   readonly queues: KeyQueues = new KeyQueues()
   readonly fairQueues: FairQueues = new FairQueues()
-  /** The options of the commits that follow a conflict. */
+  /** Marks the commits that retry a transaction after a conflict, by the identity of their options. */
   readonly retries: WeakSet<CallOptions> = new WeakSet()
   readonly #replica: Replica<MapEntries<K, V>>
 
@@ -29,10 +29,10 @@ export class Contention<K, V> {
     }
   }
 
-  /** Sends any write of a handle. A repeated transaction passes the writes that are held back, since they were called after it. */
+  /** Sends a write of a handle. A retried transaction overtakes the writes that are held back, since they were called after it. */
   execute(command: CollectionCommand, options: CallOptions | undefined, isInBody: boolean): Execution {
     const isRetry = options !== undefined && this.retries.has(options)
-    if (isInBody) this.starvationGuard.release() // a write that a body makes precedes that body's commit
+    if (isInBody) this.starvationGuard.release() // a write from inside a transaction's body precedes that transaction
     return isRetry || isInBody ? this.#replica.submit(command, options) : this.starvationGuard.execute(command, options)
   }
 }

@@ -11,11 +11,11 @@ import type { Replica } from '../../../host/replica.ts'
 import type { Contention } from './contention.ts'
 import type { Place } from './key-queues.ts'
 
-/** The value is nested three levels deep in its command, which may have 31. */
+/** A command may be nested 31 levels deep, and wraps a value in three of them. */
 const LIMITS = { depth: 28 }
 
 export interface CheckedLifetime {
-  /** In ms, or 0 for none. */
+  /** Time to live in ms, or 0 for none. */
   readonly ttl: number
   readonly lease: boolean
 }
@@ -26,28 +26,32 @@ export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: strin
 
 /** A handle through which a transaction writes. Its lease holds the leased entries that are written through it. */
 export interface DraftWriter {
+  /** Calls `send` with the id of the handle's lease. */
   withLease(options: CallOptions, send: (lease: string | null) => Write<boolean>): Write<boolean>
+  /** Tells the handle that the commit has been sent, and which keys it removes. */
   sent(commit: Write<boolean>, isRemoved: (text: string) => boolean): void
 }
 
-/** See `Contender`. */
+/** The sending node, and the time in ms that other nodes wait for it in `FairQueues`. See `Contender`. */
 export type Turn = readonly [node: string, patience: number]
 
 /** What one run of a transaction's body has read from a Map's replica, and wants to write. Keys are results of `keyText`. */
 export class MapDraft<K, V> {
   readonly replica: Replica<MapEntries<K, V>>
   readonly contention: Contention<K, V>
-  /** What the body has seen instead of a Map. */
+  /** The replica's `mismatch` when the body ran. It is set if the database has another kind under the Map's name. */
   readonly mismatch: Error | undefined
   readonly reads: Map<string, Stored<V> | undefined> = new Map()
-  /** The `lifetime` is null if the entry keeps the one that it has. */
+  /** The inserts and removals. A removal has no `value`. `lifetime` is null if the entry keeps its current one. */
   readonly writes: Map<string, { readonly value: Stored<V> | undefined; readonly lifetime: CheckedLifetime | null }> = new Map()
   /** The increments of keys that are not in `writes`. */
   readonly increments: Map<string, { readonly by: number; readonly lifetime: CheckedLifetime }> = new Map()
-  /** The handles through which the body has written, the one whose write follows, and the one whose lease it needs. */
+  /** The handles through which the body has written. */
   readonly #writers: DraftWriter[] = []
+  /** The handle of the next write. */
   #current: DraftWriter | undefined
-  #leasing: DraftWriter | undefined
+  /** The handle whose lease holds the leased entries. */
+  #leaseHolder: DraftWriter | undefined
   readonly #entries: MapEntries<K, V>
   readonly #keys = { has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#entries.tree.has(text) }
 
@@ -64,7 +68,7 @@ export class MapDraft<K, V> {
     return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
   }
 
-  /** Takes a place among this node's transactions. An increment queues like a read, unless the body has also read its key. */
+  /** Joins this node's `KeyQueues`. An increment queues like a read, unless the body has also read its key. */
   enqueue(): Place {
     if (this.increments.size === 0) return this.contention.queues.enter(this.reads.keys(), this.writes.keys())
     const [reads, writes] = [[...this.reads.keys()], [...this.writes.keys()]]
@@ -72,7 +76,7 @@ export class MapDraft<K, V> {
     return this.contention.queues.enter(reads, writes)
   }
 
-  /** Names the handle of the next write. */
+  /** Sets the handle of the next write. */
   use(writer: DraftWriter): void {
     this.#current = writer
     if (!this.#writers.includes(writer)) this.#writers.push(writer)
@@ -125,12 +129,12 @@ export class MapDraft<K, V> {
       for (const writer of this.#writers) writer.sent(committed, (text) => writes.has(text) && writes.get(text)?.value === undefined)
       return committed
     }
-    const isLeased = this.#leasing && [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
-    return isLeased === true ? (this.#leasing as DraftWriter).withLease(options, send) : send(null)
+    const isLeased = this.#leaseHolder && [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
+    return isLeased === true ? (this.#leaseHolder as DraftWriter).withLease(options, send) : send(null)
   }
 
   #takeLease(): void {
-    if ((this.#leasing ??= this.#current) === this.#current) return
+    if ((this.#leaseHolder ??= this.#current) === this.#current) return
     const message = `the transaction writes leased entries through two handles of ${this.replica.name}; use one, or two transactions`
     throw new MosaikError('ERR_INVALID_OPTION', message)
   }

@@ -3,8 +3,9 @@ interface KeyQueue {
   writer: Promise<unknown> | undefined
   /** Resolves when the transactions that came after `writer` and only read the key have left. */
   readers: Promise<unknown> | undefined
-  /** Number of transactions in the queue, and of those among them that write the key. */
+  /** Number of transactions in the queue. */
   size: number
+  /** Number of those transactions that write the key. */
   writers: number
 }
 
@@ -45,7 +46,7 @@ export class Place {
     this.ready = front.length === 0 ? undefined : Promise.all(front).then(() => {})
   }
 
-  /** Makes later writers of these keys wait too. The transaction itself waits for no one more: they may be waiting for it. */
+  /** Makes later writers of these keys wait too. This transaction does not wait for their current users, which may be waiting for it. */
   addReads(reads: Iterable<string>): void {
     for (const text of reads) this.#join(text, false, [])
   }

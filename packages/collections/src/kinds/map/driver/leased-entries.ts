@@ -10,7 +10,7 @@ import { addListener, type Replica, endsLeases } from '../../../host/replica.ts'
 
 /** Limits of one `reinsert` command. A single larger entry is sent alone. */
 const [BATCH_ENTRIES, BATCH_BYTES] = [1_024, 1024 * 1024]
-/** Number of its ended leases that a handle remembers. An entry that an older one still holds is not inserted again. */
+/** Number of ended leases that a handle remembers. An entry that an older lease still holds is not inserted again. */
 const MAX_ENDED = 32
 
 /** What a handle remembers of a leased entry, so that it can insert the entry again. */
@@ -35,14 +35,14 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   /** The entries of the current lease, and those of ended leases that wait to be inserted again, by `keyText`. */
   readonly #held = new Map<string, Owned<V>>()
   readonly #lost = new Map<string, Owned<V>>()
-  /** Number of unanswered writes under each lease. */
+  /** Number of pending writes under each lease. */
   readonly #writing = new Map<string, number>()
-  /** The unanswered removals, each as a promise that never rejects, with the matcher of its keys. */
-  readonly #undecided = new Map<Promise<unknown>, () => (text: string) => boolean>()
+  /** The pending removals. Each has a promise that never rejects, and a function that builds the test for its keys. */
+  readonly #pendingRemovals = new Map<Promise<unknown>, () => (text: string) => boolean>()
   /** Undefined after the lease has ended, until the next one is taken. */
   #lease: Lease | undefined
   /** Ids of the latest leases that this handle has given up. The group may still list them, with their entries. */
-  #ended: readonly string[] = []
+  #endedLeases: readonly string[] = []
   /** Number of times that the replica's state was replaced. */
   #replacements = 0
   #reinserting: Promise<void> | undefined
@@ -56,6 +56,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     replica.onReplaced((cause) => !endsLeases(cause) && this.#reread(), closed)
   }
 
+  /** Whether the handle has entries or pending writes under the lease `id`. */
   needs(id: string): boolean {
     return this.#writing.has(id) || (id === this.#lease?.id && this.#held.size + this.#lost.size > 0)
   }
@@ -63,8 +64,8 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   /** Sends a write under the handle's lease. If the lease ends meanwhile, also waits for the entries to be inserted again. */
   async write<R>(send: (lease: string) => Promise<R>, signal: AbortSignal | undefined): Promise<R> {
     signal?.throwIfAborted()
-    const [lease, replacements] = [this.#take(), this.#replacements]
-    const result = await this.#under(lease, send)
+    const [lease, replacements] = [this.#takeLease(), this.#replacements]
+    const result = await this.#sendUnder(lease, send)
     if (!lease.signal.aborted || MosaikError.is(lease.signal.reason, 'ERR_CLOSED')) return result
     // If the write has reached this replica inside a snapshot, the handle has never seen the entries and cannot insert them again.
     if (!MosaikError.is(lease.signal.reason, 'ERR_LEASE_LOST') || replacements !== this.#replacements) throw lease.signal.reason
@@ -88,22 +89,22 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
       }
     }
     if (!isConditional) forget()
-    const answered: Promise<unknown> = removal.then(
+    const settled: Promise<unknown> = removal.then(
       ({ version, result }) => {
-        this.#undecided.delete(answered)
+        this.#pendingRemovals.delete(settled)
         if (!isConditional || result === true) forget(version)
       },
-      () => this.#undecided.delete(answered),
+      () => this.#pendingRemovals.delete(settled),
     )
-    this.#undecided.set(answered, matcher)
+    this.#pendingRemovals.set(settled, matcher)
   }
 
   changed({ text, cause, index }: EntryChange<Stored<V>>): void {
-    if (cause !== 'lease') this.#look(text, index)
+    if (cause !== 'lease') this.#refresh(text, index)
   }
 
   retimed(text: string): void {
-    this.#look(text, this.#entries.scope.context.index)
+    this.#refresh(text, this.#entries.scope.context.index)
   }
 
   /** An entry that is dropped before its lease has ended stays removed. */
@@ -116,8 +117,8 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     this.#replacements++
   }
 
-  /** Updates what is remembered of a key from the replica's state. */
-  #look(text: string, index: number): void {
+  /** Updates the handle's record of a key from the replica's state. */
+  #refresh(text: string, index: number): void {
     const { leased, tree, time } = this.#entries
     const lease = leased.leaseOf(text)
     // The handle gives a lease up before the group ends it. Until then, writes still change or remove the lease's entries.
@@ -144,16 +145,16 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     const { leased, time } = this.#entries
     const id = this.#lease?.id
     if (id === undefined || !time.leases.has(id)) return
-    for (const text of new Set([...this.#held.keys(), ...leased.keysOf(id)])) this.#look(text, this.#replica.version.index)
+    for (const text of new Set([...this.#held.keys(), ...leased.keysOf(id)])) this.#refresh(text, this.#replica.version.index)
   }
 
-  #take(): Lease {
+  #takeLease(): Lease {
     const lease = this.#keeper.take()
-    if (lease !== this.#lease) lease.signal.addEventListener('abort', () => this.#onEnded(lease.id))
+    if (lease !== this.#lease) lease.signal.addEventListener('abort', () => this.#onLeaseEnded(lease.id))
     return (this.#lease = lease)
   }
 
-  async #under<R>({ id }: Lease, send: (lease: string) => Promise<R>): Promise<R> {
+  async #sendUnder<R>({ id }: Lease, send: (lease: string) => Promise<R>): Promise<R> {
     this.#writing.set(id, (this.#writing.get(id) ?? 0) + 1)
     try {
       return await send(id)
@@ -164,8 +165,8 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     }
   }
 
-  #onEnded(id: string): void {
-    this.#ended = [...this.#ended, id].slice(-MAX_ENDED)
+  #onLeaseEnded(id: string): void {
+    this.#endedLeases = [...this.#endedLeases, id].slice(-MAX_ENDED)
     this.#lease = undefined
     for (const [text, owned] of this.#held) this.#lost.set(text, owned)
     this.#held.clear()
@@ -182,8 +183,8 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     const attempt = async (): Promise<void> => {
       await sleep(replica.clock, 0, wait)
       await replica.until(() => replica.isOnline, wait)
-      // The new lease is confirmed after all earlier calls of this node. Only the answers that a snapshot has hidden come later.
-      const lease = this.#take()
+      // The new lease is confirmed after all earlier calls of this node. Only replies that a snapshot has hidden arrive later.
+      const lease = this.#takeLease()
       await lease.ready()
       await sleep(replica.clock, 0, wait)
       while (this.#lost.size > 0 && lease.isValid) await this.#sendBatch(lease)
@@ -196,19 +197,19 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     const now = this.#replica.clock.monotonic()
     const batch = new Map<string, Owned<V>>()
     const writes: KeyWrite<V>[] = []
-    // This command reaches the log behind the unanswered removals and would undo them, so their keys wait for the answer.
-    const undecided = Array.from(this.#undecided.values(), (matcher) => matcher())
+    // This command reaches the log behind the pending removals and would undo them, so their keys wait for the reply.
+    const removals = Array.from(this.#pendingRemovals.values(), (matcher) => matcher())
     let bytes = 0
     for (const [text, owned] of this.#lost) {
-      if (undecided.some((matches) => matches(text))) continue
+      if (removals.some((matches) => matches(text))) continue
       bytes += text.length + storedSizeOf(owned.value)
       if (batch.size === BATCH_ENTRIES || (batch.size > 0 && bytes > BATCH_BYTES)) break
       batch.set(text, owned)
       if (owned.endsAt > now)
         writes.push({ text, value: owned.value, ending: [owned.endsAt === Infinity ? 0 : Math.ceil(owned.endsAt - now), lease.id] })
     }
-    if (batch.size === 0) return void (await Promise.race(this.#undecided.keys()))
-    await this.#under(lease, () => this.#replica.execute('reinsert', [writes, this.#ended]))
+    if (batch.size === 0) return void (await Promise.race(this.#pendingRemovals.keys()))
+    await this.#sendUnder(lease, () => this.#replica.execute('reinsert', [writes, this.#endedLeases]))
     if (lease.isValid) for (const [text, owned] of batch) if (this.#lost.get(text) === owned) this.#lost.delete(text)
   }
 

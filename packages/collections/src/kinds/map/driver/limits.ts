@@ -15,15 +15,15 @@ export class MapLimitSender<K, V> {
   readonly #given: GivenLimits
   #isSending = false
   #hasWarned = false
-  /** Whether a write has created the Map anew while the limits were being sent. */
-  #isDue = false
+  /** Whether a write has created the Map again while the limits were being sent. */
+  #mustResend = false
 
   constructor(replica: Replica<MapEntries<K, V>>, given: GivenLimits) {
     this.#replica = replica
     this.#given = given
   }
 
-  /** For a definition without limits, whose writer sets them itself. */
+  /** Lets the caller manage the limits. It is for a definition without limits, and turns off the warning about that. */
   handOver(): MapLimiter {
     const replica = this.#replica
     this.#hasWarned = true
@@ -55,7 +55,7 @@ export class MapLimitSender<K, V> {
     const isKnown = replica.exists && !replica.mayShowDropped
     const review = (): void => {
       if ((isKnown && drops === replica.drops) || !replica.exists || replica.machine.state.bounds !== undefined) return
-      this.#isDue = this.#isSending
+      this.#mustResend = this.#isSending
       this.beforeWrite()
     }
     write.then(review, () => {}) // the caller gets the error
@@ -65,8 +65,8 @@ export class MapLimitSender<K, V> {
     this.#isSending = true
     await this.#set(this.#given)
     this.#isSending = false
-    if (!this.#isDue) return
-    this.#isDue = false
+    if (!this.#mustResend) return
+    this.#mustResend = false
     this.beforeWrite()
   }
 

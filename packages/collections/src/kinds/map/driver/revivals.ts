@@ -6,17 +6,18 @@ import type { MapEntries } from '../machine/entries.ts'
 import { ANNOUNCER } from '../machine/commands.ts'
 import type { Replica } from '../../../host/replica.ts'
 
-// A merge keeps an entry that one side has removed and the other has renewed, and all releases must merge alike. The
-// members therefore remove such an entry directly afterwards. Those of the first side announce their removals, and
-// those of the second side know which of these entries were only renewed.
+// A merge keeps an entry that one side has removed and the other has renewed with `expire`. Such an entry is *revived*.
+// The merge itself cannot change, because all releases must merge alike, so the members remove these entries directly
+// afterwards. The members of the first side announce their removals in the log. The members of the second side know
+// which of the announced entries were only renewed, and remove those.
 
-/** Size from which an announcement takes no further key. A key counts as its length plus 32. */
+/** Size at which an announcement is split. A key counts as its length plus 32. */
 const BATCH_SIZE = 64 * 1024
 
 /** Sends the Map's command `transaction` with these arguments. */
 type Transact = (args: readonly unknown[]) => Promise<unknown>
 
-/** Makes a member take part in this. `replica` is the Map's own or its database's; the first call decides. */
+/** Makes this member announce and remove revived entries. `replica` is the Map's or its database's. Later calls have no effect. */
 export function undoRevivals<K, V>(replica: Replica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
   state.onRemovalsUndone ??= (texts) => afterApplying(replica, () => announceRemovals(replica, transact, texts))
   state.onAnnounced ??= (keys) => {
@@ -45,7 +46,7 @@ async function removeIfRevived<K, V>(state: MapEntries<K, V>, transact: Transact
 }
 
 function afterApplying(replica: Replica<unknown>, send: () => Promise<unknown>): void {
-  // A member that replays its log must first see whether later entries have settled the matter.
+  // A member that replays its log must first see whether later log entries have already removed the revived entries.
   sleep(replica.clock, 0, { signal: replica.signal })
     .then(() => replica.until(() => replica.isOnline))
     .then(send)

@@ -9,7 +9,7 @@ export interface Share extends WriteId {
 }
 
 /**
- * Records how a number came about, so that a merge can add the increments of two lineages. Like stamps, it is kept
+ * Records the increments that produced a number, so that a merge can add the increments of two lineages. Like stamps, it is kept
  * beside the state, and has no effect on the value until a merge.
  */
 export interface MapCounter {

@@ -71,7 +71,7 @@ export class ChangeQueue<V> {
   }
 }
 
-/** Is told synchronously how a Map's entries change. Its methods must not throw. */
+/** Receives the changes of a Map's entries synchronously. Its methods must not throw. */
 export interface HistoryListener<V> {
   changed(change: EntryChange<V>): void
   /** An entry has kept its value, but got another `ttl`. */
@@ -82,7 +82,7 @@ export interface HistoryListener<V> {
   replaced(texts?: readonly string[]): void
 }
 
-/** Applies the limits to the sum of several histories. The oldest write of all goes first. */
+/** Applies the limits to the sum of several histories. The oldest write among them is forgotten first. */
 export class HistoryBudget {
   /** For each write that is kept, its history. */
   readonly writes: Fifo<{ forgetOldest(): void }> = createFifo()
@@ -126,7 +126,7 @@ export class MapHistory<V> {
     else this.#start = this.#shift()
   }
 
-  /** Whether further changes of the write at `index` have any use. */
+  /** Whether a listener or the history needs further changes of the write at `index`. */
   needs(index: number): boolean {
     return this.listeners.size > 0 || index !== this.#start
   }

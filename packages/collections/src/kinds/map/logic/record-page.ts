@@ -3,10 +3,12 @@ import { type Columns, LazyColumns } from '../../../logic/structures/cursor.ts'
 import type { RecordSlab } from './record-slab.ts'
 import { commonLength, headOf, SIGN } from '../../../logic/structures/tree-node.ts'
 
+/** Number of cells for each entry. */
 const CELLS = 3
+/** Step of the scan with which `find` narrows its binary search, in entries. */
 const STRIDE = 4
 
-/** A leaf of a `RecordTree`: the places and stamps of consecutive entries, in key order. */
+/** A leaf of a `RecordTree`: the locations and stamps of consecutive entries, in key order. */
 export class RecordPage {
   /** Identifies the tree that may modify this page in place. */
   readonly owner: object
@@ -129,7 +131,7 @@ export class RecordPage {
     this.#setPrefix(this.#prefix.slice(0, length))
   }
 
-  /** Reads all keys anew if they agree in at least half of their heads. */
+  /** Recomputes the prefix and the heads from the keys, if the first 16 bits of all heads are equal. */
   #lengthenPrefix(): void {
     if ((this.#headAt(0) ^ this.#headAt(this.size - 1)) >>> 16 !== 0) return
     const first = this.keyAt(0)

@@ -24,12 +24,12 @@ export class RecordSlab implements Readings {
     this.bytes = Buffer.allocUnsafeSlow(size)
   }
 
-  /** Returns the room that `append` needs. */
+  /** Returns the number of bytes that `append` needs. */
   static roomFor(key: string, value: unknown): number {
     return HEADER_BYTES + key.length + storedSizeOf(value)
   }
 
-  /** Adds a record, and returns its offset. `value` is a scalar, or `StoredBytes` that move here. */
+  /** Adds a record, and returns its offset. `value` is a scalar, or `StoredBytes`, which move into this slab. */
   append(key: string, value: unknown): number {
     const { bytes, used: at } = this
     const start = at + HEADER_BYTES + key.length

@@ -24,7 +24,7 @@ export class RecordTree<V> implements StampedTree<V> {
   /** The pages, by their bounds. */
   #pages: SortedTree<RecordPage>
   #newest: RecordSlab | undefined
-  /** The slabs that the current write has filled or thinned out. */
+  /** The slabs that the current write has filled, or dropped records from. */
   readonly #touched: RecordSlab[] = []
   /** The last page and the greatest key, while each write has added a new greatest key, as those of a snapshot do. */
   #end: { page: RecordPage; key: string } | undefined

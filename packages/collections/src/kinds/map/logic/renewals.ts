@@ -2,7 +2,7 @@ import { isSameWrite, type WriteId } from '../../../logic/stamps/stamp-table.ts'
 
 /** Size of one of the two generations of remembered removals. A removal counts as its key's length plus 32. */
 const GENERATION_SIZE = 2 ** 20
-/** Number of records of missing entries that are kept in any case. */
+/** Number of renewals beyond twice the Map's size at which those of missing entries are deleted. */
 const SPARE_RENEWALS = 1_024
 
 interface Renewal {
@@ -79,7 +79,7 @@ export class Renewals {
     this.#removals.add(this.#id, { text, session: write.session, number: write.number })
   }
 
-  /** Whether the entry with this stamp has outlasted a merge only by renewals, and has not been written since. */
+  /** Whether the entry with this stamp has survived a merge only because of renewals, and has not been written since. */
   isRevived(text: string, stamp: WriteId): boolean {
     return this.#renewalOf(text, stamp)?.isRevived === true
   }

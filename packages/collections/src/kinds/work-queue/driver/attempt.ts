@@ -10,7 +10,7 @@ import type { Registration } from './registration.ts'
 const SMALL_RESULT_BYTES = 16 * 1024
 /** Maximum size of a job's data and a larger result together. The rest of a command's 16 MiB is left for the report. */
 const MAX_JOB_BYTES = 16 * 1024 * 1024 - SMALL_RESULT_BYTES
-/** A command may have 31 levels, and wraps a result in 4 lists. */
+/** A command may be nested 31 levels deep, and wraps a result in four of them. */
 const RESULT_LIMITS = { depth: 27 }
 
 /** What the errors of `RunningJob.fatal` and `RunningJob.postpone` ask for. A number is the delay, ms. */
@@ -40,7 +40,7 @@ export class JobAttempt {
   readonly job: Job
   readonly registration: Registration
   /** The handler's argument. */
-  shown: RunningJob<unknown> | undefined
+  handlerJob: RunningJob<unknown> | undefined
   /** The progress that has not been sent yet. */
   progress: number | undefined
   /** Cancels the attempt's timeout. */
@@ -62,7 +62,7 @@ export class JobAttempt {
     this.registration = registration
   }
 
-  /** Whether a transaction has completed the job. If a snapshot has hidden that, the state tells. */
+  /** Whether a transaction has completed the job. If a snapshot has hidden the commit, the job's state shows it. */
   get isCompleted(): boolean {
     if (this.hasCommitted || this.transactions === undefined) return this.hasCommitted
     const now = this.registration.replica.machine.state.queue.job(this.job.id)
@@ -87,7 +87,7 @@ export class JobAttempt {
     else void Promise.all(this.transactions).then(() => this.afterTransactions(then))
   }
 
-  /** Like `afterTransactions`, but refuses new transactions, with which a handler could put off its end for ever. */
+  /** Like `afterTransactions`, but refuses new transactions, with which a handler could delay the attempt's end for ever. */
   endAfterTransactions(then: () => void): void {
     this.isEnding ||= (this.transactions?.size ?? 0) > 0
     this.afterTransactions(then)

@@ -22,45 +22,45 @@ export interface PendingAdd {
 }
 
 /**
- * The `add` calls of one handle that wait until the queue is below its capacity. They go in the order of calling, and
- * only as many at a time as there is room for, so that a freed place does not make all of them write.
+ * The `add` calls of one handle that wait until the queue is below its capacity. They are sent in the order of calling,
+ * and only as many at a time as there is room for, so that one finished job does not make all of them write.
  */
-export class CapacityLine {
+export class CapacityWaiters {
   readonly #replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #capacity: number
   readonly #ended: AbortSignal
-  /** The calls, each with the function that wakes it. A call that is sending stays here, so that it keeps its place. */
-  readonly #line = new Map<PendingAdd, () => void>()
+  /** The calls, each with the function that wakes it. A call stays listed while it sends, so that it keeps its position. */
+  readonly #waiters = new Map<PendingAdd, () => void>()
   #isAdmissionDue = false
 
   constructor(replica: Replica<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
     this.#replica = replica
     this.#capacity = capacity
-    replica.listen(() => this.#planAdmission(), closed)
+    replica.listen(() => this.#scheduleAdmission(), closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
-      for (const wake of this.#line.values()) wake()
+      for (const wake of this.#waiters.values()) wake()
     })
   }
 
   get isEmpty(): boolean {
-    return this.#line.size === 0
+    return this.#waiters.size === 0
   }
 
   /** Sends the call whenever it is its turn, until the queue accepts it. Rejects with `ERR_FULL` at its deadline. */
   async join(call: PendingAdd): Promise<AddReply> {
     const { clock, machine } = this.#replica
-    if (this.#line.size >= MAX_WAITING) throw this.#fullError(call, `${MAX_WAITING} calls already wait for room`)
+    if (this.#waiters.size >= MAX_WAITING) throw this.#fullError(call, `${MAX_WAITING} calls already wait for room`)
     let isLate = false
-    const wake = (): void => this.#line.get(call)?.()
+    const wake = (): void => this.#waiters.get(call)?.()
     const cancel = clock.after(Math.max(0, Math.ceil(call.deadline - clock.monotonic())), () => ((isLate = true), wake()))
     call.signal?.addEventListener('abort', wake)
     try {
       for (;;) {
         await new Promise<void>((resolve) => {
-          this.#line.set(call, resolve)
+          this.#waiters.set(call, resolve)
           if (isLate || call.signal?.aborted === true || this.#ended.aborted) resolve()
-          else this.#planAdmission()
+          else this.#scheduleAdmission()
         })
         call.signal?.throwIfAborted()
         // `send` rejects if the handle has closed. A job that another call has added meanwhile needs no room.
@@ -72,13 +72,13 @@ export class CapacityLine {
     } finally {
       cancel()
       call.signal?.removeEventListener('abort', wake)
-      this.#line.delete(call)
-      this.#planAdmission()
+      this.#waiters.delete(call)
+      this.#scheduleAdmission()
     }
   }
 
-  #planAdmission(): void {
-    if (this.#isAdmissionDue || this.#line.size === 0) return
+  #scheduleAdmission(): void {
+    if (this.#isAdmissionDue || this.#waiters.size === 0) return
     this.#isAdmissionDue = true
     void Promise.resolve().then(() => this.#admit())
   }
@@ -86,7 +86,7 @@ export class CapacityLine {
   #admit(): void {
     this.#isAdmissionDue = false
     let room = this.#capacity - this.#replica.machine.state.queue.index.uncompleted
-    for (const wake of this.#line.values()) {
+    for (const wake of this.#waiters.values()) {
       if (room-- <= 0) return
       wake()
     }

@@ -124,11 +124,11 @@ export class CronDriver {
   readonly #replica: Replica<WorkQueueState<unknown, unknown>>
   readonly #queue: JobQueue
   readonly #alarm: Alarm
-  /** Keys of the schedules that must be looked at. */
+  /** Keys of the schedules whose next time must be computed. */
   readonly #stale = new Set<string>()
   /** For each other cron schedule, the wall-clock time at which it is due. */
   readonly #due = new Map<string, number>()
-  /** A time that is not after any in `#due`. */
+  /** A lower bound of the times in `#due`. */
   #earliest = Infinity
   #lastNow = 0
 

@@ -19,7 +19,7 @@ export class QueueLimitSender {
     replica.listen(() => this.#review(), closed)
   }
 
-  /** A limit that another program has lifted is `Infinity`, and so is not missing. */
+  /** Sends the limits if the queue lacks one. A limit that another program has lifted is `Infinity`, and so is not missing. */
   beforeWrite(): void {
     const { controls } = this.#replica.machine.state.queue.index
     if (!this.#isSending && this.#controls.some(({ control }) => controls[control] === undefined)) void this.#send('complement')
@@ -32,7 +32,7 @@ export class QueueLimitSender {
     if (replica.slot !== undefined) replica.execute('complement', [this.#controls, wallTime(replica.clock)]).catch(() => {})
   }
 
-  /** Only a write creates a dropped queue again. */
+  /** Does nothing while the queue is dropped, because only a program's write may create it again. */
   #review(): void {
     if (this.#replica.exists && this.#replica.isOnline) this.beforeWrite()
   }

@@ -13,7 +13,7 @@ type QueueReplica = Replica<WorkQueueState<unknown, unknown>>
 
 /** Period in which the leader warns once of each schedule that skips times, ms. */
 const WARNING_GAP_MS = 60_000
-/** Number of schedules that it warns of in one such period. The metric counts the skipped times of all. */
+/** Maximum number of schedules that the leader warns of in that period. The metric counts the skipped times of all. */
 const MAX_WARNINGS = 10
 /** Interval at which the age of the oldest waiting job is updated, ms. */
 const AGE_GAP_MS = 1_000
@@ -75,7 +75,7 @@ function reportGauges(replica: QueueReplica): void {
   replica.listen(update)
 }
 
-/** The leader counts the jobs that fail for good, and logs those that have no worker left to do so. */
+/** The leader counts the jobs that fail for good, and logs those whose worker was lost and cannot log them. */
 function reportFailures(replica: QueueReplica): void {
   const failures = replica.metrics.counter('jobs.failures')
   const onJob: JobListener = (id, before, job) => {

@@ -8,8 +8,8 @@ import { type Replica, isCreationRefused } from '../../../host/replica.ts'
 
 /** Size at which the reports of one turn are split into several commands, in bytes. */
 const BATCH_BYTES = 256 * 1024
-/** Pause before a worker asks again that the queue had no room for, ms. */
-const FULL_MS = 1_000
+/** Pause before a refused worker tries to register again, ms. */
+const REGISTER_AGAIN_MS = 1_000
 
 /**
  * A worker's entry in the replicated state, under one lease. It sends the worker's commands, and repeats them until
@@ -30,7 +30,7 @@ export class Registration {
   #isRegistering = false
   #hasWarnedOfRefusal = false
   #hasWarnedOfLimit = false
-  #isStopping = false
+  #isPaused = false
 
   constructor(replica: Replica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null, registering: () => void) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
@@ -40,9 +40,9 @@ export class Registration {
     this.#registering = registering
   }
 
-  /** Registers the worker's places, unless the queue has them. The leader withdraws them while it cannot reach this node. */
+  /** Registers the worker for `places` jobs at once, unless it already is. The leader sets that to 0 while it cannot reach this node. */
   offer(places: number): void {
-    if (this.#isRegistering || this.#isStopping || this.replica.machine.state.queue.workers.byId.get(this.id)?.places === places) return
+    if (this.#isRegistering || this.#isPaused || this.replica.machine.state.queue.workers.byId.get(this.id)?.places === places) return
     this.#isRegistering = true
     void this.#send('work', [this.id, this.lease.id, places, this.#now()]).then((reply) => {
       const again = (): void => {
@@ -51,7 +51,7 @@ export class Registration {
       }
       if (reply === true) return again()
       if (reply === FULL) this.#warnOfLimit()
-      if (!this.lease.signal.aborted) this.replica.clock.after(FULL_MS, again)
+      if (!this.lease.signal.aborted) this.replica.clock.after(REGISTER_AGAIN_MS, again)
     })
   }
 
@@ -87,19 +87,19 @@ export class Registration {
 
   /** Asks for no further jobs. */
   pause(): void {
-    if (this.#isStopping) return
-    this.#isStopping = true
+    if (this.#isPaused) return
+    this.#isPaused = true
     void this.#send('pause', [this.id])
   }
 
   /** Undoes `pause`, so that `offer` works again. */
   resume(): void {
-    this.#isStopping = false
+    this.#isPaused = false
   }
 
   /** Sends the remaining reports, and hands the remaining jobs back. Never rejects. */
   leave(): Promise<unknown> {
-    this.#isStopping = true
+    this.#isPaused = true
     this.#flush()
     return this.#send('leave', [this.id, this.#now()])
   }
@@ -122,7 +122,7 @@ export class Registration {
     const replica = this.replica
     try {
       const send = async (): Promise<unknown> => {
-        if (method === 'work' && this.#isStopping) return undefined
+        if (method === 'work' && this.#isPaused) return undefined
         if (method === 'work') this.#registering()
         return (await replica.execute(method, args)).result
       }

@@ -14,7 +14,7 @@ interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
 export interface AwaitedJobs {
   /** For each handle, its calls by job id. */
   readonly byHandle: Set<ReadonlyMap<string, unknown>>
-  /** Called when a wait begins. */
+  /** The functions to call when a wait begins. */
   readonly listeners: Set<() => void>
 }
 
@@ -63,7 +63,7 @@ export class ResultWaiters {
     replica.onReplaced((cause) => {
       this.#isRewound ||= cause === 'rewound'
       if (cause === 'superseded') for (const jobs of [this.#endings, this.#latest]) jobs.clear()
-      if (!this.#isRewound) for (const id of this.#unended()) this.#look(id)
+      if (!this.#isRewound) for (const id of this.#idsWithoutEnding()) this.#check(id)
     }, closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
@@ -77,7 +77,7 @@ export class ResultWaiters {
     const waiter: Waiter = { ...Promise.withResolvers(), id, signal, earlier: undefined, later: undefined }
     this.#waiters.set(id, (this.#waiters.get(id) ?? new Set()).add(waiter))
     if (signal !== undefined) this.#aborts.add(signal, waiter)
-    this.#look(id)
+    this.#check(id)
     for (const listener of awaitedJobsOf(this.#replica).listeners) listener()
     return waiter.promise
   }
@@ -85,7 +85,7 @@ export class ResultWaiters {
   #onApplied(): void {
     const { log, host, isOnline } = this.#replica
     if (this.#isRewound && !isOnline) return
-    const others = this.#isRewound ? this.#unended() : []
+    const others = this.#isRewound ? this.#idsWithoutEnding() : []
     this.#isRewound = false
     this.#applied = log.applied
     for (const [id, job] of this.#endings) {
@@ -93,14 +93,14 @@ export class ResultWaiters {
       else void this.#confirm(id, job, 'it was removed')
     }
     this.#endings.clear()
-    for (const id of others) this.#look(id)
+    for (const id of others) this.#check(id)
   }
 
-  #unended(): string[] {
+  #idsWithoutEnding(): string[] {
     return [...this.#waiters.keys()].filter((id) => !this.#endings.has(id))
   }
 
-  #look(id: string): void {
+  #check(id: string): void {
     const job = findJob(this.#replica.machine.state.queue.entries, id)
     if (job?.state === 'completed' && !this.#replica.isOnline && !this.#replica.host.isReplaying) this.#settle(id, job)
     else if (job === undefined || isFinished(job))
@@ -108,13 +108,13 @@ export class ResultWaiters {
   }
 
   /**
-   * This replica may lag behind an `add` or a `retry` on another node. So a job is missing, or is as it was `seen`,
-   * only if a strong read shows nothing newer. A result that this replica has does not wait long for a leader.
+   * This replica may lag behind an `add` or a `retry` on another node. So a job counts as missing, or as `seen`,
+   * only if a strong read shows nothing newer. If this replica has a result, the wait for that read is short.
    */
   async #confirm(id: string, seen: Job | undefined, whyMissing: string): Promise<void> {
     const { log, host } = this.#replica
     const wasReplaying = host.isReplaying
-    const asking = [...(this.#waiters.get(id) ?? [])]
+    const callers = [...(this.#waiters.get(id) ?? [])]
     try {
       if (seen?.state === 'completed') {
         // A node that has just started needs some seconds to find the leader.
@@ -122,12 +122,12 @@ export class ResultWaiters {
         await this.#replica.until(() => !host.isReplaying || log.leader === undefined, { signal: this.#ended })
       } else await this.#replica.confirmCurrent(this.#ended)
     } catch (error) {
-      for (const waiter of this.#take(id, asking)) waiter.reject(error)
+      for (const waiter of this.#take(id, callers)) waiter.reject(error)
     }
-    // What a replay has shown may have been removed long before the call.
+    // A job that was seen during a replay of the log may have been removed long before the call.
     const gone = wasReplaying && !host.isReplaying ? this.#latest.get(id) : seen
     const job = findJob(this.#replica.machine.state.queue.entries, id) ?? gone
-    if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, asking)
+    if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, callers)
   }
 
   #settle(id: string, job: Job | undefined, whyMissing?: string, only?: readonly Waiter[]): void {

@@ -33,15 +33,17 @@ export class AttemptRunner {
   /** The attempts that the queue no longer has, but whose own transaction may have been the cause. Their handlers still run. */
   readonly #ending = new Set<JobAttempt>()
   /** Number of calls of `onFailure` that are due or running. */
-  #hooks = 0
+  #pendingHooks = 0
   readonly #progressed = new Set<JobAttempt>()
   readonly #progressAlarm: Alarm
   #progressSentAt = -Infinity
   #hasRejected = false
   /** Calls the handler in the context of `work`. */
-  readonly #start = bindContext((job: Job, shown: RunningJob<unknown>) => traceRun(this.#init.replica, job, this.#init.handler, shown))
+  readonly #start = bindContext((job: Job, handlerJob: RunningJob<unknown>) =>
+    traceRun(this.#init.replica, job, this.#init.handler, handlerJob),
+  )
   /** Aborts a handler's signal, so that its listeners run in the context of `work`. */
-  readonly #signal = bindContext((attempt: JobAttempt, reason: Error) => attempt.controller.abort(reason))
+  readonly #abortHandler = bindContext((attempt: JobAttempt, reason: Error) => attempt.controller.abort(reason))
 
   /** `onIdle` is called whenever `isIdle` has become true. */
   constructor({ replica, handler, onFailure, timeout }: AttemptRunnerInit, ended: AbortSignal, onIdle: () => void) {
@@ -53,7 +55,7 @@ export class AttemptRunner {
   }
 
   get isIdle(): boolean {
-    return this.#running.size + this.#ending.size === 0 && this.#hooks === 0
+    return this.#running.size + this.#ending.size === 0 && this.#pendingHooks === 0
   }
 
   /** Never rejects. */
@@ -68,8 +70,8 @@ export class AttemptRunner {
       attempt.cancelTimeout = replica.clock.after(timeout, () => attempt.endAfterTransactions(() => this.#onTimeout(attempt, timeout)))
     let result: unknown
     try {
-      attempt.shown = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
-      result = await this.#start(job, attempt.shown)
+      attempt.handlerJob = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
+      result = await this.#start(job, attempt.handlerJob)
     } catch (error) {
       return this.#conclude(attempt, () => this.#onThrown(attempt, error))
     }
@@ -106,7 +108,7 @@ export class AttemptRunner {
   }
 
   #interrupt(attempt: JobAttempt, outcome: Outcome, reason: Error): void {
-    if (this.#end(attempt, attempt.isCompleted ? 'completed' : outcome)) this.#signal(attempt, reason)
+    if (this.#end(attempt, attempt.isCompleted ? 'completed' : outcome)) this.#abortHandler(attempt, reason)
   }
 
   #complete(attempt: JobAttempt, result: unknown): void {
@@ -122,7 +124,7 @@ export class AttemptRunner {
     this.#end(attempt, 'completed')
   }
 
-  /** Passes on a job whose data does not fit this node's schema. */
+  /** Returns a job to the queue because its data does not fit this node's schema. */
   #reject(attempt: JobAttempt, misfit: string): void {
     if (!this.#hasRejected)
       this.#init.replica.warn(
@@ -148,7 +150,7 @@ export class AttemptRunner {
     if (attempt.isCompleted) return this.#interrupt(attempt, 'timeout', reason)
     if (!this.#isRunning(attempt)) return
     this.#fail(attempt, 'timeout', reason, false)
-    this.#signal(attempt, reason)
+    this.#abortHandler(attempt, reason)
   }
 
   #fail(attempt: JobAttempt, outcome: Outcome, error: unknown, isFatal: boolean): void {
@@ -160,7 +162,7 @@ export class AttemptRunner {
     // Other nodes can read the first line of a warning, so the job's id and error are on the second.
     replica.warn('a job has failed in attempt %d, and %s\njob %j: %o', job.attempt, consequence, job.id, error)
     const { message, stack = '' } = renderError(error)
-    // The errors that the worker or `fatal` has created say all in their message, which programs may compare.
+    // The errors that the worker or `fatal` has created are stored with their plain message, which programs may compare.
     const isOwn = (isFatal || outcome !== 'failed') && (error as Error).cause === undefined
     attempt.reportProgress()
     registration.reportFailure(job, storedText((isOwn && (error as Error).message) || message), storedText(stack), delay)
@@ -169,19 +171,19 @@ export class AttemptRunner {
   }
 
   async #callHook(attempt: JobAttempt, error: unknown, isFinal: boolean): Promise<void> {
-    const { job, shown, registration } = attempt
+    const { job, handlerJob, registration } = attempt
     const { replica, onFailure } = this.#init
-    if (onFailure === undefined || shown === undefined) return
-    this.#hooks++
+    if (onFailure === undefined || handlerJob === undefined) return
+    this.#pendingHooks++
     await registration.reported()
     const slice = timeSlice(replica.clock)
     if (slice.isOver) await slice.next()
     try {
-      if (!attempt.isCompleted) await onFailure(shown, error, { isFinal })
+      if (!attempt.isCompleted) await onFailure(handlerJob, error, { isFinal })
     } catch (thrown) {
       replica.logError('onFailure has thrown, which does not affect the job\njob %j: %o', job.id, thrown)
     }
-    this.#hooks--
+    this.#pendingHooks--
     if (this.isIdle) this.#onIdle()
   }
 

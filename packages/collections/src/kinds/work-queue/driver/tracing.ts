@@ -28,12 +28,12 @@ export function traceAdd(queue: Queue, id: string): string | null {
 }
 
 /** Runs a job's handler. Subscribers do not see a postponement as an error. */
-export function traceRun<T>({ publicName: name }: Queue, { id, attempt, spec }: Job, handler: (job: T) => unknown, shown: T): unknown {
-  if (!runChannel.hasSubscribers) return handler(shown)
+export function traceRun<T>({ publicName: name }: Queue, { id, attempt, spec }: Job, handler: (job: T) => unknown, argument: T): unknown {
+  if (!runChannel.hasSubscribers) return handler(argument)
   const trace = { name, id, attempt, metadata: Object.fromEntries(new URLSearchParams(spec.metadata)) }
   let outcome: Promise<unknown>
   const run = (): Promise<unknown> =>
-    (outcome = Promise.try(handler, shown)).catch((error: unknown) => {
+    (outcome = Promise.try(handler, argument)).catch((error: unknown) => {
       if (typeof requestOf(error) !== 'number') throw error
     })
   return runChannel.tracePromise(run, trace).then(() => outcome)

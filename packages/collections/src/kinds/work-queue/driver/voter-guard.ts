@@ -25,7 +25,7 @@ const MAX_BLOCKED_MS = 300_000
 interface BlockedVoter {
   /** Monotonic time at which the bond ended. */
   readonly since: number
-  /** Number of voters at that time. Once as many respond again, the voter has been replaced. */
+  /** Number of voters at that time. Once that number of voters respond again, the voter has been replaced. */
   readonly voters: number
 }
 

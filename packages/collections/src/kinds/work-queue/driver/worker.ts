@@ -48,8 +48,8 @@ export class JobWorker implements WorkLoop {
   #isSyncing = false
   #hasLostLease = false
   /** Undefined until the node begins to stop. After that, whether the worker still takes jobs. */
-  #isNeeded: boolean | undefined
-  /** Rings when the handlers have had their time to end. Undefined until `close` is called. */
+  #servesWhileStopping: boolean | undefined
+  /** Rings when the timeout of `close` is over. Undefined until `close` is called. */
   #closeAlarm: Alarm | undefined
 
   constructor(init: WorkerInit) {
@@ -65,8 +65,8 @@ export class JobWorker implements WorkLoop {
     }
     addListener(this.#queue.listeners, onJob, signal)
     replica.onReplaced(() => this.#reviewAll(), signal)
-    replica.listen(() => this.#planSync(), signal)
-    this.#planSync()
+    replica.listen(() => this.#scheduleSync(), signal)
+    this.#scheduleSync()
   }
 
   async close(options?: { timeout?: Duration }): Promise<void> {
@@ -88,21 +88,21 @@ export class JobWorker implements WorkLoop {
    * job that no other node can run. The worker then continues until this node waits for no result.
    */
   windDown(): void {
-    if (this.#isNeeded !== undefined || this.#isClosing) return
-    this.#isNeeded = false
-    addListener(awaitedJobsOf(this.#init.replica).listeners, () => withoutContext(() => this.#planSync()), this.#ending.signal)
-    this.#planSync()
+    if (this.#servesWhileStopping !== undefined || this.#isClosing) return
+    this.#servesWhileStopping = false
+    addListener(awaitedJobsOf(this.#init.replica).listeners, () => withoutContext(() => this.#scheduleSync()), this.#ending.signal)
+    this.#scheduleSync()
   }
 
-  #reviewNeed(): void {
+  #decideWhetherToServe(): void {
     const { byHandle } = awaitedJobsOf(this.#init.replica)
     const ids = byHandle.values().flatMap((calls) => calls.keys())
     const awaited = ids.map((id) => this.#queue.job(id)).filter((job) => job !== undefined)
     const isAlone = (): boolean =>
       this.#queue.workers.byId.entries().every(([id, { places }]) => places === 0 || id === this.#registration?.id)
-    if (this.#isNeeded === true) this.#isNeeded = awaited.some((job) => !isFinished(job))
-    else this.#isNeeded = awaited.some(({ state }) => state === 'waiting') && isAlone()
-    if (this.#isNeeded) this.#registration?.resume()
+    if (this.#servesWhileStopping === true) this.#servesWhileStopping = awaited.some((job) => !isFinished(job))
+    else this.#servesWhileStopping = awaited.some(({ state }) => state === 'waiting') && isAlone()
+    if (this.#servesWhileStopping) this.#registration?.resume()
     else this.#registration?.pause()
   }
 
@@ -116,7 +116,7 @@ export class JobWorker implements WorkLoop {
       const lease = leases.take()
       const { signal } = lease
       this.#registration = new Registration(replica, lease, retention, this.#init.registering)
-      // `{ signal }` removes the listener when the worker ends, since the lease may serve other workers for long.
+      // `{ signal }` removes the listener when the worker ends, since the lease may outlive this worker.
       signal.addEventListener('abort', () => this.#onLeaseEnded(signal.reason as Error), { once: true, signal: this.#ending.signal })
       lease.ready().then(
         () => this.#reviewAll(),
@@ -133,7 +133,7 @@ export class JobWorker implements WorkLoop {
     this.#known.clear()
     this.#due.clear()
     this.#runner.abortAll('lost', reason)
-    if (MosaikError.is(reason, 'ERR_LEASE_LOST')) this.#planSync()
+    if (MosaikError.is(reason, 'ERR_LEASE_LOST')) this.#scheduleSync()
     else this.#stop(reason)
   }
 
@@ -147,7 +147,7 @@ export class JobWorker implements WorkLoop {
     if (this.#ending.signal.aborted) return
     const { replica, ended } = this.#init
     this.#ending.abort()
-    // The jobs are handed back before the handlers hear of it, so that none can still be completed.
+    // The jobs are handed back before the handlers are aborted, so that no job can still be completed.
     const left = this.#registration?.lease.signal.aborted === false ? this.#registration.leave() : undefined
     const message =
       'the worker was closed before the handler ended, so the job is handed back if it is unfinished; close({ timeout }) allows more time'
@@ -168,13 +168,13 @@ export class JobWorker implements WorkLoop {
   #reviewAll(): void {
     if (this.#registration === undefined) return
     for (const id of [...this.#known.keys(), ...this.#due.keys(), ...this.#queue.index.heldBy(this.#registration.id)]) this.#changed.add(id)
-    this.#planSync()
+    this.#scheduleSync()
   }
 
-  #planSync(): void {
+  #scheduleSync(): void {
     if (this.#ending.signal.aborted) return
     if (this.#registration === undefined && !this.#isClosing && this.#init.replica.isOnline) this.#register()
-    if (this.#isNeeded !== undefined && !this.#isClosing) this.#reviewNeed()
+    if (this.#servesWhileStopping !== undefined && !this.#isClosing) this.#decideWhetherToServe()
     // A replica that is online may have lost its lease by falling behind. It has caught up when the next lease is valid.
     if (!this.#hasLostLease || this.#registration?.lease.isValid === true) this.#registration?.offer(this.#init.concurrency)
     if (this.#changed.size > 0 && !this.#isSyncing) void this.#sync()
@@ -224,7 +224,7 @@ export class JobWorker implements WorkLoop {
     if (this.#ending.signal.aborted || registration?.lease.isValid !== true) return
     this.#known.set(id, job)
     // Below level 2 a single job cannot be returned. A closing worker then runs it, so that it does not wait.
-    if ((this.#isClosing || this.#isNeeded === false) && this.#queue.hasLevel2) registration.giveBack(job, 'closing')
+    if ((this.#isClosing || this.#servesWhileStopping === false) && this.#queue.hasLevel2) registration.giveBack(job, 'closing')
     else if (job.isOffered) registration.report([id, job.serial, 'confirm'], 0)
     else void this.#runner.run(job, registration)
   }

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 
-/** The leader's decision on where jobs may run that have lost a worker, so that they cannot cost the group its majority. */
+/** The leader's decision on where a job may run after it has lost a worker, so that it cannot cost the group its majority. */
 export type Clearance = readonly [
   /** The voters, and the learners, which may become voters at any time. */
   voters: readonly PeerId[],
@@ -24,7 +24,7 @@ export interface VoterHealth {
 export function clearanceFor({ voters, seats, responding, blocked, quorum }: VoterHealth): Clearance {
   const spare = responding - Math.max(quorum, Math.floor(seats / 2) + 1)
   if (spare > 0) return [voters, spare, []]
-  // A group of one or two can never spare a voter. Its suspect jobs must still run, so they do while it is whole.
+  // A group of one or two can never spare a voter. Its suspect jobs must still run, so they run while all voters respond.
   const isWhole = responding === seats && blocked.length === 0
   return [voters, isWhole ? 1 : 0, blocked]
 }

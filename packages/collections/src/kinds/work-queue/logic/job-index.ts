@@ -12,7 +12,7 @@ const NO_JOBS: ReadonlySet<string> = new Set()
 const UNAGED = Number.MAX_SAFE_INTEGER
 
 /**
- * The orders in which a queue looks at its jobs. They follow from its entries alone, so snapshots do not contain them.
+ * The indexes over a queue's jobs. They follow from its entries alone, so snapshots do not contain them.
  * Each update takes O(log n).
  */
 export class JobIndex {
@@ -31,7 +31,7 @@ export class JobIndex {
   readonly suspectWorkers: Set<string> = new Set()
   /**
    * The ready jobs that not every worker may get. Jobs with equal restrictions share a tree, so that only the first of
-   * each tree must be looked at.
+   * each tree must be checked.
    */
   readonly restricted: Map<string, SortedTree<Job>> = new Map()
   /** The failed jobs, oldest first. */

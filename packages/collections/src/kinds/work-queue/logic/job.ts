@@ -23,7 +23,7 @@ export interface JobSpec {
   readonly backoff: BackoffPolicy | undefined
   /**
    * Whether a worker may test `data` with its schema. The data is the output of the sender's schema, and some schemas
-   * reject their own output. Only commands of level 2 tell.
+   * reject their own output. Only commands of level 2 carry it.
    */
   readonly isCheckable?: boolean | undefined
   /** `JobTrace.metadata` as a URL's query string. Only commands of level 2 carry it. */
@@ -52,7 +52,7 @@ export interface Job {
    * without ever starting. The last attempt therefore starts, and counts, only after the worker's confirmation.
    */
   readonly isOffered: boolean
-  /** Length of the wait of a delayed job, ms. 0 if the next tick is to work it out from `dueAt`. */
+  /** Length of the wait of a delayed job, ms. 0 if the next tick must compute it from `dueAt`. */
   readonly delay: number
   readonly progress: number | undefined
   readonly result: unknown
@@ -184,7 +184,7 @@ export function retried(job: Job, now: number | undefined): Job {
   return { ...job, ...times, state: 'waiting', attempt: 0, bytes: 0, losses: 0, lostBy: undefined }
 }
 
-/** Returns a job from another lineage or from a backup, without what refers to the workers and the time there. */
+/** Returns a job from another lineage or from a backup, without the fields that refer to its former workers and replicated time. */
 export function adopted(job: Job): Job {
   const idle = job.state === 'active' ? handedBack(job) : job
   return { ...idle, delay: job.dueAt === undefined ? job.delay : 0, agedFrom: undefined, rejectedBy: undefined }
@@ -195,7 +195,7 @@ export function notBefore(time: number | undefined, earlier: number | undefined)
   return time === undefined || earlier === undefined || time > earlier ? time : earlier
 }
 
-/** Whether a job may be what ends its workers: it has lost two, or one before its last attempt. */
+/** Whether a job may be crashing or blocking its workers: it has lost two, or has lost one and has reached its last attempt. */
 export function isSuspect({ losses, attempt, state, spec }: Job): boolean {
   return losses > 1 || (losses === 1 && (state === 'active' ? attempt : attempt + 1) >= spec.attempts)
 }
