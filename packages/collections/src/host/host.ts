@@ -10,6 +10,9 @@ import type { HostedSlots, RenewalBatch, ReplicaHost } from './replica-host.ts'
 import { driveGate } from './time/lock-gate.ts'
 import { TickDriver } from './time/tick-driver.ts'
 
+/** The properties of a group whose values change. */
+const CHANGING = ['lineage', 'leader', 'isLeader', 'isOnline', 'term', 'level'] as const
+
 export interface HostInit<State> extends Subject<State> {
   readonly endpoint: Endpoint
   /** The log that feeds `machine`. */
@@ -127,28 +130,8 @@ export class Host<State> implements ReplicaHost {
 
 /** Returns a view of a group without the methods that execute commands, query it or close it. */
 function viewOf(group: MemberGroup): CollectionGroup {
-  return {
-    get id() {
-      return group.id
-    },
-    get lineage() {
-      return group.lineage
-    },
-    get leader() {
-      return group.leader
-    },
-    get isLeader() {
-      return group.isLeader
-    },
-    get isOnline() {
-      return group.isOnline
-    },
-    get term() {
-      return group.term
-    },
-    get level() {
-      return group.level
-    },
+  const view: Omit<CollectionGroup, (typeof CHANGING)[number]> = {
+    id: group.id,
     committed: group.committed,
     position: group.position,
     members: group.members,
@@ -159,4 +142,6 @@ function viewOf(group: MemberGroup): CollectionGroup {
     recover: () => group.recover(),
     events: (options) => group.events(options),
   }
+  for (const name of CHANGING) Object.defineProperty(view, name, { enumerable: true, configurable: true, get: () => group[name] })
+  return view as CollectionGroup
 }

@@ -23,8 +23,7 @@ import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
 const BACKLOG = 4_096
 /** The deadline of a command that only its signal ends, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
-const MISMATCH =
-  'collection %s: its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
+const MISMATCH = 'its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 /** The collection or database that a replica stands for. */
@@ -392,10 +391,9 @@ export class Replica<State> {
   }
 
   #onReplaced(dropped: number, displaced: readonly (() => Displaced)[]): void {
-    const { logger, metrics, publicName: name } = this
-    if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge were malformed and were left out', name, dropped)
+    if (dropped > 0) this.warn('%d items of a snapshot or merge were malformed and were left out', dropped)
     if (displaced.length > 0) {
-      metrics.displaced(displaced.length)
+      this.metrics.displaced(displaced.length)
       this.#displacedLog.add(displaced)
       if (this.#readers > 0) this.#displaced = this.#displaced.concat(displaced)
     }
@@ -403,13 +401,12 @@ export class Replica<State> {
   }
 
   #onMisfit(part: Part, reason: string): void {
-    const { logger, metrics, publicName: name } = this
-    metrics.misfit()
+    this.metrics.misfit()
     if (this.#misfits.has(part)) return
     this.#misfits.add(part)
-    logger.warn(
+    this.logger.warn(
       'collection %s has a %s that is not valid for the types of this node; give all nodes the same definition, and raise its `version` when types change. The data is kept, and further mismatches of this kind are counted but not logged. Cause: %s',
-      name,
+      this.publicName,
       part,
       reason,
     )
@@ -421,7 +418,7 @@ export class Replica<State> {
     this.#noteDrop()
     if (!this.#hasWarnedOfMismatch && this.mismatch !== undefined) {
       this.#hasWarnedOfMismatch = true
-      this.logger.warn(MISMATCH, this.publicName)
+      this.warn(MISMATCH)
     }
     this.#report()
     this.#wakeups.set(this.#wakeups.value + 1)

@@ -1,8 +1,4 @@
-/**
- * The deterministic, synchronous state machine of each kind of collection.
- *
- * @module
- */
+/** The state machines of the plain kinds, for tests and benchmarks that compare them with those of earlier releases. */
 export { cellMachine, type CellState, onceMachine } from './cell/machine.ts'
 export { mapMachine } from './map/machine/machine.ts'
 export { priorityQueueMachine, type PriorityQueueState } from './priority-queue/machine.ts'

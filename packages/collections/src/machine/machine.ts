@@ -85,7 +85,6 @@ export function machineName(kind: CollectionKind, id: string, variant: string | 
 
 /** A database may hold many thousands of machines, so each builds the parts for snapshots and merges only when it needs them. */
 class Machine<State> implements KindMachine<State> {
-  declare readonly version?: number
   declare readonly preferredLevel?: number
   readonly name: string
   readonly kind: CollectionKind
@@ -99,10 +98,9 @@ class Machine<State> implements KindMachine<State> {
   #table: CommandTable | undefined
   #merging: CollectionMachine<State>['merging'] | undefined
 
-  constructor({ id, version, shared }: MachineOptions, parts: Parts<State>) {
+  constructor({ id, shared }: MachineOptions, parts: Parts<State>) {
     const { kind, variant, state, time, scope = new CommandScope() } = parts
     this.name = machineName(kind, id, variant)
-    if (version !== undefined) this.version = version
     this.kind = kind
     this.state = state
     this.time = time

@@ -157,7 +157,6 @@ export interface KindMachine<State> extends CollectionMachine<State> {
  */
 export interface MachineOptions {
   readonly id: StoreId
-  readonly version?: number | undefined
   /** Given for a collection of a database. */
   readonly shared?: SharedState
 }

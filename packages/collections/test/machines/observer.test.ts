@@ -94,10 +94,9 @@ test('a write is reported with its arguments by name', () => {
   })
 })
 
-test('the id, the kind and the capacity are in the name, and the version beside it', () => {
-  expect(mapMachine({ id, version: 3 })).toMatchObject({ name: `mosaik.map.${id}`, version: 3 })
+test('the id, the kind and the capacity are in the name', () => {
+  expect(mapMachine({ id }).name).toBe(`mosaik.map.${id}`)
   expect(priorityQueueMachine({ id, capacity: 8 }).name).toBe(`mosaik.priority-queue.${id}.8`)
-  expect(setMachine({ id })).not.toHaveProperty('version')
   const refused = expect.objectContaining({ code: 'ERR_INVALID_OPTION' }) as Error
   for (const capacity of [0, -1, 1.5]) expect(() => priorityQueueMachine({ id, capacity })).toThrow(refused)
   expect(() => mapMachine({ id }, { key: {} as never })).toThrow(refused)

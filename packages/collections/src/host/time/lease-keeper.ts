@@ -207,9 +207,8 @@ class KeptLease implements Lease {
   #lose(why: string): void {
     if (this.#ending.signal.aborted) return
     if (this.#isNeeded(this.id)) {
-      const { logger, publicName, metrics } = this.#replica
-      metrics.counter('leases.lost').add()
-      logger.warn('collection %s: this node has lost its lease, and all that it held under the lease, because %s', publicName, why)
+      this.#replica.metrics.counter('leases.lost').add()
+      this.#replica.warn('this node has lost its lease, and all that it held under the lease, because %s', why)
     }
     void this.end(this.#lostError(why))
   }

@@ -8,7 +8,7 @@ import { listenToNotes } from './time-notes.ts'
 import { WallClocks } from './wall-clocks.ts'
 
 const UNCOUNTED =
-  'collection %s: about %d s without a leader are not counted towards ttl, delay and age, because the other members are absent or their wall clocks disagree; check the clocks, and set replicas so that members start together'
+  'about %d s without a leader are not counted towards ttl, delay and age, because the other members are absent or their wall clocks disagree; check the clocks, and set replicas so that members start together'
 
 /**
  * Measures time for one replica, as `logic/ticks.ts` decides. Every member estimates the replicated time as that of the
@@ -99,13 +99,13 @@ export class TickDriver {
   }
 
   #perform({ state, action, wakeAt = Infinity, uncountedMs }: TickStep): void {
-    const { group, logger, publicName } = this.#replica
+    const { group } = this.#replica
     this.#state = state
     if (state.writesWaitUntil === undefined) {
       this.#writes?.resolve()
       this.#writes = undefined
     }
-    if (uncountedMs !== undefined) logger.warn(UNCOUNTED, publicName, Math.round(uncountedMs / 1_000))
+    if (uncountedMs !== undefined) this.#replica.warn(UNCOUNTED, Math.round(uncountedMs / 1_000))
     this.#alarm.ringBy(Math.min(wakeAt, state.writesWaitUntil ?? Infinity))
     switch (action?.type) {
       case undefined:
