@@ -77,7 +77,7 @@ export interface ItemLoader {
   /** Throws if the item is malformed. It is then skipped, just as a write with that content would have been refused. */
   add(key: Uint8Array, value: Uint8Array, stamp: PackedStamp): void
   /** Makes the new state current. Returns the number of items that it lacks, if that is not the number of malformed ones. */
-  commit(): number | void
+  commit(): number | undefined
 }
 
 /** Returns a loader that fills a new tree with the results of `decode`. */
@@ -88,7 +88,9 @@ export function treeLoader<V>(decode: (text: string, bytes: Uint8Array) => V, co
       const text = keyTextOfBytes(key)
       tree.set(text, decode(text, bytes), stamp)
     },
-    commit: () => void commit(tree),
+    commit: () => {
+      commit(tree)
+    },
   }
 }
 
