@@ -71,7 +71,9 @@ function namesIn(section: string): ReadonlySet<string> {
 
 function propertiesOf(name: string, source: string): readonly string[] {
   const [, parent, body = ''] = read(source).split(new RegExp(`export interface ${name} (extends .*ReplicaOptions.* )?{\n`))
-  const properties = Array.from((body.split('\n}')[0] ?? '').matchAll(/^ {2}(?:readonly )?(\w+)\??:/gm), ([, property = '']) => property)
+  // The published declarations lack the properties that are marked as internal.
+  const published = (body.split('\n}')[0] ?? '').replaceAll(/@internal[^]*?\*\/\n.*/g, '')
+  const properties = Array.from(published.matchAll(/^ {2}(?:readonly )?(\w+)\??:/gm), ([, property = '']) => property)
   expect(properties, `${name} in ${source}`).not.toEqual([])
   return parent === undefined ? properties : [...properties, ...propertiesOf('ReplicaOptions', 'packages/raft/src/types.ts')]
 }

@@ -1,6 +1,6 @@
 import type { KeyedStateMachine } from '@mosaik/raft'
 import { decodeCanonical } from '@mosaik/core'
-import { createKeyTree, receiverOf, treeLoader, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
+import { createKeyTree, loadingReceiver, treeLoader, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
 import type { Entry } from './entries.ts'
 
 /**
@@ -27,7 +27,7 @@ export function byHand(): KeyedStateMachine<readonly Entry[], null, null, string
         (_, bytes) => decodeCanonical(bytes) as string,
         (loaded) => (tree = loaded),
       )
-      return receiverOf(loader, () => {})
+      return loadingReceiver(loader, () => {})
     },
   }
 }

@@ -2,7 +2,7 @@ import { type Codec, withoutCopies } from '@mosaik/core'
 import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { refusalTextOf } from '../logic/invalid.ts'
 import type { Stamper } from '../logic/stamps/stamper.ts'
-import { type ItemLoader, receiverOf } from '../logic/structures/key-tree.ts'
+import { type ItemLoader, loadingReceiver } from '../logic/structures/key-tree.ts'
 import type { Argument } from '../logic/values/argument.ts'
 import { convertsReads, type ReportMisfit } from '../logic/values/element.ts'
 import { StampReader, stampSource } from './stamped-state.ts'
@@ -223,7 +223,7 @@ class Machine<State> implements KindMachine<State> {
       scope.observer?.replaced(dropped + droppedInSections + stamps.dropped)
     }
     const misfit: ReportMisfit = (part, reason) => scope.observer?.misfit?.(part, reason)
-    const ofEntries = receiverOf(parts.loader(misfit, stamps), replaced, stamps)
+    const ofEntries = loadingReceiver(parts.loader(misfit, stamps), replaced, stamps)
     return receiverWithSections(ofEntries, this.#sections(), (count) => void (droppedInSections += count), this.#shared !== undefined)
   }
 

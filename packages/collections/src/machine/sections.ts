@@ -1,7 +1,7 @@
 import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { unknownFeature } from '../logic/invalid.ts'
-import { type KeyTree, LENGTHS_BYTES, type PackResult, receiverOf, treeLoader, treeSource } from '../logic/structures/key-tree.ts'
+import { type KeyTree, LENGTHS_BYTES, type PackResult, loadingReceiver, treeLoader, treeSource } from '../logic/structures/key-tree.ts'
 
 /**
  * A part of a machine's state that is saved in snapshots behind the collection's entries. Its items have no stamps, and
@@ -34,7 +34,7 @@ export function treeSection<V>(tree: () => KeyTree<V>, dataOf: (value: V) => Can
     receiver: (dropped) => {
       const { add, commit } = build()
       const loader = treeLoader((key, bytes) => add(key, decodeCanonical(bytes)), commit)
-      return receiverOf(loader, dropped)
+      return loadingReceiver(loader, dropped)
     },
   }
 }

@@ -95,7 +95,7 @@ export function treeLoader<V>(decode: (text: string, bytes: Uint8Array) => V, co
 }
 
 /** Returns a receiver that feeds `loader`. After the commit, it calls `done` with the number of items that were left out. */
-export function receiverOf(
+export function loadingReceiver(
   loader: ItemLoader,
   done: (dropped: number) => void,
   stamps?: { next(item: SnapshotItem): PackedStamp },
