@@ -144,7 +144,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'sourceOf(state.sequence, element)',
     replacement: 'sourceOf(state.length > 0 ? state.sequence.remove(state.length - 1) : state.sequence, element)',
     invariant: 'same-version-same-state',
-    seed: 11,
+    seed: 2,
   },
   {
     name: 'snapshot-keeps-old-entries',
@@ -175,7 +175,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     file: 'collections/src/host/replica.ts',
     find: 'Math.min(applied, ',
     replacement: 'Math.min(this.log.committed, ',
-    invariant: 'same-version-same-state',
+    invariant: 'changes-tell-all',
     seed: 2,
   },
   {

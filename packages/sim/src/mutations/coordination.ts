@@ -144,7 +144,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: 'this.#dismiss(id, handedBack)',
     replacement: 'this.#dismiss(id, (job) => afterFailure(job, WORKER_LOST, undefined, 0, this.wall))',
     invariant: 'attempts-count',
-    seed: 8,
+    seed: 25,
   },
   {
     name: 'closing-worker-keeps-a-job',
@@ -152,7 +152,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: "registration.giveBack(job, 'closing')",
     replacement: 'return',
     invariant: 'leases-end',
-    seed: 2,
+    seed: 22,
   },
   {
     name: 'blocking-job-moves-on',

@@ -47,7 +47,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     file: 'collections/src/database/machine/snapshot.ts',
     find: 'if (!received.has(slot))',
     replacement: 'if (false)',
-    invariant: 'nobody-fails',
+    invariant: 'derived-state',
     seed: 3,
   },
   {

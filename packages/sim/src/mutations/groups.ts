@@ -33,7 +33,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '? s.stored : 0',
     replacement: '? s.log.lastIndex : 0',
     invariant: 'committed-by-a-majority',
-    seed: 2,
+    seed: 3,
   },
   {
     name: 'strong-read-without-quorum',
@@ -64,8 +64,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/commit.ts',
     find: '  return matches\n',
     replacement: '  return matches.filter((_, i) => voters[i].peerId === s.options.me.peerId || s.peers.has(voters[i].peerId))\n',
-    invariant: 'committed-by-a-majority',
-    seed: 4,
+    invariant: 'one-voter-at-a-time',
+    seed: 5,
   },
   {
     name: 'election-quorum-of-connected-voters',
@@ -73,7 +73,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'tallyVotes(s.log.configuration.voters.length,',
     replacement:
       'tallyVotes(s.log.configuration.voters.filter(({ peerId }) => peerId === s.options.me.peerId || s.peers.has(peerId)).length,',
-    invariant: 'one-leader-a-term',
+    invariant: 'leaders-have-it-all',
     seed: 2,
   },
   {
@@ -106,7 +106,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: ' && s.log.termAt(index) === s.term',
     replacement: '',
     invariant: 'own-term-commits',
-    seed: 41,
+    seed: 13,
   },
   {
     name: 'conflicting-entries-kept',
@@ -146,16 +146,16 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/election.ts',
     find: 'sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined)',
     replacement: 'true',
-    invariant: 'logs-match',
-    seed: 5,
+    invariant: 'one-leader-a-term',
+    seed: 11,
   },
   {
     name: 'vote-for-outdated-log',
     file: 'raft/src/logic/election.ts',
     find: "if (!isUpToDate(m.last, s.log.last)) return 'denied'",
     replacement: '',
-    invariant: 'one-leader-a-term',
-    seed: 43,
+    invariant: 'leaders-have-it-all',
+    seed: 66,
   },
   {
     name: 'lineage-yields-on-current-counts',
@@ -163,7 +163,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else sendMerge(s, other)",
     replacement: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else appendOwn(s, { kind: 'yield', to: other })",
     invariant: 'yields-to-a-bound-lineage',
-    seed: 50,
+    seed: 40,
   },
   {
     name: 'call-resolves-on-append',
@@ -195,7 +195,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'const known = s.log.termAt(previous.index)',
     replacement: 'const known = s.log.termAt(previous.index) === undefined ? undefined : previous.term',
     invariant: 'logs-match',
-    seed: 43,
+    seed: 5,
   },
   {
     name: 'incarnation-outlives-disk',

@@ -40,7 +40,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'deriveId(ROOT_DOMAIN, this.hashes())',
     replacement: 'deriveId(ROOT_DOMAIN, Uint8Array.of(this.#buckets.reduce((sum, { size }) => sum + size, 0)))',
     invariant: 'syncs-bring-everything',
-    seed: 5,
+    seed: 1,
   },
   {
     name: 'purge-without-event',

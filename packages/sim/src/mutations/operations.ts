@@ -53,7 +53,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/membership/departure.ts',
     find: 'function mustStay(s: State): boolean {',
     replacement: 'function mustStay(s: State): boolean {\n  if (s.leading !== undefined) return false',
-    invariant: 'no-needless-lineage',
+    invariant: 'writes-continue',
     seed: 4,
   },
   {
@@ -86,7 +86,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/membership/departure.ts',
     find: 's.peers.has(s.leader)) return true',
     replacement: 's.peers.has(s.leader)) return false',
-    invariant: 'no-needless-lineage',
+    invariant: 'writes-continue',
     seed: 4,
   },
   {
@@ -95,7 +95,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     find: 'return holdsVote(s, s.options.me) && reachesQuorum(s)',
     replacement: 'return false',
     invariant: 'writes-continue',
-    seed: 20,
+    seed: 26,
   },
   {
     name: 'close-gives-up-after-4-s',
@@ -265,7 +265,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     find: 'if (leavesForkBehind(s))',
     replacement: 'if (false)',
     invariant: 'nothing-lost',
-    seed: 51,
+    seed: 251,
   },
   {
     name: 'node-without-ticket-is-awaited',
