@@ -17,10 +17,13 @@ import { answerQuestion } from './questions.ts'
 import { SlotReplicas } from './slot-replicas.ts'
 import { DatabaseTransactions } from './transaction.ts'
 
-/** Time after which the hold of a restore that has died ends, ms. */
+/** Timeout of the lease behind `holdDatabase`, ms. If the restoring process dies, the database continues after this time. */
 const HOLD_MS = 30_000
 
-/** Keeps the workers, consumers and schedules of a database waiting, until the result is disposed of or its signal aborts. */
+/**
+ * Pauses the workers, consumers and schedules of a database for a restore, by taking a lease that belongs to no collection (a
+ * *hold*). The pause lasts until the result is disposed of or its signal aborts.
+ */
 export async function holdDatabase(database: Database): Promise<AsyncDisposable & { readonly signal: AbortSignal }> {
   const keeper = new LeaseKeeper((database as NodeDatabase).host.root, HOLD_MS, () => true)
   const lease = keeper.take()
@@ -182,7 +185,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     return { replica: used.replica, types: (used.parts ?? parts).types, release: () => Promise.resolve(this.#slotReplicas.release(used)) }
   }
 
-  /** Returns the collections that exist, and then those that are only open here. */
+  /** Returns the collections that exist, and then those that are open on this node but do not exist. */
   #slots(): Slot[] {
     const { existing } = this.#replica.state.slots
     return [...existing.values(), ...this.#slotReplicas.opened().filter(({ exists }) => !exists)]

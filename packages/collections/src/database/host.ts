@@ -43,7 +43,10 @@ function routeLeases(command: DatabaseCommand): DatabaseCommand {
   return method === '~revoke' ? { method, args } : command
 }
 
-/** Whether a command creates a collection other than Locks, which must work while memory is full. An empty one takes memory too. */
+/**
+ * Whether a command creates a collection, which takes memory even while it is empty. Locks are exempt, because they must work at
+ * the memory limit.
+ */
 function createsData(command: DatabaseCommand): boolean {
   const { to } = command
   if (to === undefined) return transactionParts(command)?.some(createsData) === true

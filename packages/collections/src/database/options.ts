@@ -79,7 +79,7 @@ export function addressOfDefinition(
   return { name, version: options.version, kind, capacity: COLLECTION_KINDS[kind].addressCapacity?.(name, types, options) }
 }
 
-/** A database knows its collections by name. Elsewhere, 64 hex digits stand for the collection with that id. */
+/** Rejects a name of 64 hex digits. For a standalone collection that is an id, but a database needs the collection's name. */
 export function checkNameInDatabase(name: string): string {
   if (!isUniqueId(name.toLowerCase())) return name
   throw invalid(`the name ${name} has the form of an id, but a database needs the collection's name; if that is the name, add a prefix`)

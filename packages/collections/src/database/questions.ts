@@ -13,7 +13,7 @@ import type { DatabaseMachine } from './machine/machine.ts'
 import { databaseSource } from './machine/snapshot.ts'
 import type { SlotReplicas } from './slot-replicas.ts'
 
-/** The first entries come with those of `keys`, so that the command line can guess types and suggest keys. */
+/** A response to `Selection.keys` also has a sample of the first entries, so that the command line can guess types and suggest keys. */
 const SAMPLE = { entries: 100, valueBytes: 1_024 }
 /** What a sample has instead of a larger value: empty text for text, and otherwise null. */
 const [NO_TEXT, NO_VALUE] = [canonical(''), canonical(null)]
@@ -86,7 +86,7 @@ function withKeys(source: SnapshotSource, keys: readonly unknown[]): SnapshotSou
   return sourceOf([...found.values()].sort(([a], [b]) => Buffer.compare(a, b)))
 }
 
-/** A response is always read from its start. */
+/** Returns a source that ignores the key to start from, since a response is always read from its start. */
 function sourceOf(items: readonly SnapshotItem[]): SnapshotSource {
   return { count: items.length, items: () => items }
 }

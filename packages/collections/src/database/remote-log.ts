@@ -91,7 +91,7 @@ export class RemoteLog implements CollectionLog {
       throw new MosaikError(response.code, response.message)
     }
     const reply = this.#codecs.reply.decode(response.reply)
-    // A handle would wait for room in the copy.
+    // Given this reply, the handle would wait for room in its local copy, which never changes.
     if (method === 'add' && to?.kind === 'work-queue' && reply === FULL)
       throw new MosaikError('ERR_FULL', `the queue ${to.name} is at its capacity; start workers, or remove failed jobs`)
     return { index: response.index, reply }

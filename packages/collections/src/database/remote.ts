@@ -62,7 +62,7 @@ export class RemoteDatabase {
     const machine = new DatabaseMachine()
     const shared = machine.receiver()
     const heads: { readonly head: SlotHead; readonly start: number }[] = []
-    // The items lose the numbers of their parts, and move forward in the same buffer.
+    // Remove the part number from each key (see `machine/snapshot.ts`), and compact the items within the same buffer.
     const target = Buffer.from(items.buffer, items.byteOffset, items.length)
     let end = 0
     for (const [key, value] of unpackItems(items)) {
@@ -87,7 +87,7 @@ export class RemoteDatabase {
     return { lineage, index, now: machine.time.now, collections }
   }
 
-  /** Returns a database whose handles read a copy of the selection, which never changes, and write through the member. It has no leases. */
+  /** Returns a database whose handles read a fixed copy of the selection, and write through the member. It supports no leases. */
   async open(name: string, selection: Selection): Promise<Database> {
     const endpoint = this.#endpoint
     const copy = await this.#ask(selection)

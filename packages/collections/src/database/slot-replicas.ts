@@ -8,7 +8,10 @@ import type { DatabaseHost } from './host.ts'
 import type { Slot } from './machine/slots.ts'
 import { SwitchedMetrics } from './switched-metrics.ts'
 
-/** Number of a database's queues, and of its other collections, that have series on one node. The database's series count all. */
+/**
+ * Maximum number of a database's queues that have metrics of their own on one node. The same limit applies to its other
+ * collections. The metrics of the database as a whole cover all of them.
+ */
 const MAX_MEASURED = 100
 const UNMEASURED: Metrics = { ...noMetrics, beforeText: () => () => {} }
 
@@ -17,8 +20,9 @@ export interface UsedSlot {
   readonly slot: Slot
   readonly replica: Replica<unknown>
   /**
-   * Set for a kind whose replica may outlive its handles (see `Kind.need`), which is the WorkQueue. Such a replica cannot be
-   * replaced to gain or lose its series, since its `VoterGuard` would forget the blocked voters.
+   * Metrics that can be switched on and off while the replica runs. Set for a kind whose replica may outlive its handles (see
+   * `Kind.need`), which is the WorkQueue. Such a replica cannot be restarted with other metrics, since its `VoterGuard` would
+   * forget the blocked voters.
    */
   readonly queueMetrics: SwitchedMetrics | undefined
   /** The definition of the first open handle. */
@@ -26,12 +30,15 @@ export interface UsedSlot {
   handles: number
 }
 
-/** Runs a replica for each collection of a database that has a handle on this node, or another need of one. */
+/** Runs a replica for each collection of a database that has a handle on this node, or that needs one for a reason in `NEED`. */
 export class SlotReplicas {
   readonly #host: DatabaseHost
   readonly #options: CollectionOptions
   readonly #used = new Map<Slot, UsedSlot>()
-  /** The used slots by name and version. Those of one entry differ in kind, so the reads of the others fail once one exists. */
+  /**
+   * The used slots by name and version. The slots in one list differ in kind or capacity, so once one of their collections
+   * exists, reads of the others fail.
+   */
   readonly #byIdentity = new Map<string, readonly Slot[]>()
   readonly #measuredQueues = new Set<UsedSlot>()
   readonly #measuredOthers = new Set<Slot>()
@@ -93,7 +100,7 @@ export class SlotReplicas {
     return used
   }
 
-  /** Gives a queue its series if there is room, or if another queue has less need of them. */
+  /** Switches on a queue's metrics if fewer than `MAX_MEASURED` queues have them, or in place of those of a queue with a lower `NEED`. */
   #measure(used: UsedSlot): void {
     const measured = this.#measuredQueues
     if (used.queueMetrics === undefined || measured.has(used) || used.replica.signal.aborted) return
@@ -130,7 +137,7 @@ export class SlotReplicas {
     }
   }
 
-  /** Starts or ends the replica of a collection without handles. Returns the one that continues. */
+  /** Starts or ends a slot's replica according to its `NEED`. Returns the slot's record if the replica is running afterwards. */
   #review(slot: Slot): UsedSlot | undefined {
     let used = this.#used.get(slot)
     const need = needOf(used ?? { slot, handles: 0 })

@@ -6,9 +6,9 @@ import { machineName } from '../machine/machine.ts'
 import type { DatabaseOptions } from '../types/database.ts'
 import type { CollectionAddress, Slot } from './machine/slots.ts'
 
-/** Number of a database's collections for which a node looks. Each look costs a few hashes. */
+/** Maximum number of a database's collections for which a node looks for a standalone one. Each check costs a few hashes. */
 const MAX_CHECKED = 256
-/** Time that the collections of a peer take to appear, ms. */
+/** Time after a peer has connected by which its collections are expected to be visible, ms. */
 const APPEAR_MS = 3_000
 
 type Opened = CollectionAddress & { readonly publicName: string }

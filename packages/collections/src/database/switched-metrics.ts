@@ -1,6 +1,6 @@
 import { type Counter, type Gauge, type Histogram, type Labels, type Metrics, type MetricsScope, metricsScope } from '@mosaik/core'
 
-/** A counter or gauge that forwards to a registry's series while it has one. A counter starts again at 0 with each. */
+/** A counter or gauge that forwards to a series in the registry while it is connected. A counter restarts at 0 at each connection. */
 class Series implements Counter, Gauge {
   readonly #kind: 'counter' | 'gauge'
   readonly #name: string
@@ -16,7 +16,7 @@ class Series implements Counter, Gauge {
 
   connect(metrics: Metrics | undefined): void {
     this.#target = metrics?.[this.#kind](this.#name, this.#labels)
-    // A collection of another kind may share the series, so an unused gauge leaves it alone.
+    // A collection with the same name but another kind may share the series, so a gauge that is still 0 must not overwrite it.
     if (this.#kind === 'gauge' && this.#value !== 0) this.set(this.#value)
   }
 

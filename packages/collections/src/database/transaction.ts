@@ -47,7 +47,7 @@ export class DatabaseTransactions {
     }
   }
 
-  /** Commits after the writes that these Maps hold back, since they were called first. */
+  /** Commits after the writes that the `StarvationGuard` of these Maps is delaying, since those were called first. */
   #commitBehind(maps: Attempt<unknown>['maps'], parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
     const index = maps.findIndex(({ contention }) => contention.starvationGuard.isHolding)
     const holding = index < 0 ? undefined : maps[index]?.contention.starvationGuard
@@ -114,9 +114,9 @@ export class DatabaseTransactions {
   }
 }
 
-/** Makes the attempts that a transaction completes wait for its outcome. */
+/** Tracks the job attempts that a transaction completes with `tx.complete`, and makes them wait for the transaction's outcome. */
 class Completions {
-  /** The attempts of all runs of the body, and whether the latest run completes each. */
+  /** The job attempts that any run of the body has completed, each with whether the latest run has. */
   #attempts: Map<JobAttempt, boolean> | undefined
   #ended: PromiseWithResolvers<void> | undefined
 

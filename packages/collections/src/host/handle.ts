@@ -63,7 +63,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   readonly #closing = createClosing()
   #leases: LeaseKeeper | undefined
   #isWindingDown = false
-  /** The end of the lease, once it has begun. `done` is undefined if there was nothing to wait for. */
+  /** Set once the handle has begun to give up its lease. `done` is undefined if there was nothing to wait for. */
   #finishing: { done?: Promise<void> | undefined } | undefined
   #isClosed = false
   #isReadAfterClose = false
@@ -101,7 +101,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     return handle.#context.replica
   }
 
-  /** Returns what `tx.in(handle)` does. */
+  /** Returns the result of `tx.in(handle)`: the handle's methods within a transaction. Undefined if it has none. */
   static viewOf(handle: CollectionHandle<never, never, never>, drafts: Drafts): object | undefined {
     return handle.transactional(drafts)
   }

@@ -32,7 +32,7 @@ export class HeldWrites {
     return this.#sends.length === 0
   }
 
-  /** Like `Group.execute`, but sends the command later. */
+  /** Like `Replica.submit`, but sends the command only when the held writes are released. */
   add(command: CollectionCommand, options: CallOptions | undefined): Execution {
     const codec = this.#replica.machine.codecs?.command as Codec<CollectionCommand>
     const encoded = codec.encode(command) // the caller may change its objects after the call

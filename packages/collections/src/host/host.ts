@@ -42,7 +42,10 @@ export class Host<State> implements ReplicaHost {
   isRewound = false
   readonly #view: CollectionGroup | undefined
   readonly #renewalBatches = new Map<number, RenewalBatch>()
-  /** The arguments of the writes that were called before this member knew whether a voter is full. */
+  /**
+   * The writes that were called before this member had caught up, and so before it knew whether a voter is full. They are checked
+   * again just before they are sent. The `args` array identifies a write.
+   */
   readonly #unchecked = new WeakSet<object>()
 
   constructor(init: HostInit<State>) {

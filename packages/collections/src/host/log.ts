@@ -23,7 +23,7 @@ export interface CollectionLog {
 
   readonly lineage: LineageId | undefined
   readonly term: number
-  /** The level up to which all members know the commands. See `Group.level`. */
+  /** The group's *level*: a version number for the set of commands that all members can apply. See `Group.level`. */
   readonly level: number
   /** Index of the last entry that the state machine has applied. */
   readonly applied: number
@@ -58,8 +58,8 @@ export function isTransient(error: unknown): error is MosaikError {
 }
 
 /**
- * Repeats `attempt` while it fails with a transient error. Rejects with any other error, with the reason of `ended`,
- * which is final whatever its code, and with the reason of `signal` instead of making another attempt.
+ * Repeats `attempt` while it fails with a transient error, and rejects with any other error. The reason of `ended` never counts
+ * as transient, whatever its code. Once `signal` has aborted, rejects with its reason instead of making another attempt.
  */
 export async function retryTransient<T>(clock: Clock, attempt: () => Promise<T>, signal: AbortSignal, ended: AbortSignal): Promise<T> {
   for (;;) {

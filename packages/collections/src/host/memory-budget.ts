@@ -4,7 +4,7 @@ import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { MapRoom } from '../kinds/map/types.ts'
 import type { CollectionLog } from './log.ts'
 
-/** Shares of a limit. The node warns above `warn`, and warns again only after it has been below `calm`. */
+/** Fractions of the memory limit. The node warns when its usage reaches `warn`, and again only after it has been below `calm`. */
 const SHARES = { calm: 0.7, warn: 0.8 }
 
 /** Limits for the sum of a node's collections, in bytes. */
@@ -26,8 +26,9 @@ interface Holder {
 }
 
 /**
- * Adds up the memory of a node's collections. A full node tells its groups, and each member then refuses its own callers'
- * writes. Applying a write never depends on memory, because members must agree on its outcome.
+ * Adds up the memory of a node's collections. A node that reaches its limit reports that to its groups. While it is a voter,
+ * every member then rejects its own callers' writes that would add data. Applying a write never depends on memory, because
+ * members must agree on its outcome.
  */
 export class MemoryBudget {
   readonly #limits: MemoryLimits
@@ -37,9 +38,12 @@ export class MemoryBudget {
   readonly #used = { total: 0, heap: 0 }
   readonly #holders = new Map<Holder, { total: number; heap: number }>()
   #isFull = false
-  /** The share that has been warned of. */
+  /** The fraction of the limit at which the last warning was logged, or 0. */
   #warned = 0
-  /** The Maps that have limits, and the bytes added or freed since they were listed. A database may have 100 000 collections. */
+  /**
+   * A cached list of the Maps that have `maxBytes`, since a database may have 100 000 collections. `#changed` counts the bytes
+   * added or freed since the list was built.
+   */
   #bounded: CollectionMachine<unknown>[] = []
   #changed = Infinity
 
@@ -52,13 +56,16 @@ export class MemoryBudget {
     metrics.gauge('mosaik.collections.memory.limit_bytes', labels).set(limits.total === Infinity ? 0 : limits.total)
   }
 
-  /** The nearer limit and the bytes that count towards it. Undefined without a limit. */
+  /** The limit that is closest to being reached (total or heap), and the bytes that count towards it. Undefined without a limit. */
   get usage(): { readonly used: number; readonly limit: number } | undefined {
     const part = this.#nearer
     return this.#limits[part] === Infinity ? undefined : { used: this.#used[part], limit: this.#limits[part] }
   }
 
-  /** Returns the memory around the Map `own`. `others` counts the Maps whose `maxBytes` is at most `maxBytes`. */
+  /**
+   * Returns the node's limit and usage, for the Map `own`. `others` is the bytes of the other Maps whose `maxBytes` is at most
+   * the given one.
+   */
   roomOf(own: CollectionMachine<unknown>, maxBytes: number): MapRoom {
     const limit = Math.min(this.#limits.total, this.#limits.heap)
     if (this.#changed > limit / 64) {

@@ -3,7 +3,7 @@ import type { Counter, Gauge, GroupId, Labels, Metrics, MetricsScope, NetworkId,
 
 const PREFIX = 'mosaik.collections'
 
-/** What names and labels the series of a replica. See docs/reference/metrics.md. */
+/** The values from which the names and labels of a replica's metrics are built. See docs/reference/metrics.md. */
 interface SeriesNames {
   readonly network: NetworkId
   readonly group: GroupId
@@ -59,7 +59,10 @@ export class ReplicaMetrics {
     return { gauge: scope.gauge(`${PREFIX}.${name}`, { ...this.#labels, ...labels }), close }
   }
 
-  /** Returns a function that makes `update` run before the metrics are next read, or at once if the registry cannot wait. */
+  /**
+   * Returns a function that schedules `update` for just before the metrics are next read. If the registry has no such hook, the
+   * function runs `update` at once.
+   */
   lazily(update: () => void): () => void {
     let cancel: (() => void) | undefined
     this.#cancels.push(() => cancel?.())

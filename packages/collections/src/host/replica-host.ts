@@ -7,10 +7,13 @@ import type { CollectionGroup } from '../types/collection.ts'
 import type { CollectionLog, Execution } from './log.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 
-/** Leases that one command renews. `prepareRenewal` returns the function that confirms a renewal, unless the lease needs none. */
+/**
+ * Leases that are renewed together, by one command. `prepareRenewal` returns a function to call once the renewal has been
+ * applied, or undefined if the lease is not to be renewed now.
+ */
 export type RenewalBatch = Set<{ readonly id: string; prepareRenewal(): (() => void) | undefined }>
 
-/** The place of one collection in a database. It outlasts a drop of the collection. See `Slot`. */
+/** A *slot* holds the state machine for one collection of a database, whether or not that collection exists. See `Slot`. */
 export interface ReplicaSlot {
   readonly exists: boolean
   readonly serial: number
@@ -21,7 +24,7 @@ export interface ReplicaSlot {
 export interface HostedSlots {
   /** The timers of all collections. */
   readonly timers: TimeView
-  /** Whether a restore keeps consumers waiting. */
+  /** Whether a running restore has paused workers, consumers and schedules. See `holdDatabase`. */
   isHeld(): boolean
   /** Returns the refusal for a slot whose collection exists with another kind or capacity. */
   mismatchOf(slot: ReplicaSlot): Refusal | undefined
@@ -29,7 +32,7 @@ export interface HostedSlots {
   machines(): Iterable<CollectionMachine<unknown>>
   /** Whether a command would create a collection that counts towards the memory limit. */
   creates(command: CollectionCommand): boolean
-  /** Returns the command that the log gets for a command of a replica. */
+  /** Converts a replica's command to the form that is appended to the log. Only the commands of leases change. */
   route(command: CollectionCommand): CollectionCommand
 }
 
@@ -46,10 +49,13 @@ export interface ReplicaHost {
   readonly slots: HostedSlots | undefined
   /** See `TickDriver`. */
   readonly ticks: { readonly now: number; saveTime(): Promise<void> | undefined; timersStarted(): Promise<void> | undefined } | undefined
-  /** Whether the latest wakeup has brought another lineage, and whether it has brought a lower index. */
+  /** Whether the log's lineage changed at its latest wakeup (`hasMoved`), and whether its applied index fell (`isRewound`). */
   readonly hasMoved: boolean
   readonly isRewound: boolean
-  /** Whether the log has started, gone back or changed its lineage since it was last caught up. It may then pass through old states. */
+  /**
+   * Whether the log has not caught up since it was opened, was rewound or changed its lineage. Meanwhile, the state machine may
+   * pass through old states.
+   */
   readonly isReplaying: boolean
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
   assertRoom(command: CollectionCommand): void

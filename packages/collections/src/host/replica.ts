@@ -21,7 +21,7 @@ import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
 
 /** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
 const BACKLOG = 4_096
-/** The deadline of a command that only its signal ends, ms. */
+/** A timeout that never passes in practice, for a command that only its signal should cancel, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
 const MISMATCH = 'its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
 const NO_LINEAGE = '0'.repeat(64) as LineageId
@@ -128,10 +128,10 @@ export class Replica<State> {
   #readers = 0
   readonly #measure: () => void
   #isMeasureDue = false
-  /** Number of loops that `untilReadable` has woken since `#wakeups` was `at`. */
+  /** Number of loops that `untilReadable` has woken during one wakeup. `at` is the value of `#wakeups` for that wakeup. */
   #woken = { at: 0, count: 0 }
   #ended: Error | undefined
-  /** The slot's serial when the replica was last not replaying. */
+  /** The last `Slot.serial` seen while the host was not replaying its log. A change from a value other than 0 shows a drop. */
   #serial = 0
   #drops = 0
   #hasWarnedOfMismatch = false
@@ -179,12 +179,12 @@ export class Replica<State> {
     return this.slot?.exists ?? true
   }
 
-  /** Whether the state may be that of a collection which a database has dropped since, because the host replays its log. */
+  /** Whether the host is replaying its log, so that the state may belong to a collection that the database has dropped since. */
   get mayShowDropped(): boolean {
     return this.slot !== undefined && this.host.isReplaying
   }
 
-  /** The error of all reads while a database has a collection of another kind under this name. */
+  /** The error that all reads throw while the database has a collection of another kind or capacity under this name. */
   get mismatch(): Error | undefined {
     const refusal = this.slot === undefined || this.host.isReplaying ? undefined : this.host.slots?.mismatchOf(this.slot)
     return refusal && new MosaikError('ERR_MACHINE_MISMATCH', refusal.refused)
@@ -196,7 +196,7 @@ export class Replica<State> {
     return this.#drops
   }
 
-  /** Whether a restore keeps consumers waiting. */
+  /** Whether a running restore has paused the database's workers, consumers and schedules. See `holdDatabase`. */
   get isHeld(): boolean {
     return this.host.slots?.isHeld() === true
   }
@@ -302,7 +302,7 @@ export class Replica<State> {
     return this.retry(() => this.execute<R>(method, args, { signal, timeout: NO_TIMEOUT_MS }), signal)
   }
 
-  /** Returns the command with this collection as its recipient. */
+  /** Adds this collection's slot to a command, so that the database can route it. A standalone collection needs none. */
   addressed(command: CollectionCommand): CollectionCommand & { readonly to?: ReplicaSlot } {
     if (this.slot === undefined) return command
     return { method: command.method, args: command.args, sent: command.sent, encoded: command.encoded, to: this.slot }
@@ -329,7 +329,7 @@ export class Replica<State> {
     return this.committed(method, index, reply)
   }
 
-  /** Returns the version and result of an applied command. Throws `ERR_INVALID_DATUM` if it was refused. */
+  /** Returns the version and result of an applied command. If it was refused, throws the refusal's code or `ERR_INVALID_DATUM`. */
   committed<R>(method: string, index: number, reply: CollectionReply): Committed<R> {
     const outcome = outcomeOf(reply)
     if ('code' in outcome) throw new MosaikError(outcome.code, outcome.refused)
@@ -357,7 +357,10 @@ export class Replica<State> {
     await this.#wakeups.until(holds, wait)
   }
 
-  /** Like `until`, for a program's loop. If one write wakes many loops, they take turns with timers and the network. */
+  /**
+   * Like `until`, for a program's read loop. It also resolves on a `mismatch`, so that the next read throws. If one write wakes
+   * many loops, they yield to the event loop in between, so that timers and the network keep running.
+   */
   async untilReadable(holds: () => boolean, wait: WaitOptions): Promise<void> {
     await this.#wakeups.until(() => this.mismatch !== undefined || holds(), wait)
     if (this.#woken.at !== this.#wakeups.value) this.#woken = { at: this.#wakeups.value, count: 0 }
@@ -383,7 +386,8 @@ export class Replica<State> {
     // are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and
     // then replays the later log entries.
     if (index <= this.log.applied) return
-    // A member applies its uncommitted entries before it moves to another lineage. If they hold a merge, the move's reset reports it.
+    // A member applies its uncommitted entries before it moves to another lineage. If one of them is a merge, the writes behind it are
+    // not published: the `reset` that follows the move reports the new state.
     if (this.#isReplaced && index > this.log.committed) return
     const lineage = this.log.lineage ?? NO_LINEAGE
     if (this.#isReplaced) this.#publishReset({ lineage, index: index - 1 })
@@ -412,7 +416,10 @@ export class Replica<State> {
     )
   }
 
-  /** Reports what has changed since the last call. The host calls it at each wakeup, ahead of all listeners. */
+  /**
+   * Reports what has changed since the last call, before the listeners of `listen` run. `Host` calls it for its root replica at
+   * each wakeup of the log, and `SlotReplicas` for the replica of a slot.
+   */
   wake(): void {
     if (this.slot === undefined) return this.#report()
     this.#noteDrop()

@@ -8,7 +8,10 @@ import { MapDraft, type Turn } from '../kinds/map/driver/draft.ts'
 import type { Replica } from './replica.ts'
 
 const MAX_MAPS = 512
-/** Time after which a waiting transaction runs again, because the commands of queues and topics carry the time, ms. */
+/**
+ * Age at which the body of a waiting transaction runs again, ms. Commands for queues and topics contain the wall time of the run,
+ * which must stay recent.
+ */
 const MAX_AGE_MS = 50
 
 /** One command of a transaction. */
@@ -83,7 +86,7 @@ export class Attempt<R> implements Drafts {
 
   add(replica: Replica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
     this.#assertRunning()
-    // The body may still modify its objects.
+    // Encode the command now, because the body may modify its arguments later.
     const part = {
       replica,
       command: { method: command.method, args: [], encoded: (replica.machine as KindMachine<unknown>).commands.encode(command) },

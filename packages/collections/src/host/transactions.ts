@@ -8,13 +8,13 @@ import { Attempt, type Drafts, type TransactionPart } from './transaction-attemp
 /** Maximum number of unfinished transactions on one replica. Further ones are refused. */
 const MAX_PENDING = 65_536
 /**
- * Nodes that conflict on a key take turns. The others skip this node after 4 times its last commit latency, within the
- * two bounds below.
+ * Nodes whose transactions conflict on a key take turns (see `FairQueues`). A node's *patience* is how long the others wait for
+ * it once its turn has come. It is this multiple of the node's last commit latency, within the two bounds below.
  */
 const PATIENCE_FACTOR = 4
 const MIN_PATIENCE_MS = 25
 const MAX_PATIENCE_MS = 2_000
-/** Number of conflicts after which each further one doubles that time. */
+/** Number of conflicts after which each further one doubles the patience. */
 const PATIENT_AFTER = 3
 /** Number of conflicts after which a transaction pauses before each retry. It may miss its turn then, but no longer floods the log. */
 const FREE_RETRIES = 16
@@ -91,7 +91,7 @@ export class Transactions {
     }
   }
 
-  /** Retries until the transaction has committed, or until a run of its body writes nothing. Returns that run then. */
+  /** Retries until the transaction has committed. If a run of its body writes nothing, returns that run instead. */
   async #write<R>(call: TransactionCall<R>, first: Attempt<R>, progress: Progress): Promise<Committed<R> | Attempt<R>> {
     let attempt = first
     const places = attempt.maps.map((map) => map.enqueue())
@@ -140,7 +140,7 @@ export class Transactions {
     const limits = this.#limits(call, progress)
     // Further conflicts show that the others have not waited long enough, for example because the body is slow.
     const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - PATIENT_AFTER))
-    // The time for which a commit is held back must not lengthen the next hold.
+    // A commit that `StarvationGuard` delays must not raise the patience, since that would lengthen the next such delay.
     const isHeld = progress.conflicts === 0 && attempt.maps.some(({ contention }) => contention.starvationGuard.isHolding)
     const outcome = await attempt.send([this.#node, patience], limits, (parts) =>
       call.commit(parts, limits, progress.conflicts > 0, attempt),
@@ -150,8 +150,8 @@ export class Transactions {
   }
 
   /**
-   * Returns the limits of the next request. After a wait, the request gets enough time to finish even if that passes the
-   * deadline, because a request that times out leaves the caller with an unknown outcome.
+   * Returns the timeout and signal for the next request. After a wait, the request gets enough time to finish even if that passes
+   * the deadline, because a request that times out leaves the caller with an unknown outcome.
    */
   #limits<R>({ options }: TransactionCall<R>, { deadline, hasWaited }: Progress): CallOptions {
     const signal = options?.signal

@@ -23,7 +23,10 @@ export interface Kind<State = unknown, Settings = unknown> {
   readonly optionNames: readonly string[]
   /** The word for this kind in the metric `mosaik.collections.<word>.size`. */
   readonly metricName: string
-  /** The measured heap of a nearly empty collection in a database, without a handle and with its share of the last snapshot. */
+  /**
+   * The measured heap of a nearly empty collection in a database, KiB. It includes the collection's share of the last snapshot,
+   * but no handle.
+   */
   readonly emptyKib: number
   /** The `preferredLevel` of the kind's machine. A database prefers the highest among all kinds. */
   readonly preferredLevel?: number
@@ -39,7 +42,10 @@ export interface Kind<State = unknown, Settings = unknown> {
   /** Checks the options that only this kind has, and returns them for `writer`. Throws `ERR_INVALID_OPTION`. */
   settings?(options: CollectionOptions | undefined): Settings
   writer(context: HandleContext<State>, settings: Settings): object
-  /** Starts what each replica does whichever handles it has, such as its metrics. That must end when `replica.signal` aborts. */
+  /**
+   * Starts the background work of a replica that does not depend on its handles, such as its metrics. That work must end when
+   * `replica.signal` aborts.
+   */
   driver?(replica: Replica<State>): void
   /** Describes the state for operators, with lists of at most `limit` items. */
   details?(state: State, limit: number): CollectionDetails
@@ -48,6 +54,9 @@ export interface Kind<State = unknown, Settings = unknown> {
   addressCapacity?(name: string, types: readonly unknown[], options: CollectionOptions & { capacity?: number }): number | undefined
   /** Returns the `NEED` of a collection in a database that has no handle on this node. Without this method, it is `none`. */
   need?(state: State): number
-  /** Starts what every member does for a collection of a database, with or without a replica. `root` is the database's replica. */
+  /**
+   * Starts the work that every member does for a collection of a database, even if the collection has no replica on that member.
+   * `root` is the database's replica.
+   */
   withoutReplica?(root: Replica<unknown>, state: State, submit: (command: CollectionCommand) => Promise<unknown>): void
 }

@@ -3,7 +3,7 @@ import type { AppliedWrite, MachineObserver } from './types.ts'
 
 /** Gives methods and time hooks access to the command that is being applied. */
 export class CommandScope {
-  /** Log position of the command. `createMachine` sets this and the other fields. */
+  /** Log position of the command. The machine sets this and resets `isTouched` before each command. */
   context!: ApplyContext
   observer: MachineObserver | undefined
   isTouched = false

@@ -7,11 +7,14 @@ import type { Argument } from '../logic/values/argument.ts'
 export interface CollectionCommand {
   readonly method: string
   readonly args: readonly unknown[]
-  /** The name and the arguments as they were sent. Set for a decoded command that has an older form, and for a held write. */
+  /**
+   * The name and the arguments as plain data, which the codec encodes in place of `args`. Set for a decoded command that may need
+   * converting to an older form, and for a write in `HeldWrites`.
+   */
   readonly sent?: readonly unknown[] | undefined
   /** The command's encoding, if it is known. The codec then returns it, and ignores `args`. */
   readonly encoded?: Uint8Array | undefined
-  /** The command's position among those of its collection in one transaction. They all have the same stamp. */
+  /** The command's position among those of its collection in one transaction. They all have the same stamp (write id). */
   readonly ordinal?: number
   /** Whether the same transaction has a later command for this collection. */
   readonly isFollowed?: boolean
@@ -49,8 +52,9 @@ export interface OlderForm {
 export interface Traits<A extends readonly unknown[]> {
   readonly role: CommandRole
   /**
-   * The level that a group needs for the command with all its arguments. A new command or argument takes the level of
-   * the release that adds it (`MAX_LEVEL` of raft), written as a number.
+   * The *level* that a group needs for the command with all its arguments. A group's level is a version number for the set of
+   * commands that all its members know. A new command or argument takes the level of the release that adds it (`MAX_LEVEL` of
+   * raft), written as a number.
    */
   readonly level: number
   /** The command's earlier forms, oldest first. Logs hold them, and a group below `level` gets one of them instead. */

@@ -118,7 +118,7 @@ class Machine<State> implements KindMachine<State> {
     return this.#built.commands
   }
   get merging(): CollectionMachine<State>['merging'] {
-    // `abridge` remembers how far it has searched.
+    // Cached, because `abridge` of a Vec or Topic continues its search where the previous call ended. See `Finder`.
     return (this.#merging ??= stampedMerging(this))
   }
   /** The group need not copy bytes for these codecs: they encode into new buffers, and never modify their input. */

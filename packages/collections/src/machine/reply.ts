@@ -18,7 +18,10 @@ export function outcomeOf(reply: CollectionReply): WriteOutcome {
 /** The encoding of `{ value }` up to the value. */
 const VALUE_PREFIX = '\xa1\x65value'
 
-/** Does what `replyCodec` does for a stored value. Every member keeps such a reply for each overwrite in a Map. */
+/**
+ * A fast path of `replyCodec` for a result that is already encoded. Every member keeps such a reply for each overwrite in a Map.
+ * Returns the reply's bytes as Latin-1 text, or undefined for any other result or if they exceed `max`.
+ */
 export function replyText(reply: CollectionReply, max: number): string | undefined {
   const { result } = reply as { readonly result?: unknown }
   if (!(result instanceof Encoded) || VALUE_PREFIX.length + result.length > max) return undefined

@@ -4,8 +4,8 @@ import { unknownFeature } from '../logic/invalid.ts'
 import { type KeyTree, LENGTHS_BYTES, type PackResult, loadingReceiver, treeLoader, treeSource } from '../logic/structures/key-tree.ts'
 
 /**
- * A part of a machine's state that is saved in snapshots behind the collection's entries. Its items have no stamps, and
- * are not sent to another lineage in a merge.
+ * A part of a machine's state that snapshots hold after the collection's entries, such as its timers. Its items have no stamps
+ * (write ids), and are not sent to another lineage in a merge.
  */
 export interface Section {
   /** Returns an immutable view in O(1). A section without items adds no bytes to a snapshot. */

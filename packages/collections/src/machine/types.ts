@@ -38,10 +38,10 @@ export interface SharedState {
   /** The clock and the leases. */
   readonly time: Timekeeper
   gate: GateDecision
-  /** The last fencing token, and the last serial of an attempt. */
+  /** The last fencing token of any Locks, and the last serial number that any WorkQueue has given to an attempt of a job. */
   token: number
   attempt: number
-  /** Whether a restore keeps workers, consumers and schedules waiting. */
+  /** Whether a running restore has paused workers, consumers and schedules. See `holdDatabase`. */
   readonly isHeld: boolean
   // The following is not replicated.
   /** The machines that have built their table of commands, oldest first. `rest` frees that table. */
@@ -130,7 +130,7 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   /** Number of writes that this node has applied, for monitoring. It is not part of the state. */
   readonly writes: number
   readonly kind: CollectionKind
-  /** Like the methods `stamps` and `receiver` of `merging`, which is built at each use. */
+  /** Like the methods `stamps` and `receiver` of `merging`, but a snapshot that uses these need not build `merging`. */
   stamps(): SnapshotSource
   readonly stampedReceiver: CollectionMachine<State>['merging']['receiver']
   readonly commands: Codec<CollectionCommand>

@@ -64,7 +64,7 @@ export class Agenda implements TimeView {
     for (const [serial, slot] of [...this.#current.#unstarted.entries().take(TICK_COLLECTIONS)]) {
       const time = slot.machine.time as Timekeeper
       seen.push([serial, ...time.seen()])
-      // A busy collection always has new timers, and must not keep the others waiting.
+      // Move the collection to the back: a busy one always has new timers, and must not keep the others waiting.
       this.#unstarted.delete(serial)
       this.#unstarted.set(serial, slot)
       if ((timers += time.waiting) >= TICK_LIMIT) break

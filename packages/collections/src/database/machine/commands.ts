@@ -114,8 +114,8 @@ export function databaseMethods(state: DatabaseState): Record<string, Method> {
 }
 
 /**
- * Passes a tick to the collections: first to those whose new timers the leader has `seen`, and then to those with a
- * timer that is due, until the tick has done `TICK_LIMIT` items of work.
+ * Passes a tick to the collections: first to those whose new timers the leader has `seen`, and then to those with a timer that is
+ * due. The second pass stops after `TICK_LIMIT` items of work.
  */
 function passTime(state: DatabaseState, seen: readonly Seen[], wall: number): true {
   const { agenda } = state

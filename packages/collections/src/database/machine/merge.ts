@@ -35,7 +35,7 @@ export function lowerRecord({ slots }: DatabaseState, record: Uint8Array, level:
 export function abridgeRecord({ slots }: DatabaseState, record: Uint8Array, winner: WinningSide | undefined): Uint8Array {
   const { address, rest } = splitAddressed(record)
   const slot = address === '' ? undefined : slots.at(address)
-  // The collection may be created before the merge, so a winner applies to it in any case.
+  // A missing collection may still be created before the merge is applied, so its records must be marked with `winner` too.
   if (slot === undefined || (!slot.exists && winner === undefined)) return record
   return addressed(address, slot.machine.merging.abridge(rest, winner))
 }

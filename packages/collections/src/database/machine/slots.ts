@@ -32,7 +32,10 @@ export function identityOf(name: string, version: number | undefined): string {
   return `${version ?? ''} ${name}`
 }
 
-/** The machine for one address. It is empty while its collection does not exist, so handles can keep it across a drop. */
+/**
+ * A *slot* holds the state machine for one address. The machine is empty while its collection does not exist, so handles can keep
+ * their slot when the collection is dropped and created again.
+ */
 export class Slot implements CollectionAddress {
   readonly name: string
   readonly version: number | undefined
@@ -42,11 +45,11 @@ export class Slot implements CollectionAddress {
   readonly address: string
   readonly identity: string
   readonly types: LateType[] = []
-  /** Private, because commands refer to their slot, and errors that are logged refer to commands. */
+  /** Private, so that logging an error does not print the whole state: errors refer to commands, and commands to their slot. */
   readonly #machine: KindMachine<unknown>
   /** The collection's number among all that the database has created, from 1. It is 0 while the collection does not exist. */
   serial = 0
-  /** Log index of the last change that readers see. `Infinity` stands for the database's last entry, directly after a merge. */
+  /** Log index of the last change that readers see. Directly after a merge it is `Infinity`, which stands for the last applied entry. */
   changedAt = 0
   /** What the database's memory counts for this collection, in bytes. */
   bytes = 0
@@ -85,12 +88,15 @@ export class SlotTable {
   readonly existing: Map<string, Slot> = new Map()
   onAdded: ((slot: Slot) => void) | undefined
   readonly #shared: SharedState
-  /** Handles, calls, and unfinished snapshots and merges must agree on the slot of an address for as long as any holds it. */
+  /**
+   * The slots by address. The references are weak: an unused slot can be freed, but handles, calls, and unfinished snapshots and
+   * merges all get the same slot for as long as any of them holds it.
+   */
   readonly #slots = new Map<string, WeakRef<Slot>>()
   readonly #decoders: Partial<Record<CollectionKind, KindMachine<unknown>['commands']>> = {}
   #pruneAt = 0
   #last: Slot | undefined
-  /** Slots that commands have named, by a hash of their address. */
+  /** A cache of the slots that recent commands have addressed, indexed by a hash of the address. */
   readonly #recent = new Array<Slot | undefined>(RECENT).fill(undefined)
 
   constructor(shared: SharedState) {

@@ -23,7 +23,7 @@ export class DatabaseState implements SharedState {
   attempt = 0
   /** The last `Slot.serial`. */
   serial = 0
-  /** Number of leases that belong to no collection. A restore takes one, to keep workers and consumers waiting. */
+  /** Number of *holds*: leases that belong to no collection. A restore takes one to pause workers, consumers and schedules. */
   holds = 0
   readonly history: HistoryBudget = new HistoryBudget()
   readonly removals: RemovalLog = new RemovalLog()
@@ -71,7 +71,10 @@ export class DatabaseState implements SharedState {
     this.awaitingIndex.clear()
   }
 
-  /** Returns the refusal for a command that uses `slots` and would create the missing ones among `written`, or undefined if it may. */
+  /**
+   * Checks a command that uses `slots` and writes to `written`, which creates the missing collections among those. Returns a
+   * refusal if a name already has another kind or the database would have too many collections.
+   */
   refusalOf(slots: readonly Slot[], written: readonly Slot[] = slots): Refusal | undefined {
     const missing = slots.filter(({ exists }) => !exists)
     if (missing.length > 1 && new Set(missing.map(({ identity }) => identity)).size < missing.length)

@@ -20,9 +20,12 @@ import type { GateDecision } from '../../kinds/locks/state.ts'
 
 /** The longest `leaseTimeout` of Locks, ms. With `quorum`, a lineage in memory or a child waits this long before it grants. */
 export const MAX_LOCK_LEASE_MS = 20_000
-/** Time without a quorum after which a lineage waits again, ms. It is a little less than the wait of another lineage. */
+/**
+ * Time without a quorum that counts as a *long absence*, after which the leader waits again before it grants, ms. It is a little
+ * less than `MAX_LOCK_LEASE_MS`, the wait that another lineage may have begun meanwhile.
+ */
 const ABSENCE_MS = 17_000
-/** An absence lasts at least this many heartbeat intervals, because a beat may be acknowledged only with the next one. */
+/** A long absence also lasts at least this many heartbeat intervals, because a heartbeat may be acknowledged only with the next one. */
 const ABSENCE_BEATS = 3
 /** Time offline that makes a running wait start again, ms. An ordinary election takes less. */
 const INTERRUPTION_MS = 3_000
@@ -34,7 +37,10 @@ const RETRY_MS = 50
 type Trust =
   /** Nothing: the member has not been online since it started, changed its lineage or had a long absence. */
   | { readonly phase: 'unaware' }
-  /** Nothing for one whole wait, unless the term ends. In `term`, the member has had a long absence or has skipped the wait. */
+  /**
+   * Nothing, until `MAX_LOCK_LEASE_MS` has passed or `term` ends. In that term, the member has had a long absence, or has skipped
+   * the wait as the leader.
+   */
   | { readonly phase: 'distrusting'; readonly term: number }
   /** Decisions from the term `since` on are current, but the member knows of no open gate among them. */
   | { readonly phase: 'watching'; readonly since: number }
@@ -148,7 +154,10 @@ function nextTrust({ trust, steadySince, lineage }: GateState, { now, isOnline, 
   return !gate.isOpen && next.openIn === gate.term ? { phase: 'watching', since: next.since } : next
 }
 
-/** Whether a follower should tell its leader, which has closed the gate, that no wait is needed. The leader may be new. */
+/**
+ * Whether this follower has seen an open gate that its leader, which has closed the gate, may have missed because it is new. The
+ * follower then reports that no wait is needed.
+ */
 function knowsBetter({ trust, notedIn }: GateState, { gate, quorum, isOnline, hasLeader, term, lineage }: GateFacts): boolean {
   if (gate.isOpen || quorum <= 1 || !isOnline || !hasLeader) return false
   return trust.phase === 'seen-open' && gate.term === term && gate.lineage === lineage && notedIn !== term
@@ -176,7 +185,10 @@ function endOfWait(state: GateState, facts: GateFacts): number {
   return isUnsetOrOpen(facts) ? -Infinity : state.parentHeardAt + Math.min(facts.longestLease(), MAX_LOCK_LEASE_MS)
 }
 
-/** A child waits once even on disks, for the holders of its parent. A wait that has begun is finished. */
+/**
+ * Whether a leader with `quorum` may grant without waiting, because its lineage is on disks. A child lineage must still wait
+ * once, for the holders in its parent, and a wait that has begun is never cut short.
+ */
 function maySkipWait(facts: GateFacts): boolean {
   if (!isUnsetOrOpen(facts)) return false
   const { isOnDisks, isChild, seesOtherLineage } = facts.situation()

@@ -2,7 +2,7 @@
  * Decides when a leader sends a *tick*, the command that advances replicated time, and how much time the tick adds.
  * docs/protocol/time-and-leases.md#time lists the rules.
  *
- * A period, such as a `ttl`, may end late but must not end early. That follows from these rules:
+ * A *period* is a timer (such as a `ttl`) or an age limit. It may end late but must not end early. That follows from these rules:
  *
  * - A tick adds at most the time since `LastTick.at`, which is not before the moment up to which the last tick counted.
  *   It names that tick and its own term, so a copy or a tick of a deposed leader has no effect, and no time counts twice.
@@ -20,12 +20,12 @@ import { TICK_LIMIT, type TimeView } from '../../machine/time/timekeeper.ts'
 
 /** Shortest time between two ticks, unless a tick has left work undone. */
 const MIN_GAP_MS = 25
-/** Longest time for which an aging item has no recorded age. */
+/** Longest time for which an item with an age limit waits for the tick that starts its age. See `Ages`. */
 const MARK_GAP_MS = 250
 /** Longest time between two ticks while a timer runs. */
 const MAX_GAP_MS = 750
 export const TICK_TIMEOUT_MS = 1_000
-/** While ticks follow each other, an acknowledged timer that no tick has started was set within this time of the last one. */
+/** While the leader is ticking, a timer that is acknowledged but not started was set at most this long after the last tick. */
 const START_MS = 1_500
 /** Time without a leader after which a new leader catches up before it serves calls. */
 const ABSENCE_MS = 3_000
@@ -77,7 +77,10 @@ export interface TickState {
   hasFollowed: boolean
   presence: { readonly phase: 'starting' | 'online' } | { readonly phase: 'offline'; readonly since: number }
   catchUp: CatchUp
-  /** A downtime that waits for a second clock. `origin` is the wall time of replicated time 0. */
+  /**
+   * A downtime that is not counted until a second member's clock confirms it. `origin` is the wall time of replicated time 0, and
+   * `periods` is `TimeView.periods` when the downtime ended.
+   */
   unconfirmed: { readonly origin: number; readonly periods: number } | undefined
   /** While writes wait for the next tick, the time at which they stop waiting. */
   writesWaitUntil: number | undefined
@@ -276,7 +279,7 @@ function addDowntime(state: TickState, facts: TickFacts, work: Extract<CatchUp, 
   return { action: { type: 'append', tick }, wakeAt: state.retryAt }
 }
 
-/** Moves the last tick back to its wall time `wall`, as far as all clocks confirm that. */
+/** Moves `last.at` back to when the last tick was sent, given its wall time `wall`. It goes only as far as all clocks confirm. */
 function backdate(state: TickState, { now, clocks }: TickFacts, wall: number): void {
   state.last = { ...state.last, at: Math.min(state.last.at, now - (clocks.earliest() - wall)) }
 }
@@ -286,7 +289,8 @@ function newTick({ last }: TickState, { now, term, time, clocks, random }: TickF
   const at = last.at + elapsed
   const before = last.label?.wall ?? 0
   let wall = Math.max(0, clocks.latest() - (now - at))
-  // When members stop one by one, the clock of the last one must not decide alone.
+  // When members stop one by one, the last one has only its own clock, which may be wrong. Its wall time therefore advances at least by
+  // `elapsed` from that of the previous tick, and is 0 (unknown) if that tick had none.
   if (isShared && !hasReading) wall = before === 0 ? 0 : Math.max(wall, before + elapsed)
   const id = tickIdOf({ wall, isShared, isFollowed: hasUnstarted(time) }, random(), last.id)
   return { id, at, args: [term, last.id, id, elapsed, ...time.seen(), clocks.own()] }

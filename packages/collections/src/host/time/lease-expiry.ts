@@ -29,7 +29,7 @@ export class LeaseExpiry {
   readonly #reported = new Map<string, { readonly lineage: string; readonly renewals: number; readonly at: number }>()
   #bonds: readonly Bond[] = []
   #wasOnline = false
-  /** Monotonic time at which this member last heard of its previous lineage. */
+  /** Monotonic time at which this member last had a leader in its previous lineage. */
   #parentHeardAt = -Infinity
   /** Monotonic time before which this leader ends no lease. */
   #graceUntil = 0
@@ -104,7 +104,8 @@ export class LeaseExpiry {
     const { group, clock } = this.#replica
     const { isOnline, lineage } = group
     if (lineage !== this.#lineage && this.#lineage !== undefined) {
-      // The parent of a child lineage may have committed renewals that this member has not seen, until it was last heard.
+      // The previous lineage may have committed renewals that this member has not seen, up to when it last had a leader there. So each
+      // lease gets a full timeout from that moment.
       this.#parentHeardAt = this.#hadLeader ? clock.monotonic() : this.#leaderLostAt
       for (const [id, due] of this.#deadlines) due.at = Math.max(due.at, this.#parentHeardAt + (this.#time.leases.get(id)?.timeout ?? 0))
     }

@@ -5,7 +5,7 @@ import { isTransient } from '../log.ts'
 import { type Replica, NO_TIMEOUT_MS } from '../replica.ts'
 import type { RenewalBatch } from '../replica-host.ts'
 
-// Shares of the lease's timeout, counted from when the last confirmed renewal was sent.
+// Points in a lease's life, as fractions of its timeout. They count from when the last confirmed renewal was sent.
 /** The next renewal is sent. */
 const RENEW_AT = 1 / 4
 /** A lease whose first confirmation takes longer than this is renewed before anything is done under it. */
@@ -18,7 +18,7 @@ const REPEAT_AFTER = 1 / 10
 const REVOKE_MS = 1_000
 /** Pause after a failed attempt to open a lease, ms. */
 const REOPEN_MS = 100
-/** Lead of the wall clock over the monotonic one from which the machine may have slept, ms. */
+/** If the wall clock has advanced this much more than the monotonic clock, the computer may have been asleep, ms. */
 const SLEEP_MS = 20
 const ADVICE = 'if the event loop or the network stalls for seconds, raise leaseTimeout'
 
@@ -168,7 +168,7 @@ class KeptLease implements Lease {
       const confirm = other === this ? undefined : other.prepareRenewal()
       if (confirm !== undefined) renewals.set(other.id, confirm)
     }
-    // A failed renewal is repeated at the next beat. A refused one means that the lease is gone, which `#checkListed` sees.
+    // A failed renewal is repeated by the next `#beat`. A refused one means that the lease is gone, which `#checkListed` detects.
     this.#replica.execute<boolean>('~renew', [...renewals.keys()], { timeout: this.#timeout }).then(
       ({ result }) => result && renewals.forEach((confirm) => confirm()),
       () => {},
@@ -228,8 +228,8 @@ class KeptLease implements Lease {
   }
 
   /**
-   * Time since `#since`, ms. The monotonic clock may stop while a machine sleeps. The wall clock then runs ahead of it,
-   * and the machine's uptime tells such a sleep from a step of the wall clock.
+   * Time since `#since`, ms. The monotonic clock may stop while the computer sleeps, so that the wall clock runs ahead of it. The
+   * system's uptime includes sleep, and so distinguishes a sleep from an adjustment of the wall clock.
    */
   #age(): number {
     const { clock } = this.#replica

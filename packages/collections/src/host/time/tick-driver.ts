@@ -11,8 +11,9 @@ const UNCOUNTED =
   'about %d s without a leader are not counted towards ttl, delay and age, because the other members are absent or their wall clocks disagree; check the clocks, and set replicas so that members start together'
 
 /**
- * Measures time for one replica, as `logic/ticks.ts` decides. Every member estimates the replicated time as that of the
- * last tick plus the time since it applied that tick, so a new leader continues the count. Only the leader sends ticks.
+ * Measures time for one host, and sends the *ticks* that write it to the log, as `logic/ticks.ts` decides. Every member estimates
+ * the replicated time as that of the last tick plus the time since it applied that tick, so a new leader continues the count.
+ * Only the leader sends ticks.
  */
 export class TickDriver {
   readonly #replica: MemberReplica<unknown>
@@ -23,7 +24,7 @@ export class TickDriver {
   #state: Readonly<TickState>
   /** Resolves when the last executed tick has succeeded or failed. */
   #reply: Promise<void> | undefined
-  /** The wait of `timersStarted`. */
+  /** The promise that `timersStarted` has returned to the writes that are waiting now. */
   #writes: PromiseWithResolvers<void> | undefined
 
   constructor(replica: MemberReplica<unknown>, keeper: Timekeeper, time: TimeView = keeper) {
@@ -64,8 +65,8 @@ export class TickDriver {
   }
 
   /**
-   * Returns a promise for the next tick if the log does not show when the newest timers were set. A write waits for it,
-   * so that its period counts even if all members are killed right after the write. Never rejects.
+   * Returns a promise for the next tick if the log does not show when the newest timers were set. A write waits for it, so that
+   * its timer (such as a `ttl`) keeps counting even if all members are killed right after the write. Never rejects.
    */
   timersStarted(): Promise<void> | undefined {
     if (this.#writes !== undefined) return this.#writes.promise

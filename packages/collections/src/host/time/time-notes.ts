@@ -5,7 +5,10 @@ import type { MemberReplica } from '../replica.ts'
 /** A lease's id, its number of renewals, and the ms until the sender would end it. */
 export type LeaseReport = readonly [id: string, renewals: number, left: number]
 
-/** What members tell each other about time, outside the log. `askedAt` is a monotonic time of the member that asks. */
+/**
+ * A *note* is a message that one member sends to another outside the log. These notes concern clocks, leases and the lock gate.
+ * `askedAt` is a monotonic time of the member that asks.
+ */
 export type TimeNote =
   | { readonly type: 'ask-clock'; readonly askedAt: number }
   | { readonly type: 'clock'; readonly askedAt: number; readonly wall: number }

@@ -123,8 +123,8 @@ class Locks {
   }
 
   /**
-   * Takes over the last token of a lineage that has ended. A store may have seen that token, and then refuses the lower
-   * tokens of this lineage's holders for good. Those holders are told to release their locks. They keep them until they
+   * Adopts the last fencing token of a lineage that has ended. An external store may have seen that token, and would then always
+   * refuse the lower tokens of this lineage's holders. Those holders are told to release their locks. They keep them until they
    * do, because they may not have heard of the merge yet.
    */
   merge(records: Iterable<Uint8Array>, merge: MergeContext, decode: (key: string, bytes: Uint8Array) => number): PreparedMerge {

@@ -33,7 +33,7 @@ export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>):
     while (state.log.start < position) stamper.drop(state.log.shift())
     scope.touch()
   })
-  // A database is never below level 2, so its appends never need to know the current limits.
+  // Only appends below level 2 need to know the current limits, and a database is never below that level.
   state.hasCaughtUp = options.shared !== undefined
   return createMachine(options, {
     kind: 'topic',
@@ -89,7 +89,8 @@ function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandS
     if (scope.hasReaders) scope.publish(() => ({ method: 'append', value: element.copy(value), id: id ?? undefined, result }))
     return result
   }
-  // Below level 2, an `append` sets all three limits. The sender repeats those that it omits, and cuts nothing by guessing.
+  // Below level 2, an `append` sets all three limits. The sender fills in those that the caller omits with the current ones. If it does
+  // not know them yet, it sends no limit, so that a guess cannot remove entries.
   const convert = ({ method, args: [value, id, , given], sent }: CollectionCommand): CollectionCommand => {
     const limits = mergedRetention((given as GivenRetention | null) ?? [null, null, null], state.hasCaughtUp ? state.limits : NO_LIMITS)
     return { method, args: [value, id, limits], sent: sent && [...sent.slice(0, 3), limits] }
@@ -146,8 +147,8 @@ function cursorMethods<T>(state: TopicState<T>, scope: CommandScope): Record<str
 }
 
 /**
- * Moves a cursor, or with null removes it. A cursor with an active consumer starts anew instead of being removed.
- * Otherwise a second consumer could claim it while the first is still handling an entry.
+ * Moves a cursor, or with null removes it. A cursor with an active consumer is reset to that consumer's start instead of being
+ * removed. Otherwise a second consumer could claim it while the first is still handling an entry.
  */
 function seek<T>(state: TopicState<T>, key: string, position: number | null): void {
   const found = state.cursors.get(key)
@@ -185,7 +186,10 @@ function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: Command
   })
 }
 
-/** Records that the positions get other entries. A consumer's `from` could lie behind entries that it has never seen. */
+/**
+ * Records that a restore puts other entries at the existing positions. It clears each consumer's `from`, which could otherwise
+ * skip restored entries that the consumer has never seen.
+ */
 function forgetPositions<T>(state: TopicState<T>): void {
   state.restoredAt = state.lastRestore
   for (const [key, cursor] of state.cursors.clone().entries()) {

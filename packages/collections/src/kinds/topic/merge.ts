@@ -34,7 +34,7 @@ export function mergeableTopic<T>(state: TopicState<T>): Mergeable<Uint8Array> {
   }
 }
 
-/** An entry with a time has that time as its note. The note of the last entry also has the limits. */
+/** In a merge record, the note of an entry is its time, if it has one. The note of the last entry also has the retention limits. */
 function viewOf(log: EntryLog, limits: RetentionLimits): EntryView<Uint8Array> {
   return {
     size: log.size,
@@ -53,8 +53,8 @@ function readNote(note: Uint8Array | undefined): { readonly time?: number; reado
 }
 
 /**
- * Returns the limits after a merge. An unused topic takes the incoming ones. The default size, which a program that
- * names none has set, must not cut what the incoming side has kept.
+ * Returns the retention limits after a merge. An unused topic takes the incoming ones. So does a topic with the default limits if
+ * the incoming side allows more bytes, because a default must not remove entries that the other side has kept.
  */
 function unitedLimits<T>({ isUnused, retention }: TopicState<T>, theirs: RetentionLimits): RetentionLimits {
   if (isUnused) return theirs

@@ -28,7 +28,7 @@ export interface CursorOwner {
 
 export interface TopicCursor {
   readonly position: number
-  /** Number of times that `seek` has moved the cursor. A position that was reached before the last one is not stored. */
+  /** Number of times that `seek` has moved the cursor. `store` ignores a position that a consumer reached before the last seek. */
   readonly seeks: number
   readonly owner: CursorOwner | undefined
 }
@@ -60,7 +60,7 @@ export class TopicState<T> {
     return this.log.end === 0 && this.retention === NO_LIMITS
   }
 
-  /** The limits that an `append` leaves in force where it names none. */
+  /** The current retention limits, or the defaults for an unused topic. An `append` keeps those that it does not set. */
   get limits(): RetentionLimits {
     return this.isUnused ? NEW_TOPIC_LIMITS : this.retention
   }

@@ -20,7 +20,7 @@ export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> =
   driver: driveQueue,
   details: queueDetails,
   need({ queue: { workers, index } }) {
-    if (workers.byId.size + index.lost.size > 0) return NEED.work // a lost worker counts until its jobs are cleared
+    if (workers.byId.size + index.lost.size > 0) return NEED.work // a lost worker counts until its jobs have finished
     if (index.schedules.size > 0) return NEED.duty
     return index.count('failed') > 0 ? NEED.metrics : NEED.none
   },

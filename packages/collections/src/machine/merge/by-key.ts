@@ -9,8 +9,8 @@ import { contentNumber, type RecordEntry } from './records.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
 /**
- * The operations that a collection provides so that two lineages of it can be merged key by key. Implemented by Map,
- * Set, PriorityQueue, Cell and Once; the last two act as a map with a single key.
+ * The operations that a collection provides so that two lineages of it can be merged key by key. Implemented by all kinds except
+ * Vec and Topic. A Cell or Once acts as a map with a single key.
  */
 export interface KeyedKind<V> {
   /** Returns the current entries. */
@@ -58,7 +58,7 @@ export function mergeableKeyed<V>(kind: KeyedKind<V>): Mergeable<V> {
     view: () => kind.tree().clone(),
     encode: kind.encode,
     restamp: () => restamp(kind),
-    // An incoming entry wins a conflict if and only if its write was plain.
+    // An incoming entry wins a conflict if and only if its write was *plain*, meaning that it did not depend on the previous value.
     favour: (winner, entry) => ({ ...entry, stamp: { ...entry.stamp, isPlain: winner === 'incoming' } }),
     holds: (entries, table) => {
       const tree = kind.tree()

@@ -28,7 +28,7 @@ export interface Mergeable<V> {
    * differ between levels must have this method. See `StateMerging.lower`.
    */
   lower?(entry: RecordEntry, level: number): RecordEntry | undefined
-  /** Rewrites an incoming entry so that `winner` wins a conflict over its key. A kind without conflicts omits it. */
+  /** Rewrites an incoming entry so that the side `winner` wins a conflict over its key. A kind without conflicts omits this method. */
   favour?(winner: WinningSide, entry: RecordEntry): RecordEntry
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]

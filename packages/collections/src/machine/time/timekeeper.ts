@@ -56,7 +56,7 @@ export function leaseArgument(): Argument<string> {
  */
 export class Timekeeper {
   #now = 0
-  /** Random id of the last tick. */
+  /** Id of the last tick, which the next tick must name. See `tickIdOf`. */
   tickId = 0
   timers: Timers = new Timers()
   #leases: KeyTree<LeaseRecord> = createKeyTree()
@@ -99,7 +99,7 @@ export class Timekeeper {
     return this.timers.size > 0 || this.ages !== undefined
   }
 
-  /** A number that grows whenever a period begins. */
+  /** A number that grows whenever a timer is set or an item with an age is added. */
   get periods(): number {
     return this.timers.serial + (this.ages?.end ?? 0)
   }
@@ -139,7 +139,7 @@ export class Timekeeper {
   methods(term: () => number): Record<string, Method> {
     const [lease, count, wall] = [leaseArgument(), countArgument, countArgument('wall')]
     const ordinary = { role: HOUSEKEEPING, level: this.#hooks.level, grows: 'never', result: 'plain' } as const
-    // A database applies ticks and the commands of leases itself, and passes their effects to its collections with these two.
+    // A database applies ticks and lease commands itself. It passes their effects to each collection with `~pass` and `~ended`.
     if (this.#source !== this)
       return {
         '~pass': command([count('serial'), count('end'), wall], ordinary, (serial, end, now) => this.#pass(serial, end, now)),
@@ -204,7 +204,10 @@ export class Timekeeper {
     ]
   }
 
-  /** `serial` and `end` tell which timers and aging items the leader had seen when it read its clock. */
+  /**
+   * Starts and fires timers and removes old items, after a tick has moved the clock. `serial` and `end` are the last timer and
+   * the end of the aging items that the leader had seen when it read its clock.
+   */
   #pass(serial: number, end: number, wall: number | undefined): true {
     if (wall !== undefined) this.#hooks.ticking?.(wall)
     this.timers.start(this.now, serial, TICK_LIMIT)

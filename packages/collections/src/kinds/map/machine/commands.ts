@@ -38,7 +38,10 @@ import {
 import { type EntryEnding, type MapEntries, NEVER, incremented } from './entries.ts'
 import { within } from './tree-map.ts'
 
-/** The `node` of a transaction that only announces removed keys. Mosaik's own transactions all begin with `~`. */
+/**
+ * The `node` argument of a transaction that writes nothing, and only lists keys that one side had removed before a merge (see
+ * `driver/revivals.ts`). The `node` of every transaction that Mosaik sends by itself begins with `~`.
+ */
 export const ANNOUNCER = '~removed'
 
 /** A command of a Map. */

@@ -31,10 +31,13 @@ export interface MapTypes<K, V> {
 export type EntryEnding = readonly [ttl: number, lease: string | null]
 export const NEVER: EntryEnding = [0, null]
 
-/** Number of entries that one command evicts beyond the room for its own writes, as it must after a limit was lowered. */
+/**
+ * Maximum number of entries that one command evicts beyond making room for its own writes. After a limit was lowered, the excess
+ * is thus evicted over several commands.
+ */
 const EVICTION_STEP = 4_096
 
-/** Tells conflicting nodes who retries next, so that none starves. It has no effect on the state. */
+/** The part of a transaction from which conflicting nodes decide who retries next, so that none starves. It has no effect on the state. */
 export interface Contender {
   /** The end of the sender's peer id. */
   readonly node: string
@@ -77,7 +80,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   onTransaction: ((contender: Contender, isCommitted: boolean, index: number) => void) | undefined
   /** Called on this member with the keys that a merge has kept, although this member has applied their removal. */
   onRemovalsUndone: ((texts: readonly string[]) => void) | undefined
-  /** Called instead of `onTransaction` with the keys that `ANNOUNCER` names. */
+  /** Called instead of `onTransaction` for a transaction whose `node` is `ANNOUNCER`, with the keys that it lists. */
   onAnnounced: ((keys: readonly { readonly text: string }[]) => void) | undefined
   /** The cause that was passed to the running `perKey` call. */
   #cause: Cause | undefined
@@ -147,7 +150,10 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     return tree.size
   }
 
-  /** Records the removal of all entries for renewals and counters, so that no merge restores an entry from those. */
+  /**
+   * Called before all entries are removed. Records that in `renewals`, and marks the increments of all counters as seen, so that
+   * neither a renewal nor an increment brings an entry back in a merge.
+   */
   coverNotes(): void {
     const { stamper } = this
     this.renewals.removed(undefined, stamper.write)
@@ -199,8 +205,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 
   /**
-   * Ends the entries that the command has stored under a lease that had already ended. Refusing such a write instead
-   * would reorder it, since its sender would have to repeat it behind later calls. Then evicts the excess.
+   * Removes the entries that the command has stored under a lease that had already ended. Refusing such a write instead would
+   * reorder it, since its sender would have to repeat it behind later calls. Then evicts the entries that exceed the limits.
    */
   afterCommand(): void {
     const id = this.#endedLease
@@ -261,8 +267,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 
   /**
-   * Turns a full counter into the base of an empty one. The base's stamp is a hash of the counter and not the command's
-   * stamp, because the same command may fold other sums in another lineage.
+   * Replaces a counter that has `MAX_SHARES` shares by one without any, whose base stands for the value so far. The base's stamp
+   * is a hash of the counter and not the command's stamp, because the same command may fold other sums in another lineage.
    */
   #fold(text: string, counter: MapCounter): MapCounter {
     const number = contentNumber(bytesOfKeyText(text), encodeNote({ ...NO_NOTE, counter }) as Uint8Array)

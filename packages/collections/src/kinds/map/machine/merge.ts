@@ -19,7 +19,7 @@ import type { Timers } from '../../../machine/time/timers.ts'
 import { type Draft, mergeableKeyed } from '../../../machine/merge/by-key.ts'
 import type { Mergeable, MergeContext } from '../../../machine/merge/context.ts'
 
-/** The parts of a Map's state that notes describe. */
+/** The parts of a Map's state from which the `MapNote` of an entry is built. */
 interface Noted {
   readonly counters: KeyTree<MapCounter>
   readonly timers: Timers
@@ -172,7 +172,10 @@ class MapDraft<K, V> implements Draft<Stored<V>> {
     if (undone.length > 0) this.#entries.onRemovalsUndone?.(undone)
   }
 
-  /** Passes an entry to the review if only one side holds it, and its last write may be an `expire`. */
+  /**
+   * Passes an entry to the `RenewalReview` if only one side holds it and its last write may be an `expire`. The review finds the
+   * entries that one side has removed while the other has only renewed them. See `driver/revivals.ts`.
+   */
   #reviewLone(text: string, incoming: RecordEntry | undefined, merge: MergeContext): void {
     const stamp = incoming?.stamp ?? merge.table.unpack(this.tree.stampOf(text))
     if (stamp.isPlain || (incoming !== undefined && this.tree.has(text))) return
@@ -184,7 +187,7 @@ class MapDraft<K, V> implements Draft<Stored<V>> {
   }
 
   #onlyOurs(text: string, ours: Side, merge: MergeContext): boolean {
-    // The other lineage has dropped a leased entry only because it could not reach the owner. The lease lives on here.
+    // The other lineage has dropped a leased entry only because it could not reach the owner. The lease is still valid in this one.
     if (ours === ABSENT || ours.note.isLeased || ours.stamps.some((stamp) => merge.keepsLone(stamp))) return false
     this.delete(text)
     this.#setNote(text, NO_NOTE)

@@ -4,7 +4,10 @@ import type { MapCounter, Share } from '../logic/counter.ts'
 import type { WriteId } from '../../../logic/stamps/stamp-table.ts'
 import { asArray } from '../../../logic/values/argument.ts'
 
-/** What a merge must know about a Map's entry besides its value and stamp. docs/protocol/map.md has the encoding. */
+/**
+ * A *note* holds what a merge must know about a Map's entry besides its value and its stamp (the id of the write that stored it).
+ * docs/protocol/map.md has the encoding.
+ */
 export interface MapNote {
   readonly counter: MapCounter | undefined
   /** The entry's whole `ttl` in ms, or 0 if it has none. */

@@ -49,7 +49,7 @@ const NAME = textArgument('name', MAX_JOB_NAME)
 const METADATA = nullable(textArgument('metadata', MAX_METADATA))
 /** The sender's wall-clock time. */
 const WALL: Argument<number | undefined> = countArgument('wall') as Argument<number | undefined>
-/** The limits that the sender's definition names. From level 2 on, they take the place of a command's whole retention. */
+/** The retention limits that the sender's definition sets. From level 2 on, they are used instead of the argument that has all three. */
 const GIVEN = nullable(givenRetentionArgument())
 
 /** The command that restores a batch of entries, by the highest level among their fields. */

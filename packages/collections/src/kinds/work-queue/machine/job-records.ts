@@ -42,7 +42,7 @@ const JOB_FIELDS = {
 } as const
 const CONTROL_LEVEL = 2
 
-/** The levels of the fields. This type does not compile while a field of `JobSpec` or `Job` is missing in its table. */
+/** The levels that occur in the two tables. This type does not compile while a field of `JobSpec` or `Job` is missing in its table. */
 export type FieldLevel = (typeof SPEC_FIELDS & typeof JOB_FIELDS)[keyof JobSpec | Exclude<keyof Job, 'id'>]
 
 const [SPEC_LEVELS, JOB_LEVELS] = [Object.values(SPEC_FIELDS), Object.values(JOB_FIELDS)]

@@ -55,7 +55,7 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     scope,
     sections: () => sectionsOf(queue),
     afterCommand: ({ isFollowed }) => {
-      // The later jobs of a transaction compete for the free places too.
+      // Assign jobs only after a transaction's last command, so that all its jobs compete for the free places.
       if (isFollowed !== true) queue.settle()
       if (changed.size > 0) publish()
     },

@@ -36,7 +36,8 @@ export function mergeableQueue(queue: JobQueue, committed: () => void): Mergeabl
       if (key === undefined || value === undefined) return entry
       const theirs = kind.decode(key, value, () => {})
       if (!isJob(theirs)) return keyed.favour?.(winner, entry) ?? entry
-      // A completed job ends a job with the same id. If its data differs, it is sent in the state of that job instead.
+      // In the merge, an incoming completed job replaces an unfinished local job with the same id. If the local side is to win and the
+      // data differs, the incoming job is given the local job's state instead, so that it loses.
       const ours = queue.entries.get(key) as Job | undefined
       if (winner === 'incoming' || ours === undefined || theirs.state !== 'completed') return entry
       if (sameElement(elements.data, ours.spec.data, theirs.spec.data)) return entry
@@ -66,9 +67,9 @@ class QueueDraft implements Draft<QueueEntry> {
   readonly #timers: Timers
   readonly #counters: QueueCounters
   readonly #index = new JobIndex()
-  /** Keys of the incoming jobs that still need a place in this lineage's order of adding, sorted by their old place. */
+  /** Keys of the incoming jobs that still need a `Job.order` in this lineage, sorted by the one that they had in the other. */
   readonly #added = new SortedTree<string>()
-  /** Likewise for the order of completion. */
+  /** Likewise for the `Job.serial` of completed jobs, which is their order of completion. */
   readonly #completed = new SortedTree<string>()
 
   constructor(queue: JobQueue) {

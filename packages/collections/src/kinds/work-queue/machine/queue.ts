@@ -49,7 +49,7 @@ export type JobListener = (id: string, before: Job | undefined, after: Job | und
 
 /** The reply to a command that a limit has refused. Replies are stored, and `true` and `false` have other meanings. */
 export const FULL = null
-// These timers belong to no entry. They cause a tick, after which `settle` continues with a retention.
+// These timers belong to no entry. They only cause a tick, after which `settle` continues to remove completed or failed jobs.
 const COMPLETED_TIMER = keyText(0)
 const FAILED_TIMER = keyText(0.5)
 export const WORKER_LOST = 'the worker was lost: its node has stopped, or could not renew its lease'
@@ -57,11 +57,15 @@ export const WORKER_LOST = 'the worker was lost: its node has stopped, or could 
 /**
  * The replicated state of a WorkQueue, and the effect of each command on it.
  *
- * Workers do not claim jobs. They register their places, and `settle` assigns jobs to free places at the end of every
- * command. A job therefore starts with the log entry that adds it, or with the one that frees a place.
+ * Workers do not claim jobs. Each registers its number of *places*, the jobs that it can run at once, and `settle` assigns
+ * jobs to free places at the end of every command. A job therefore starts with the log entry that adds it, or with the one
+ * that frees a place.
  */
 export class JobQueue {
-  /** The jobs, schedules and controls. An entry's stamp names the program's write that stored it last. */
+  /**
+   * The jobs, schedules and controls (settings of the whole queue, such as `paused`). An entry's stamp is the id of the last
+   * write by which a program stored it; changes by workers and timers keep the stamp.
+   */
   entries: KeyTree<QueueEntry> = createKeyTree()
   index: JobIndex = new JobIndex()
   counters: QueueCounters = { order: 1, attempt: 1, completion: 1 }
@@ -71,9 +75,12 @@ export class JobQueue {
    * until then the queue computes exactly what release 0.5 does.
    */
   wall: number | undefined
-  /** Undefined after the loss of a worker, until the leader has decided again. */
+  /** Where the jobs of lost workers may run, as the leader has decided. Undefined after each loss, until it has decided again. */
   clearance: Clearance | undefined
-  /** Number of workers lost at level 2. A clearance names it, so that a decision from before a loss has no effect. */
+  /**
+   * Number of workers lost since the queue has reached level 2. The command `clearance` carries this number, so that a decision
+   * from before a loss has no effect.
+   */
   lostWorkers = 0
   readonly workers: WorkerTable = new WorkerTable((id) => this.index.heldBy(id).size)
   readonly stamper: Stamper = new Stamper()
@@ -123,7 +130,7 @@ export class JobQueue {
     const job = this.job(id)
     if (job?.state !== 'failed') return false
     const next = retried(job, this.wall)
-    // A stamp that is not plain tells a merge that this is still the same job.
+    // The stamp is not plain (see `EntryStamp.isPlain`), which tells a merge that this is the same job and not a new one with its id.
     this.stamper.set(this.entries, keyText(id), next, false)
     this.#changed(id, job, next)
     return true
@@ -347,7 +354,10 @@ export class JobQueue {
     }
   }
 
-  /** Takes the time from a command that has always carried one, and that therefore does not prove level 2. */
+  /**
+   * Sets `wall` from a command that carries a wall time even below level 2. Such a command must not be the first to set it,
+   * because that would make `hasLevel2` true.
+   */
   #noteTime(wall: number): void {
     if (this.hasLevel2) this.wall = wall
   }

@@ -4,7 +4,10 @@ import type { Timekeeper } from '../../../machine/time/timekeeper.ts'
 const FIRST_KEY = keyText(-Number.MAX_SAFE_INTEGER)
 const LAST_KEY = keyText(-1)
 
-/** Counts the recent starts for a queue's `rateLimit`. Each has a timer, whose key is the negated serial of the attempt. */
+/**
+ * Counts the jobs that were started within the period of a queue's `rateLimit`. Each start has a timer that ends its count. The
+ * timer's key is the negated serial of the attempt.
+ */
 export class RateWindow {
   starts = 0
   readonly #time: Timekeeper
