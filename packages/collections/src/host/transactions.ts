@@ -9,7 +9,7 @@ import { Attempt, type Drafts, type TransactionPart } from './transaction-attemp
 const MAX_PENDING = 65_536
 /**
  * Nodes whose transactions conflict on a key take turns (see `FairQueues`). A node's *patience* is how long the others wait for
- * it once its turn has come. It is this multiple of the node's last commit latency, within the two bounds below.
+ * its commit before they skip it: `PATIENCE_FACTOR` times its last commit latency, within the two bounds below.
  */
 const PATIENCE_FACTOR = 4
 const MIN_PATIENCE_MS = 25
