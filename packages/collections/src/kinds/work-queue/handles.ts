@@ -30,7 +30,7 @@ import { jobSpec, MAX_WAIT_MS, type QueueSettings, retentionAfter, timeOption } 
 import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { FULL } from './machine/queue.ts'
 import type { WorkQueueState } from './machine/state.ts'
-import { FIRST_SECTION } from '../../machine/sections.ts'
+import { isSectionItem } from '../../machine/packed-items.ts'
 import type { Committed, Write } from '../../types/collection.ts'
 import type { WorkLoop } from '../../types/retention.ts'
 import type {
@@ -302,7 +302,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
    */
   async restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
     const { clock, machine } = this.replica
-    const entries = items.filter(([key]) => (key[0] ?? 0) < FIRST_SECTION)
+    const entries = items.filter((item) => !isSectionItem(item))
     const levels = entries.map(([key, value]) => entryLevel(decodeQueueEntry(keyTextOfBytes(key), value, machine.state.queue.elements)))
     return await this.send(RESTORE_COMMANDS[Math.max(0, ...new Set(levels)) as FieldLevel], [entries, isFirst, wallTime(clock)], undefined)
   }
