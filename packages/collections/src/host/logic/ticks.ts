@@ -159,8 +159,15 @@ export function advanceTicks(before: Readonly<TickState>, facts: TickFacts, repl
     if (!reply.isApplied) state.retryAt = facts.now + MIN_GAP_MS
   }
   if (facts.isCatchingUp) return { state, ...catchUp(state, facts) }
-  const isIdle = !facts.time.isTimed && state.last.label?.isFollowed !== true
-  return isIdle || !facts.isLeading || state.sent.phase === 'awaiting-reply' ? { state } : { state, ...schedule(state, facts) }
+  const maySend = !isIdle(state, facts.time) && facts.isLeading && state.sent.phase !== 'awaiting-reply'
+  return maySend ? { state, ...schedule(state, facts) } : { state }
+}
+
+/** Whether `advanceTicks` would change nothing outside a catch-up. A collection without periods asks this after each batch of entries. */
+export function isAtRest(state: Readonly<TickState>, time: TimeView, isOnline: boolean, hasOtherLeader: boolean): boolean {
+  const { last, presence, hasFollowed, writesWaitUntil } = state
+  const isCurrent = time.tickId === last.id && isOnline === (presence.phase === 'online') && (hasFollowed || !hasOtherLeader)
+  return isCurrent && isIdle(state, time) && writesWaitUntil === undefined
 }
 
 /** Returns the state of a member that has just been elected, and whether it must catch up before it serves calls. */
@@ -180,6 +187,10 @@ export function tickAtOnce(before: Readonly<TickState>, facts: TickFacts): TickS
 /** Returns until when an applied write waits for the next tick. Undefined if the log shows closely enough when its timers were set. */
 export function deadlineOfWrite(state: Readonly<TickState>, time: TimeView, now: number): number | undefined {
   return !hasUnstarted(time) || (isTicking(state, time) && now - state.last.at < START_MS) ? undefined : now + TICK_TIMEOUT_MS
+}
+
+function isIdle({ last }: TickState, time: TimeView): boolean {
+  return !time.isTimed && last.label?.isFollowed !== true
 }
 
 function hasUnstarted(time: TimeView): boolean {

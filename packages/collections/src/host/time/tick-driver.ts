@@ -1,6 +1,6 @@
 import { Alarm } from '@mosaik/core/internal'
 import type { Timekeeper, TimeView } from '../../machine/time/timekeeper.ts'
-import { advanceTicks, afterElection, deadlineOfWrite, initialTickState, tickAtOnce, TICK_TIMEOUT_MS } from '../logic/ticks.ts'
+import { advanceTicks, afterElection, deadlineOfWrite, initialTickState, isAtRest, tickAtOnce, TICK_TIMEOUT_MS } from '../logic/ticks.ts'
 import type { Tick, TickFacts, TickState, TickStep } from '../logic/ticks.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
 import type { MemberReplica } from '../replica.ts'
@@ -96,6 +96,8 @@ export class TickDriver {
   }
 
   #advance(): void {
+    const { group, peer, isOnline } = this.#replica
+    if (isAtRest(this.#state, this.#time, isOnline, (group.leader ?? peer) !== peer) && !group.leadership.isClosed) return
     this.#perform(advanceTicks(this.#state, this.#facts()))
   }
 
