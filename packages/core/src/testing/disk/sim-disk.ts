@@ -1,6 +1,6 @@
 import { MosaikError } from '../../check/error.ts'
 import { check } from '../../check/options.ts'
-import type { Disk, DiskFile, DiskLock } from '../../io/disk.ts'
+import type { Disk, DiskFile, DiskLock, DiskSpace } from '../../io/disk.ts'
 import { seededPrng } from '../../random/seeded.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
@@ -30,6 +30,16 @@ export interface MountOptions {
  */
 export type DiskFault = { readonly call: number; readonly error: 'ENOSPC' | 'EIO' } | { readonly call: number; readonly cut: true }
 
+/** @internal The limits of a simulated disk. */
+export interface DiskShape {
+  /** The bytes that all files may take together. A write beyond that fails with `ENOSPC`. */
+  readonly size?: number
+  /** The further time that each write takes, ms. With `Infinity`, writes hang until the disk gets another shape. */
+  readonly writeLatency?: number
+  /** Bytes per second, which the writes share in their order. */
+  readonly bandwidth?: number
+}
+
 /**
  * An in-memory disk that can simulate power cuts, I/O errors and corruption. It outlives the processes that use it;
  * each process accesses it through its own `mount`.
@@ -39,6 +49,10 @@ export interface SimDisk {
   mount(options?: MountOptions): Disk
   /** Number of calls made so far, across all mounts. */
   readonly calls: number
+  /** @internal The sum of the sizes of all files, in bytes. */
+  readonly used: number
+  /** @internal Replaces the disk's limits. A mount has `Disk.space` if the disk had a `size` when it was made. */
+  shape(shape: DiskShape): void
   /** Schedules a fault, replacing the one scheduled before. Undefined cancels it. */
   plan(fault: DiskFault | undefined): void
   /**
@@ -76,6 +90,9 @@ class MemoryDisk implements SimDisk {
   #fault: DiskFault | undefined
   #faultAt = 0
   #locks = new Set<string>()
+  #shape: DiskShape = {}
+  /** Resumes the writes that hang. */
+  #hanging: (() => void)[] = []
   readonly #names: DirectoryTree
   readonly #prng: Prng
   readonly #seed: string
@@ -91,11 +108,14 @@ class MemoryDisk implements SimDisk {
     const [min, max] = [toMs(latency.min), toMs(latency.max)]
     const wait = (): Promise<void> =>
       clock === undefined ? Promise.resolve() : new Promise((resolve) => void clock.after(min + this.#prng.float() * (max - min), resolve))
-    return this.#view(async (work, half) => {
+    const queue = { busyUntil: 0 }
+    return this.#view(async (work, half, written) => {
       this.#checkIncarnation(incarnation)
       this.calls += 1
       const fault = this.#faultAt === this.calls ? this.#fault : undefined
       await wait()
+      const { writeLatency, bandwidth } = this.#shape
+      if (clock !== undefined && written !== undefined && (writeLatency ?? bandwidth) !== undefined) await this.#slow(clock, queue, written)
       this.#checkIncarnation(incarnation)
       if (fault === undefined) return work()
       if ('error' in fault) {
@@ -106,6 +126,15 @@ class MemoryDisk implements SimDisk {
       this.cutPower()
       throw gone()
     })
+  }
+
+  get used(): number {
+    return this.paths().reduce((sum, path) => sum + this.#names.find(path).size, 0)
+  }
+
+  shape(shape: DiskShape): void {
+    this.#shape = shape
+    for (const resume of this.#hanging.splice(0)) resume()
   }
 
   plan(fault: DiskFault | undefined): void {
@@ -144,9 +173,20 @@ class MemoryDisk implements SimDisk {
     if (incarnation !== this.#incarnation) throw gone()
   }
 
+  /** Waits for as long as the shape delays a write of `bytes`. */
+  async #slow(clock: Clock, queue: { busyUntil: number }, bytes: number): Promise<void> {
+    while (this.#shape.writeLatency === Infinity) await new Promise<void>((resolve) => void this.#hanging.push(resolve))
+    const { writeLatency = 0, bandwidth = Infinity } = this.#shape
+    const now = clock.monotonic()
+    queue.busyUntil = Math.max(queue.busyUntil, now) + (1_000 * bytes) / bandwidth
+    await new Promise<void>((resolve) => void clock.after(queue.busyUntil - now + writeLatency, resolve))
+  }
+
   #view(call: Call): Disk {
     const names = this.#names
+    const space = (size = this.#shape.size ?? Infinity): DiskSpace => ({ device: this.#seed, free: Math.max(0, size - this.used), size })
     return {
+      ...(this.#shape.size !== undefined && { space: () => call(space) }),
       makeDirectory: (path) => call(() => names.makeDirectory(path)),
       list: (directory) => call(() => names.list(directory)),
       open: (path, mode) => call(() => this.#file(mode === 'create' ? names.create(path) : names.find(path), call)),
@@ -160,7 +200,13 @@ class MemoryDisk implements SimDisk {
   #file(content: ReturnType<DirectoryTree['find']>, call: Call): DiskFile {
     const write = (offset: number, bytes: Uint8Array): Promise<void> => {
       const half = (): void => content.write(offset, bytes.subarray(0, Math.floor(this.#prng.float() * bytes.length)))
-      return call(() => content.write(offset, bytes), half)
+      const whole = (): void => {
+        const { size } = this.#shape
+        const growth = offset + bytes.length - content.size
+        if (size !== undefined && growth > 0 && this.used + growth > size) throw systemError('ENOSPC')
+        content.write(offset, bytes)
+      }
+      return call(whole, half, bytes.length)
     }
     const datasync = (): Promise<void> =>
       call(
@@ -193,9 +239,9 @@ class MemoryDisk implements SimDisk {
 
 /**
  * Runs `work` after the simulated latency. If an error is injected, runs `half` instead, which applies the partial
- * effect of the failed call.
+ * effect of the failed call. `written` is the size of a write.
  */
-type Call = <T>(work: () => T, half?: () => void) => Promise<T>
+type Call = <T>(work: () => T, half?: () => void, written?: number) => Promise<T>
 
 function gone(): MosaikError {
   return new MosaikError('ERR_CLOSED', 'the simulated process that mounted this disk was killed')
