@@ -134,7 +134,7 @@ class NodeCollections extends OpenHandles {
       ...(retention !== undefined && { retention }),
       ...replicaOptionsOf(options),
     }
-    const group = this.#groups.join({ ...parts.joining, ...local, ...shown, preference, resubmit: true, machine })
+    const group = this.#groups.join({ ...parts.joining, ...local, ...shown, preference, resubmit: true, inFlightUntil: 'applied', machine })
     const open = this.#reuse(group) ?? this.#open(definition, parts, machine, group)
     open.handles++
     const release = async (): Promise<void> => {

@@ -150,3 +150,85 @@ it('the log states the limit and its source', () => {
     'this process may use 512 MiB according to /sys/fs/cgroup/memory.max, and its collections may take 96 MiB (the default of memoryLimit), of which 64 MiB in the heap',
   )
 })
+
+/** Adds jobs until the node refuses one, and returns their number. */
+async function fill(queue, kB) {
+  let added = 0
+  while ((await outcome(queue.add(text(kB), { attempts: 1 }))) === 'written') added++
+  return added
+}
+
+it.each([
+  ['in a transaction', (db, log, job) => db.transaction((tx) => void (tx.in(log).insert(job.id, text(1)), tx.complete(job)))],
+  ['after a plain write', (_, log, job) => log.insert(job.id, text(1)).then(() => {})],
+])('a backlog at the limit drains into a new Map if jobs complete %s, and the node then has room', (_, handle) =>
+  play(async ({ world, node }) => {
+    const db = node.database('shop')
+    const [jobs, log] = [db.writer(defineWorkQueue('jobs')), db.writer(defineMap('log'))]
+    const added = await fill(jobs, 20)
+    jobs.work((job) => handle(db, log, job), { concurrency: 3 })
+    await world.run('5s')
+    expect([log.size, jobs.counts.failed]).toEqual([added, 0])
+    expect(jobs.counts.completed).toBeGreaterThan(0)
+    expect(await outcome(log.insert('more', text(100)))).toBe('written')
+    expect(await outcome(log.insert('again', 1))).toBe('written')
+  }),
+)
+
+it('a full node keeps the completed jobs of a retention that the program has set', () =>
+  play(async ({ world, node }) => {
+    const jobs = node.database('shop').writer(defineWorkQueue('jobs', {}, { retention: { bytes: 2 ** 21 } }))
+    const added = await fill(jobs, 100)
+    jobs.work(() => {})
+    await world.run('5s')
+    expect(jobs.counts.completed).toBe(added)
+  }))
+
+it('handlers that write more than their jobs free wait for room, and lose no attempt', () =>
+  play(async ({ world, node }) => {
+    const db = node.database('shop')
+    const [jobs, log, ballast] = [db.writer(defineWorkQueue('jobs')), db.writer(defineMap('log')), db.writer(defineMap('ballast'))]
+    const events = db.writer(defineTopic('events'))
+    await events.append(1)
+    for (let n = 0; n < 5; n++) await jobs.add(n, { attempts: 1 })
+    await ballast.insert(0, text(1_100))
+    jobs.work(async ({ id }) => void (await log.insert(id, text(400))))
+    events.consume('copy', async () => void (await ballast.insert('event', 1)), { attempts: 1 })
+    await world.run('30s')
+    expect([log.size, jobs.counts.failed]).toEqual([3, 0])
+    await Promise.all([log.clear(), ballast.clear()])
+    await world.run('15s')
+    expect([log.size, ballast.get('event')]).toEqual([2, 1])
+  }))
+
+it('a full database commits a transaction only if it removes at least as much as it adds', () =>
+  play(async ({ node }) => {
+    const db = node.database('shop')
+    const [from, to, jobs] = [db.writer(defineMap('from')), db.writer(defineMap('to')), db.writer(defineWorkQueue('jobs'))]
+    await from.extend([0, 1, 2].map((key) => [key, text(key === 2 ? 1_100 : 10)]))
+    const replace = (key, add) => outcome(db.transaction((tx) => void (tx.in(from).remove(key), add(tx))))
+    expect(await replace(0, (tx) => tx.in(to).insert(0, text(11)))).toBe('ERR_FULL')
+    expect(await replace(0, (tx) => tx.in(to).insert(0, text(10)))).toBe('written')
+    expect(await replace(1, (tx) => tx.in(jobs).add(text(11)))).toBe('ERR_FULL')
+    expect(await replace(1, (tx) => tx.in(jobs).add(text(5)))).toBe('written')
+  }))
+
+it.each([
+  ['database', 'leader', (node) => node.database('shop')],
+  ['database', 'node with a larger limit', (node) => node.database('shop')],
+  ['standalone Map', 'leader', (node) => node.collections],
+  ['standalone Map', 'node with a larger limit', (node) => node.collections],
+])('a burst of writes to a %s from a %s passes the limit by at most two windows', (_, sender, open) =>
+  play(async ({ world, node, join }) => {
+    const held = open(node).writer(defineMap('rows'))
+    await held.insert('first', 0)
+    const rows = sender === 'leader' ? held : open(await join()).writer(defineMap('rows'))
+    await rows.insert('second', 0)
+    await world.run('5s')
+    const outcomes = await Promise.all(Array.from({ length: 100 }, (_, n) => outcome(rows.insert(n, text(100)))))
+    await held.when.current()
+    expect(new Set(outcomes)).toEqual(new Set(['written', 'ERR_FULL']))
+    expect(held.size - 2).toBe(outcomes.filter((each) => each === 'written').length)
+    expect(held.size * 100_000).toBeLessThan(5 * 2 ** 20)
+  }),
+)

@@ -68,10 +68,9 @@ export interface GroupLeadership<Command> {
   situation(): Situation
   /** Another voter that is connected and has reached its memory limit, if there is one. */
   readonly fullVoter: PeerId | undefined
-  /**
-   * Checks a command just before it is sent, for as long as this member's client session is not open. Such a call may
-   * have been made before the member had the group's state, which it has now. If the hook throws, the call rejects.
-   */
+  /** Asked once for each batch of calls that this member sends: whether `onFirstSend` must check them. */
+  checksSends?(): boolean
+  /** Checks a command just before it is first sent, which may be long after its call. If the hook throws, the call rejects. */
   onFirstSend?(command: Command): void
   /**
    * Responds to a node that is not a member but has the group's key and tickets, such as the command line. The hook must

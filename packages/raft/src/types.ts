@@ -192,7 +192,8 @@ export interface JoinOptions extends ReplicaOptions {
   timingInId?: boolean
   /**
    * For how long a proposed call counts against the limit on this member's calls in flight. Default `appended`. With
-   * `applied`, the log holds few entries that are not applied yet, so an urgent call never waits long behind them.
+   * `applied`, the log holds few entries that are not applied yet, so an urgent call never waits long behind them, and
+   * few writes can pass a memory limit.
    *
    * @internal
    */

@@ -42,11 +42,6 @@ export class Host<State> implements ReplicaHost {
   isRewound = false
   readonly #view: CollectionGroup | undefined
   readonly #renewalBatches = new Map<number, RenewalBatch>()
-  /**
-   * The writes that were called before this member had caught up, and so before it knew whether a voter is full. They are checked
-   * again just before they are sent. The `args` array identifies a write.
-   */
-  readonly #unchecked = new WeakSet<object>()
 
   constructor(init: HostInit<State>) {
     const { log, memory, machine, slots } = init
@@ -63,8 +58,10 @@ export class Host<State> implements ReplicaHost {
     memory.add(this)
     root.listen(() => memory.update(this))
     if (!isOnMember(root)) return
+    // A write may wait long after its call, and the writes ahead of it may take all the room.
+    root.group.leadership.checksSends = () => memory.isFull(log)
     root.group.leadership.onFirstSend = (command) => {
-      if (this.#unchecked.has(command.args)) memory.assertRoom(this, command)
+      if (slots?.startsWork(command) !== true) memory.assertRoom(this, command)
     }
     this.ticks = machine.time && new TickDriver(root, machine.time, slots?.timers)
     if (init.hasGate) driveGate(root as MemberReplica<LocksState>)
@@ -87,11 +84,11 @@ export class Host<State> implements ReplicaHost {
 
   /** Whether a command would take more memory. A replica that is behind cannot tell which collections are missing. */
   grows(command: CollectionCommand): boolean {
+    if (this.slots?.freesRoom(command) === true) return false
     return this.root.machine.grows(command) || (this.log.isCaughtUp && this.slots?.creates(command) === true)
   }
 
   assertRoom(command: CollectionCommand): void {
-    if (!this.log.isCaughtUp) this.#unchecked.add(command.args)
     this.memory.assertRoom(this, command)
   }
 

@@ -1,11 +1,22 @@
-import { type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
+import { type Codec, type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
 import { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { MapRoom } from '../kinds/map/types.ts'
+import { JobCredit } from './job-credit.ts'
 import type { CollectionLog } from './log.ts'
 
 /** Fractions of the memory limit. The node warns when its usage reaches `warn`, and again only after it has been below `calm`. */
 const SHARES = { calm: 0.7, warn: 0.8 }
+
+/** What a collection may keep only for convenience: a `share` of the limit from the warning on, and `bytes` while writes are refused. */
+const SPARE = { share: 1 / 16, bytes: 64 * 1024 }
+const CANNOT_GROW = ' cannot grow: '
+
+/** Whether `error`, or its cause, is that of a write that was refused for lack of room, and not for a limit of one collection. */
+export function isOutOfRoom(error: unknown): boolean {
+  const causes = [error, error instanceof Error ? error.cause : undefined]
+  return causes.some((each) => MosaikError.is(each, 'ERR_FULL') && each.message.includes(CANNOT_GROW))
+}
 
 /** Limits for the sum of a node's collections, in bytes. */
 export interface MemoryLimits {
@@ -31,6 +42,7 @@ interface Holder {
  * members must agree on its outcome.
  */
 export class MemoryBudget {
+  readonly jobCredit: JobCredit = new JobCredit()
   readonly #limits: MemoryLimits
   readonly #logger: Logger
   readonly #share: Gauge
@@ -98,14 +110,28 @@ export class MemoryBudget {
     this.#holders.delete(holder)
   }
 
+  /** Whether this node or a voter of `log` is full. */
+  isFull(log: CollectionLog): boolean {
+    return this.#isFull || log.group?.leadership.fullVoter !== undefined
+  }
+
+  /** Returns how many bytes a collection of `log` may spend on data that it can drop early, such as completed jobs. */
+  spareBytes(log: CollectionLog): number {
+    if (this.isFull(log)) return SPARE.bytes
+    const part = this.#nearer
+    return this.#shareOf(part) < SHARES.warn ? Infinity : SPARE.share * this.#limits[part]
+  }
+
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
   assertRoom(holder: Holder, command: CollectionCommand): void {
     const voter = holder.log.group?.leadership.fullVoter
     if ((!this.#isFull && voter === undefined) || !holder.grows(command)) return
+    const codec = holder.root.machine.codecs?.command as Codec<CollectionCommand>
+    if (this.jobCredit.pays(command.args, () => codec.encode(command).length)) return
     const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
     throw new MosaikError(
       'ERR_FULL',
-      `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName} cannot grow: ${cause}`,
+      `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}${CANNOT_GROW}${cause}`,
     )
   }
 

@@ -32,6 +32,10 @@ export interface HostedSlots {
   machines(): Iterable<CollectionMachine<unknown>>
   /** Whether a command would create a collection that counts towards the memory limit. */
   creates(command: CollectionCommand): boolean
+  /** Whether a command must run at the memory limit although a part of it adds data. */
+  freesRoom(command: CollectionCommand): boolean
+  /** Whether a command registers a worker or a consumer, which creates its collection even at the memory limit. */
+  startsWork(command: CollectionCommand): boolean
   /** Converts a replica's command to the form that is appended to the log. Only the commands of leases change. */
   route(command: CollectionCommand): CollectionCommand
 }

@@ -59,8 +59,11 @@ export interface Traits<A extends readonly unknown[]> {
   readonly level: number
   /** The command's earlier forms, oldest first. Logs hold them, and a group below `level` gets one of them instead. */
   readonly older?: readonly OlderForm[]
-  /** Whether the command would make the current state larger. If so, the sender rejects it at the memory limit. */
-  readonly grows: 'never' | 'always' | ((...args: A) => boolean)
+  /**
+   * Whether the command would make the current state larger. If so, the sender rejects it at the memory limit. A part of a
+   * transaction that can remove data returns the change in bytes, so that the parts can be added up.
+   */
+  readonly grows: 'never' | 'always' | ((...args: A) => boolean | number)
   /** `stored` if the result is a stored value or entry, to which the caller's schema applies as in a read. */
   readonly result: 'stored' | 'plain'
 }
@@ -103,6 +106,8 @@ export function commandFallback(method: Method | undefined, decoded: CollectionC
   return form.convert?.(decoded) ?? { method: name, args: args.slice(0, form.length), sent: sent?.slice(0, 1 + form.length) }
 }
 
-export function commandGrows(method: Method | undefined, { args }: CollectionCommand): boolean {
-  return typeof method?.grows === 'function' ? method.grows(...args) : method?.grows === 'always'
+/** Returns by how many bytes a command would enlarge the state. `estimate` is the result for one that only says that it grows. */
+export function commandGrowth(method: Method | undefined, { args }: CollectionCommand, estimate: number): number {
+  const grows = typeof method?.grows === 'function' ? method.grows(...args) : method?.grows === 'always'
+  return grows === true ? estimate : Number(grows)
 }

@@ -9,7 +9,7 @@ import { StampReader, stampSource } from './stamped-state.ts'
 import { codecOfMethods, REFUSED } from './command-codec.ts'
 import { CommandScope } from './command-scope.ts'
 import { type Mergeable, mergingOf } from './merge/context.ts'
-import { commandFallback, commandGrows, commandLevel, type Method } from './command.ts'
+import { commandFallback, commandGrowth, commandLevel, type Method } from './command.ts'
 import { replyCodec, replyOf, replyText, type ResultElement } from './reply.ts'
 import { receiverWithSections, type Section, sourceWithSections } from './sections.ts'
 import type { Timekeeper } from './time/timekeeper.ts'
@@ -23,6 +23,9 @@ import type {
   KindMachine,
   PreparedPart,
 } from './types.ts'
+
+/** Upper estimate of the memory that a new entry takes beside its data, in bytes. A job takes the most. */
+export const ENTRY_BYTES = 750
 
 /** The parts that each kind of collection passes to `createMachine`. */
 export interface Parts<State> {
@@ -162,8 +165,13 @@ class Machine<State> implements KindMachine<State> {
   }
 
   grows(command: CollectionCommand): boolean {
-    const decoded = this.commands.decode(this.commands.encode(command))
-    return commandGrows(this.methods.get(decoded.method), decoded)
+    return this.growthOf(command) > 0
+  }
+
+  growthOf(command: CollectionCommand): number {
+    const encoded = this.commands.encode(command)
+    const decoded = this.commands.decode(encoded)
+    return commandGrowth(this.methods.get(decoded.method), decoded, encoded.length + ENTRY_BYTES)
   }
 
   observe(observer: CommandScope['observer']): void {

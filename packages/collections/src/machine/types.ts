@@ -145,6 +145,8 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
   beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void
   levelOf(command: CollectionCommand): number
+  /** Estimates by how many bytes a part of a transaction would enlarge the state. It is negative if the part frees memory. */
+  growthOf(command: CollectionCommand): number
   /** Whether a command creates its collection in a database that lacks it. */
   creates(command: CollectionCommand): boolean
   /** Checks the collection's part of the transaction at `index`, and changes nothing. Throws `ERR_INVALID_DATUM`. */

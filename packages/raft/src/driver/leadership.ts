@@ -20,6 +20,7 @@ interface LeadershipContext extends DriverContext {
 export class MemberLeadership implements GroupLeadership<unknown> {
   onElected: (() => boolean) | undefined
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
+  checksSends?: () => boolean
   onFirstSend?: (command: unknown) => void
   onQuestion?: NonNullable<GroupLeadership<unknown>['onQuestion']>
   readonly #context: LeadershipContext

@@ -209,7 +209,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   {
     name: 'failed-entry-is-skipped',
     file: 'collections/src/kinds/topic/consumer.ts',
-    find: 'const isFinal = ++turn.failures >= attempts',
+    find: 'const isFinal = turn.failures >= attempts',
     replacement: 'const isFinal = true',
     invariant: 'consumers-skip-nothing',
     seed: 1,

@@ -3,7 +3,7 @@ import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSo
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { elementOf } from '../../logic/values/element.ts'
 import { REFUSED } from '../../machine/command-codec.ts'
-import { commandFallback, commandGrows, commandLevel, type Method } from '../../machine/command.ts'
+import { commandFallback, commandGrowth, commandLevel, type Method } from '../../machine/command.ts'
 import { replyCodec, replyText } from '../../machine/reply.ts'
 import type { Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, CollectionMachine, CollectionReply, MachineObserver } from '../../machine/types.ts'
@@ -69,7 +69,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   }
 
   grows(command: DatabaseCommand): boolean {
-    return command.to?.machine.grows(command) ?? commandGrows(this.methods.get(command.method), command)
+    return command.to?.machine.grows(command) ?? commandGrowth(this.methods.get(command.method), command, 1) > 0
   }
 
   /** Returns the highest level among a command and its parts. */

@@ -6,6 +6,7 @@ import { MAX_CURSORS, type TopicCursor, type TopicState } from './state.ts'
 import type { WorkLoop } from '../../types/retention.ts'
 import type { TopicConsumeOptions, TopicEntry } from './types.ts'
 import type { Lease } from '../../host/time/lease-keeper.ts'
+import { isOutOfRoom } from '../../host/memory-budget.ts'
 import { type Replica, isCreationRefused, NO_TIMEOUT_MS } from '../../host/replica.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
@@ -348,7 +349,9 @@ export class TopicConsumer<T> implements WorkLoop {
       warn('a handler failed at position %d while its consumer was closing; the next consumer gets that entry again', error)
       return false
     }
-    const isFinal = ++turn.failures >= attempts
+    // A lack of room is not the entry's fault, and would otherwise skip every entry.
+    if (!isOutOfRoom(error)) turn.failures++
+    const isFinal = turn.failures >= attempts
     const seconds = retryDelay(turn.failures) / 1_000
     if (isFinal) warn('a handler failed at position %d in the last of %d attempts, so that entry is skipped', error, attempts)
     else warn('a handler failed at position %d, and gets that entry again in %d s; to skip the entry, seek past it', error, seconds)
@@ -389,5 +392,5 @@ export class TopicConsumer<T> implements WorkLoop {
 }
 
 function retryDelay(failures: number): number {
-  return Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** (failures - 1))
+  return Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.max(0, failures - 1))
 }

@@ -475,10 +475,11 @@ export class PendingProposals {
   #proposeNext(again = false): void {
     this.#owesAgain ||= again && this.#holdsUntilApplied
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
+    const mustCheck = this.#context.leadership.checksSends?.() === true
     // There is usually only one call. The array is created lazily, since `[call]` allocates less than `[]` and `push`.
     let calls: AnyCall[] | undefined
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
-      if (!this.#session.isOpen && !call.sent && !call.isOver) this.#checkFirst(call)
+      if (mustCheck && !call.sent && !call.isOver) this.#checkFirst(call)
       const isDue = !call.accepted && !call.isOver
       const awaited = isDue ? this.#levels.fit(call) : undefined
       if (awaited !== undefined) {

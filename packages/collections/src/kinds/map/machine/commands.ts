@@ -182,8 +182,8 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Map
     ...PER_KEY,
     creates: ([, writes, node]) => (writes as unknown[]).length > 0 && !(node as string).startsWith('~'),
   }
-  const grows = (_: unknown, writes: readonly KeyWrite<V>[]): boolean =>
-    writes.reduce((sum, { text, value }) => sum + growthOf(entries, text, value), 0) > 0
+  const grows = (_: unknown, writes: readonly KeyWrite<V>[]): number =>
+    writes.reduce((sum, { text, value }) => sum + growthOf(entries, text, value), 0)
   return {
     // Competing transactions take turns through `FairQueues`, so none is held back for another.
     transaction: write(commit, { role, level: 1, key: 'none', grows, result: 'plain' }, (reads, writes, node, patience) => {

@@ -6,6 +6,7 @@ import { type JobListener, WORKER_LOST } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { CollectionDetails } from '../../../types/details.ts'
 import { addListener, isOnMember, type MemberReplica, type Replica } from '../../../host/replica.ts'
+import { shedCompletedJobs } from './completed-jobs.ts'
 import { CronDriver } from './cron.ts'
 import { VoterGuard } from './voter-guard.ts'
 
@@ -27,6 +28,7 @@ export function driveQueue(replica: QueueReplica): void {
     pauseUnreachableWorkers(replica)
     void new VoterGuard(replica)
     void new CronDriver(replica)
+    shedCompletedJobs(replica)
   }
   // In a database, the machine outlives the replica.
   const { queue } = replica.machine.state

@@ -1,9 +1,11 @@
 import { type Counter, MosaikError } from '@mosaik/core'
 import { Alarm, bindContext, renderError, timeSlice } from '@mosaik/core/internal'
+import { memoryOf } from '../logic/job-index.ts'
 import { type Job, MAX_ERROR } from '../logic/job.ts'
 import { backoffAfter } from '../logic/settings.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { RunningJob, WorkOptions } from '../types.ts'
+import { isOutOfRoom } from '../../../host/memory-budget.ts'
 import type { Replica } from '../../../host/replica.ts'
 import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
 import type { Registration } from './registration.ts'
@@ -11,6 +13,8 @@ import { traceRun } from './tracing.ts'
 
 /** Shortest time between two writes of progress, ms. */
 const PROGRESS_GAP_MS = 500
+/** Delay of a job whose handler could not write for lack of room, ms. */
+const NO_ROOM_DELAY_MS = 10_000
 /** The values of the label `outcome` of the metric `jobs.attempts`. */
 const OUTCOMES = ['completed', 'failed', 'timeout', 'postponed', 'rejected', 'removed', 'lost', 'closed'] as const
 type Outcome = (typeof OUTCOMES)[number]
@@ -38,10 +42,15 @@ export class AttemptRunner {
   readonly #progressAlarm: Alarm
   #progressSentAt = -Infinity
   #hasRejected = false
+  #hasLackedRoom = false
   /** Calls the handler in the context of `work`. */
-  readonly #start = bindContext((job: Job, handlerJob: RunningJob<unknown>) =>
-    traceRun(this.#init.replica, job, this.#init.handler, handlerJob),
-  )
+  readonly #start = bindContext((job: Job, handlerJob: RunningJob<unknown>) => {
+    const { replica, handler } = this.#init
+    const { memory } = replica.host
+    if (memory.isFull(replica.log)) return memory.jobCredit.run(() => traceRun(replica, job, handler, handlerJob))
+    memory.jobCredit.earn(Infinity)
+    return traceRun(replica, job, handler, handlerJob)
+  })
   /** Aborts a handler's signal, so that its listeners run in the context of `work`. */
   readonly #abortHandler = bindContext((attempt: JobAttempt, reason: Error) => attempt.controller.abort(reason))
 
@@ -138,11 +147,20 @@ export class AttemptRunner {
   }
 
   #onThrown(attempt: JobAttempt, error: unknown): void {
-    const request = requestOf(error)
+    const request = requestOf(error) ?? this.#delayForRoom(error)
     if (typeof request !== 'number') return this.#fail(attempt, 'failed', error, request === 'fatal')
     attempt.reportProgress()
     attempt.registration.giveBack(attempt.job, request)
     this.#end(attempt, 'postponed')
+  }
+
+  /** Returns the job's delay in ms if a write of its handler has found no room, which is not the job's fault. */
+  #delayForRoom(error: unknown): number | undefined {
+    if (!isOutOfRoom(error)) return undefined
+    if (!this.#hasLackedRoom)
+      this.#init.replica.warn('a job is postponed until its handler can write. Further such jobs are counted but not logged\n%o', error)
+    this.#hasLackedRoom = true
+    return NO_ROOM_DELAY_MS
   }
 
   #onTimeout(attempt: JobAttempt, ms: number): void {
@@ -199,6 +217,7 @@ export class AttemptRunner {
     attempt.progress = undefined
     attempt.cancelTimeout?.()
     this.#counters[outcome].add()
+    if (outcome === 'completed') this.#init.replica.host.memory.jobCredit.earn(memoryOf(attempt.job))
     if (this.isIdle) this.#onIdle()
     return true
   }

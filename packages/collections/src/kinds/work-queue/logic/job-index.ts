@@ -181,7 +181,7 @@ function lineKey(line: string, { state, order }: Job): string {
   return line + numberText(state === 'active' ? -order : order)
 }
 
-function memoryOf(job: Job | undefined): number {
+export function memoryOf(job: Job | undefined): number {
   if (job === undefined) return 0
   const texts = (job.error?.length ?? 0) + (job.stack?.length ?? 0) + (job.spec.metadata?.length ?? 0)
   return JOB_BYTES + detachedSizeOf(job.spec.data) + detachedSizeOf(job.result) + texts

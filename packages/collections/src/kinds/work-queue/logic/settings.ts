@@ -19,7 +19,7 @@ export const MAX_WAIT_MS: number = 36_500 * 86_400_000
 const DEFAULT_BACKOFF: BackoffPolicy = { initial: 1_000, factor: 2, max: 3_600_000, jitter: 0.2 }
 /** The retention of a queue for which no command has set one. */
 export const NO_RETENTION: RetentionLimits = [Infinity, Infinity, Infinity]
-const DEFAULT_RETENTION: RetentionLimits = [10_000, 16 * 1024 * 1024, 3_600_000]
+export const DEFAULT_RETENTION: RetentionLimits = [10_000, 16 * 1024 * 1024, 3_600_000]
 /** Highest `rateLimit.max`. Each start that the limit counts takes a timer. */
 const MAX_RATE = 1_000_000
 
