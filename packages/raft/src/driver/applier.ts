@@ -11,6 +11,7 @@ import {
   type Span,
 } from '../logic/entry.ts'
 import { LEVELS } from '../logic/level.ts'
+import type { SessionCache } from '../logic/session-trimming.ts'
 import type { Index } from '../logic/types.ts'
 import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
@@ -18,7 +19,7 @@ import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '..
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
-import { type MachineHost, singleItem } from './machine-host.ts'
+import { keptSizeOf, type MachineHost, singleItem } from './machine-host.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
@@ -130,6 +131,10 @@ export class Applier {
   /** Number of client sessions in the replicated state. */
   get sessions(): number {
     return this.#sessions.size
+  }
+
+  sessionCaches(): Iterable<SessionCache> {
+    return this.#sessions.caches(keptSizeOf)
   }
 
   /**

@@ -48,9 +48,18 @@ class KeptReply {
       this.#copy = isBuiltIn && bytes instanceof Buffer && bytes.length <= MAX_TEXT_REPLY ? bytes.toString('latin1') : new Uint8Array(bytes)
   }
 
+  get size(): number {
+    return this.#copy.length
+  }
+
   get bytes(): Uint8Array {
     return typeof this.#copy === 'string' ? Buffer.from(this.#copy, 'latin1') : this.#copy
   }
+}
+
+/** Returns the bytes of data in a reply that a client session stores. A number or a flag counts as none. */
+export function keptSizeOf(kept: unknown): number {
+  return kept instanceof KeptReply ? kept.size : typeof kept === 'string' ? kept.length : 0
 }
 
 /** Returns an empty state machine, for groups that only elect a leader. */

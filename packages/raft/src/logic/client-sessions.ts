@@ -1,6 +1,8 @@
 import type { Caller } from './entry.ts'
+import { hasMergeName } from './lineage/unmerged.ts'
 import type { Log } from './log.ts'
 import { SequenceMap } from './sequence-map.ts'
+import { type CacheContent, FIRST_TRIM, type SessionCache } from './session-trimming.ts'
 import type { Index } from './types.ts'
 
 /** Maximum number of client sessions in a group. Opening one more evicts the least recently used session. */
@@ -15,6 +17,11 @@ export const MAX_SESSION_OUTCOMES = 65_536
  * used session.
  */
 export const MAX_OUTCOMES: number = 4 * MAX_SESSION_OUTCOMES
+
+/** Memory of an outcome without its replies, in bytes. */
+const OUTCOME_BYTES = 128
+/** Number of outcomes without data that are not worth a log entry to discard. */
+const FEW_OUTCOMES = 64
 
 /** The result of applying a batch: its log index and the reply to each command. */
 export interface BatchOutcome {
@@ -145,6 +152,12 @@ export class ClientSessions {
     return [this.open(proxy, index), this.settle(proxy, number, lowWater, { index, replies: [] })]
   }
 
+  /** Describes each session for a `SessionTrimmer`. `sizeOf` returns the bytes of data in a reply. */
+  *caches(sizeOf: (reply: unknown) => number): Generator<SessionCache> {
+    for (const [session, found] of this.#sessions)
+      yield { session, lastUsed: found.lastUsed, measure: () => contentOf(session, found, sizeOf) }
+  }
+
   #forgetSilent(): string | undefined {
     let silent: string | undefined
     let least = Number.POSITIVE_INFINITY
@@ -180,6 +193,22 @@ export class ClientSessions {
       this.#sessions.set(session, { lastUsed, lowWater, outcomes: cache })
       this.#outcomes += outcomes.length
     }
+  }
+}
+
+function contentOf(session: string, { lowWater, outcomes }: ClientSession, sizeOf: (reply: unknown) => number): CacheContent {
+  const numbers = outcomes.keys()
+  const count = 1 + numbers.findLastIndex((number) => number < FIRST_TRIM)
+  let data = 0
+  for (const { replies } of outcomes.values()) for (const reply of replies) data += sizeOf(reply)
+  const isOfMerge = session.startsWith(proxySessionOf('')) || hasMergeName({ session })
+  // Without a low-water mark, a member that returns may still resubmit earlier batches.
+  const isTrimmable = count > 0 && (lowWater > 0 || !isOfMerge)
+  const number = Math.max(FIRST_TRIM, 1 + (numbers.at(-1) ?? 0))
+  return {
+    bytes: data === 0 && count <= FEW_OUTCOMES ? 0 : data + count * OUTCOME_BYTES,
+    trim: isTrimmable ? { kind: 'commands', session, number, lowWater: 1 + (numbers[count - 1] as number), payloads: [] } : undefined,
+    isOfMerge,
   }
 }
 

@@ -64,3 +64,21 @@ describe.each([
     }),
   )
 })
+
+it('members of 0.6.0 apply a trim like this version, and continue in the trimmed session', () =>
+  play<Part>('trim', 'disk', journal, async (group) => {
+    const [leader, client] = [await group.add(current), await group.add(previous), await group.add(previous)]
+    await (await group.settled()).group.transferLeadership(leader.endpoint.id)
+    const lines = Array.from({ length: 640 }, (_, i) => `line ${i}`)
+    await Promise.all(lines.slice(0, 600).map((line) => running(client).write(line)))
+    await group.world.run('5s')
+    const { committed } = running(leader).group
+    const before = committed.value
+    await group.world.run('45s')
+    expect(committed.value).toBeGreaterThan(before)
+    // These writes cause a snapshot, at which a member with other sessions would fail.
+    for (const line of lines.slice(600)) expect(await running(client).write(line)).toBe(true)
+    for (const line of lines) group.expected.add(line)
+    await group.merged()
+    expect(group.places.flatMap(({ warnings }) => warnings)).toEqual([])
+  }))

@@ -3,6 +3,7 @@ import { applyPositionOf } from '../../logic/apply-position.ts'
 import { type CommandsData, entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import { SequenceMap } from '../../logic/sequence-map.ts'
+import { FIRST_TRIM } from '../../logic/session-trimming.ts'
 import type { Index } from '../../logic/types.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
@@ -35,6 +36,9 @@ const MAX_BACKOFF = 16
  * group must remember the outcomes of all calls from the mark on.
  */
 const MAX_STALE_CALLS = 1_024
+
+/** Number of trims after which a member replaces its session. Each trim leaves an empty outcome that no low-water mark discards. */
+const MAX_TRIMS = 16
 
 type AnyCall = PendingCall<unknown>
 
@@ -314,12 +318,19 @@ export class PendingProposals {
     if (session !== this.#session.name) return
     if (this.#holdsUntilApplied && this.#waiting.length > 0) this.#flushSoon()
     const call = this.#forget(number)
-    if (call === undefined) return this.#release(number)
+    if (call === undefined) return number >= FIRST_TRIM + MAX_TRIMS - 1 ? this.#replaceIdleSession() : this.#release(number)
     if (this.#backoff !== undefined && (call.triedAt ?? 0) > Math.max(this.#backoff.at, this.#clock.monotonic() - this.#patience))
       this.#backoff = undefined
     if (outcome === undefined) this.#reject(call, unknown('the group no longer remembers its outcome', call))
     else if (outcome.replies.length === 0 && call.method.kind === 'execute') this.#reject(call, appliedElsewhere(call))
     else this.#resolve(call, outcome)
+  }
+
+  #replaceIdleSession(): void {
+    if (this.#calls.size > 0) return
+    const proposals = this.closingProposals()
+    this.#beginSession()
+    this.#context.incarnation?.runner.propose(proposals)
   }
 
   /** Returns the proposal that expires the session when this member leaves, if the session is open. */

@@ -23,8 +23,8 @@ import { encodeStoredSnapshot, type StoredChunks, unreadable } from '../store.ts
 import { type ChunkedState, chunkState } from './chunked-state.ts'
 import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
 import { SnapshotInstaller } from './installer.ts'
+import { RemovedData } from './removed-data.ts'
 import { SnapshotSender } from './sender.ts'
-import { Shrinkage } from './shrinkage.ts'
 
 /**
  * Maximum number of this member's own snapshots that wait at each of two stages:
@@ -95,7 +95,7 @@ export class SnapshotManager {
   readonly #context: SnapshotContext
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
-  readonly #shrinkage = new Shrinkage()
+  readonly #removedData: RemovedData
   #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher } | undefined
@@ -117,6 +117,7 @@ export class SnapshotManager {
 
   constructor(context: SnapshotContext) {
     this.#context = context
+    this.#removedData = new RemovedData(context)
     this.#sender = new SnapshotSender(context, this.counts)
   }
 
@@ -148,7 +149,7 @@ export class SnapshotManager {
       return Promise.resolve(undefined)
     }
     this.#waiting++
-    this.#shrinkage.reset(this.#context.env.host.bytes)
+    this.#removedData.snapshotTaken()
     const { signal } = this.#aborter
     const annex = this.#context.applier.annex()
     const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
@@ -189,7 +190,7 @@ export class SnapshotManager {
       const { root } = begin()
       if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.annex() })
-      this.#shrinkage.reset(this.#context.env.host.bytes)
+      this.#removedData.snapshotTaken()
       return annex.contributions()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
@@ -341,8 +342,7 @@ export class SnapshotManager {
   }
 
   tick(now: number): void {
-    const { env, incarnation, state } = this.#context
-    if (this.#shrinkage.check(now, env.host.bytes) && state?.leading !== undefined) incarnation?.runner.submit({ type: 'state-shrunk' })
+    this.#removedData.tick(now)
   }
 
   disconnected(peer: PeerId): void {
@@ -388,7 +388,7 @@ export class SnapshotManager {
   async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.annex() }
     this.counts.installed++
-    this.#shrinkage.reset(this.#context.env.host.bytes)
+    this.#removedData.snapshotTaken()
     listener.onSwapped()
     this.#offer(meta, snapshot)
     await this.#save(meta, snapshot, { term: meta.term, index: meta.index })

@@ -1,5 +1,6 @@
 import { deriveId } from '@mosaik/core'
 import type { CommandsData, Entry } from '../entry.ts'
+import { FIRST_TRIM } from '../session-trimming.ts'
 import type { Index, LineageId, Term } from '../types.ts'
 import type { LogOutline, Lineage } from './lineage.ts'
 
@@ -31,7 +32,7 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
   const isComplete = oldest !== undefined && (oldest.index === 1 || isNative(names.of(oldest)))
   for (const entry of entries) {
     const { data } = entry
-    if (data.kind !== 'commands') continue
+    if (data.kind !== 'commands' || data.number >= FIRST_TRIM) continue
     const { session, number, lowWater, payloads } = data
     // A batch that its client retried may be in the log twice. It was applied only once, so skip the second copy.
     const isAgain = seen.has(`${session} ${number}`)
@@ -73,7 +74,7 @@ export type BatchName = Pick<CommandsData, 'session' | 'number'>
  * to the state.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
-  const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
+  const last = entries.findLast(({ data }) => (data.kind === 'commands' && data.number < FIRST_TRIM) || data.kind === 'piece') ?? entries[0]
   return last && new BatchNamer(line).of(last)
 }
 

@@ -1,0 +1,51 @@
+import { SessionTrimmer } from '../../logic/session-trimming.ts'
+import type { Applier } from '../applier.ts'
+import type { DriverContext } from '../context.ts'
+import { Shrinkage } from './shrinkage.ts'
+
+/** Interval at which the client sessions are measured, ms. */
+const REVIEW_MS = 5_000
+
+type Context = DriverContext & { readonly applier: Applier }
+
+/** Makes removed data leave the two places that outlast its removal: the outcomes of client sessions, and the last snapshot. */
+export class RemovedData {
+  readonly #context: Context
+  readonly #shrinkage = new Shrinkage()
+  readonly #trimmer = new SessionTrimmer()
+  /** Size of the outcomes in the last snapshot, in bytes. */
+  #snapshotOutcomes = 0
+  #reviewAt = 0
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  /** Called when the current state has become that of a snapshot. */
+  snapshotTaken(): void {
+    const { env, applier } = this.#context
+    this.#trimmer.observe(env.clock.monotonic(), applier.sessionCaches())
+    this.#snapshotOutcomes = this.#trimmer.bytes
+    this.#shrinkage.reset(this.#bytes)
+  }
+
+  tick(now: number): void {
+    const { incarnation, state } = this.#context
+    if (now >= this.#reviewAt) this.#reviewSessions(now)
+    if (this.#shrinkage.check(now, this.#bytes) && state?.leading !== undefined) incarnation?.runner.submit({ type: 'state-shrunk' })
+  }
+
+  /** Size of the state. Outcomes count only as far as the last snapshot has them, since no snapshot is needed to free later ones. */
+  get #bytes(): number {
+    return (this.#context.env.host.bytes ?? 0) + Math.min(this.#snapshotOutcomes, this.#trimmer.bytes)
+  }
+
+  #reviewSessions(now: number): void {
+    const { applier, incarnation, leadership, state } = this.#context
+    this.#reviewAt = now + REVIEW_MS
+    this.#trimmer.observe(now, applier.sessionCaches())
+    if (state?.leading === undefined || leadership.isClosed) return
+    const entries = this.#trimmer.takeDue(now)
+    if (entries.length > 0) incarnation?.runner.submit({ type: 'leadership', term: state.term, isClosed: false, entries })
+  }
+}
