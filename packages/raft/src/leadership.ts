@@ -47,6 +47,11 @@ export interface GroupLeadership<Command> {
    * closed until `open` is called or the term ends.
    */
   onElected: (() => boolean) | undefined
+  /**
+   * Called on an open leader whenever it is about to append calls of any member. It has applied all entries of earlier terms by then.
+   * The returned commands enter the log ahead of those calls, without a reply, and the hook is then called again.
+   */
+  beforeCalls: (() => readonly Command[] | undefined) | undefined
   /** Whether this member is the leader and is closed. */
   readonly isClosed: boolean
   /**

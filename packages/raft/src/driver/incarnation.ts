@@ -26,6 +26,7 @@ import type { Contributor } from './lineage/contributor.ts'
 import { LogWriter } from './log-writer.ts'
 import { type MemberLeadership, NOTE_FRAME } from './leadership.ts'
 import { ProcessWatch } from './process-watch.ts'
+import { ProposalGate } from './proposal-gate.ts'
 import { Runner } from './runner.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
 
@@ -137,12 +138,14 @@ class RunningIncarnation implements Incarnation {
       onStored: (write) => this.runner.stored(write),
       onFailed: (error) => context.fail(error),
     })
+    const proposals = new ProposalGate(this.core.state, context.leadership)
     this.runner = new Runner({
       core: this.core,
       clock,
       send: (effect) => this.#send(effect),
       afterSends: context.env.afterSends,
       calls: context.calls,
+      intercept: (event) => proposals.intercept(event),
       perform: (effect) => executor.execute(effect, this),
       onStep: () => context.onStep(this.core.state),
       onActivity: () => context.wake(),

@@ -19,6 +19,7 @@ interface LeadershipContext extends DriverContext {
 /** Implements {@link GroupLeadership} for one member. It outlives the member's incarnations. */
 export class MemberLeadership implements GroupLeadership<unknown> {
   onElected: (() => boolean) | undefined
+  beforeCalls: (() => readonly unknown[] | undefined) | undefined
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
   checksSends?: () => boolean
   onFirstSend?: (command: unknown) => void
@@ -79,14 +80,15 @@ export class MemberLeadership implements GroupLeadership<unknown> {
   append(command: unknown): void {
     if (this.#closed === undefined) return
     const { term, session } = this.#closed
-    const number = ++this.#closed.count
-    const { env, gate } = this.#context
-    const encoded = env.host.encodeCommands([command]).map((payload) => Uint8Array.from(payload))
-    const { payloads } = env.host.fallbackOf(encoded, gate.level)
-    this.#submit(term, [
-      { kind: 'session-open', session },
-      { kind: 'commands', session, number, lowWater: number, payloads },
-    ])
+    this.#submit(term, this.#entriesOf([command], session, ++this.#closed.count))
+  }
+
+  /** Returns the entries for the commands of `beforeCalls`, in a client session that ends with them. */
+  entriesAhead(): readonly EntryData[] | undefined {
+    const commands = this.beforeCalls?.()
+    if (commands === undefined) return undefined
+    const session = this.#context.newId()
+    return [...this.#entriesOf(commands, session, 1), { kind: 'session-expire', session }]
   }
 
   open(): void {
@@ -99,6 +101,16 @@ export class MemberLeadership implements GroupLeadership<unknown> {
 
   send(peer: PeerId, note: Uint8Array): void {
     this.#context.incarnation?.sendFrame(peer, new FieldWriter(NOTE_FRAME, 1 + note.length).bytes(note).done())
+  }
+
+  #entriesOf(commands: readonly unknown[], session: string, number: number): readonly EntryData[] {
+    const { env, gate } = this.#context
+    const encoded = env.host.encodeCommands(commands).map((payload) => Uint8Array.from(payload))
+    const { payloads } = env.host.fallbackOf(encoded, gate.level)
+    return [
+      { kind: 'session-open', session },
+      { kind: 'commands', session, number, lowWater: number, payloads },
+    ]
   }
 
   /** Tells the core whether this leader is closed, and has it append `entries`. The core ignores both after `term`. */

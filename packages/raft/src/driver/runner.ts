@@ -54,6 +54,8 @@ export interface RunnerInit {
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
   readonly afterSends: (task: () => void) => void
   readonly calls: OwnCalls
+  /** Called before each step. If it returns events, they take the place of `event` in the queue. */
+  readonly intercept?: (event: Event) => readonly Event[] | undefined
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /**
@@ -216,6 +218,11 @@ export class Runner {
           if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED && !this.#isClosing) {
             const now = this.#init.clock.monotonic()
             if (now - (this.#firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(i))
+          }
+          const instead = this.#init.intercept?.(event)
+          if (instead !== undefined) {
+            events.splice(i--, 1, ...instead)
+            continue
           }
           const effects = this.#step(event)
           if (deferred === undefined && effects.some(isApply)) return this.#deferApply(effects, events.slice(i + 1))
