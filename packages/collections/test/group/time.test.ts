@@ -124,7 +124,8 @@ describe('timers', () => {
     await goneAt(world, items, 0)
     const { index } = items.group.position.value
     await world.pass(120_000)
-    expect([items.version.index, items.group.position.value.index]).toEqual([index, index])
+    // The tick that has fired the timer is followed by a last one.
+    expect([items.version.index, items.group.position.value.index]).toEqual([index, index + 1])
   })
 
   it('are continued by a new leader', async () => {

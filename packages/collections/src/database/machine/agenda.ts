@@ -23,6 +23,8 @@ export class Agenda implements TimeView {
   readonly #due = createKeyTree<Slot>()
   /** The collections with timers or ages that no tick has started, by serial, in the order in which they began to wait. */
   readonly #unstarted = new Map<number, Slot>()
+  /** Each collection's `Timekeeper.periods` when it last had timers or ages to start. */
+  readonly #counted = new WeakMap<Slot, number>()
   #waiting = 0
   #periods = 0
 
@@ -101,10 +103,11 @@ export class Agenda implements TimeView {
 
   #list(slot: Slot): void {
     const { serial, machine } = slot
-    const { nextDue, waiting } = machine.time as Timekeeper
+    const { nextDue, waiting, periods } = machine.time as Timekeeper
     if (hasUnstarted(slot)) {
       this.#unstarted.set(serial, slot)
-      this.#periods++
+      if (this.#counted.get(slot) !== periods) this.#periods++
+      this.#counted.set(slot, periods)
     } else if (nextDue === Infinity) return
     const order = numberText(nextDue) + numberText(serial)
     this.#listed.set(slot, { order, serial, waiting })

@@ -6,12 +6,20 @@
  *
  * - A tick adds at most the time since `LastTick.at`, which is not before the moment up to which the last tick counted.
  *   It names that tick and its own term, so a copy or a tick of a deposed leader has no effect, and no time counts twice.
- * - A tick starts only the timers that its sender had seen when it read its clock.
+ * - A tick counts up to the moment at which its sender read its clock, and starts only the timers that the sender had seen by then.
  * - Only wall clocks can measure a time in which this member was away. The leader takes the earliest of them, and needs
  *   two if the collection has had several members. Time that they do not confirm is not counted.
- * - After a time without a leader, calls wait while the new leader *catches up*: it adds that time before a new period can
- *   begin. It starts the waiting timers as of `START_MS` after the last tick. That relies on writers: a write that sets a
- *   timer later than that waits for the next tick, though at most `TICK_TIMEOUT_MS` (see `deadlineOfWrite`).
+ * - After a time without a leader, calls wait while the new leader *catches up*: it adds that time before a new period can begin.
+ *
+ * One exception to the second rule lets a downtime count for the timers that no tick had started when it began. After a tick that is
+ * labelled as *followed*, a catch-up starts them with a *backdated* tick, which counts only `START_MS` further. That is safe because:
+ *
+ * - Every leader checks its clock whenever it appends calls. If the last tick in its log is followed and may be older than `START_MS`,
+ *   it puts a new tick ahead of them (`ticksAhead`). So the log itself dates its commands, whenever they are committed or applied.
+ * - The backdated tick is not followed, and is not repeated once a period has begun during the catch-up. So a timer that a tick sets
+ *   does not count from the past.
+ *
+ * A write may wait for a tick (`mustWaitForTick`), but only so that its period does not end late.
  *
  * All times are in ms. They are monotonic unless they are called replicated or wall times.
  */
@@ -25,8 +33,10 @@ const MARK_GAP_MS = 250
 /** Longest time between two ticks while a timer runs. */
 const MAX_GAP_MS = 750
 export const TICK_TIMEOUT_MS = 1_000
-/** While the leader is ticking, a timer that is acknowledged but not started was set at most this long after the last tick. */
+/** Longest time after a followed tick in which a leader appends calls without a further tick. */
 const START_MS = 1_500
+/** Number of unapplied ticks after which the next one is not followed, so that a leader that cannot commit stops adding ticks. */
+const MAX_UNAPPLIED = 8
 /** Time without a leader after which a new leader catches up before it serves calls. */
 const ABSENCE_MS = 3_000
 /** Interval at which a leader that sends ticks reads the other members' clocks. */
@@ -40,6 +50,7 @@ export interface Tick {
   readonly id: number
   /** The time up to which the tick counts. */
   readonly at: number
+  readonly label: TickLabel
   /** The arguments of `~tick`. */
   readonly args: readonly [term: number, previous: number, id: number, elapsed: number, ...rest: unknown[]]
 }
@@ -50,6 +61,8 @@ interface LastTick {
   /** A time that is not before the moment up to which the tick counts. */
   readonly at: number
   readonly label: TickLabel | undefined
+  /** Whether this member sent the tick, so that `at` is exact. */
+  readonly isOwn: boolean
   /** Whether this member sent the tick or was online when it arrived, so that `at` is accurate. */
   readonly isWitnessed: boolean
 }
@@ -60,13 +73,23 @@ type CatchUp =
   | { readonly phase: 'elected' }
   /** The leader waits for the other members' wall clocks. */
   | { readonly phase: 'measuring'; readonly since: number }
-  /** The leader starts the waiting timers at the replicated time `start`, and then ticks until `target`. */
-  | { readonly phase: 'adding'; readonly start: number; readonly target: number; readonly tick?: Tick }
+  /**
+   * The leader ticks until the replicated time `target`. If `start` is set, it first starts the waiting timers at that replicated time,
+   * as long as `TimeView.periods` equals `periods`.
+   */
+  | { readonly phase: 'adding'; readonly start: number | undefined; readonly periods: number; readonly target: number }
 
 export interface TickState {
   last: LastTick
-  /** This member's latest tick. A catch-up appends its ticks to the log directly, and gets no reply. */
-  sent: { readonly phase: 'none' } | { readonly phase: 'awaiting-reply' | 'appended'; readonly tick: Tick }
+  /**
+   * This member's ticks of one term that are not applied yet. The first one names `last`, and each other one its predecessor. A tick is
+   * repeated but never replaced, so the leader knows which ticks its log can hold.
+   */
+  sent: readonly Tick[]
+  /** Whether all of `sent` are known to be in the log. An executed tick may still be on its way there. */
+  isAppended: boolean
+  /** The id of the executed tick whose reply is outstanding. */
+  awaited: number | undefined
   /** The time before which no tick is sent, because the last one has failed or may still arrive. */
   retryAt: number | undefined
   /** `TickFacts.bonds` as the leader last saw it. */
@@ -136,8 +159,10 @@ export interface TickStep extends Effects {
 
 export function initialTickState(now: number): TickState {
   return {
-    last: { id: 0, at: now, label: undefined, isWitnessed: false },
-    sent: { phase: 'none' },
+    last: { id: 0, at: now, label: undefined, isOwn: false, isWitnessed: false },
+    sent: [],
+    isAppended: false,
+    awaited: undefined,
     retryAt: undefined,
     bonds: undefined,
     hasNewcomer: false,
@@ -154,12 +179,12 @@ export function advanceTicks(before: Readonly<TickState>, facts: TickFacts, repl
   const state = { ...before }
   observe(state, facts)
   if (reply !== undefined) {
-    if (state.sent.phase === 'none' || state.sent.tick.id !== reply.id) return { state }
-    state.sent = { phase: 'none' }
+    if (state.awaited !== reply.id) return { state }
+    state.awaited = undefined
     if (!reply.isApplied) state.retryAt = facts.now + MIN_GAP_MS
   }
   if (facts.isCatchingUp) return { state, ...catchUp(state, facts) }
-  const maySend = !isIdle(state, facts.time) && facts.isLeading && state.sent.phase !== 'awaiting-reply'
+  const maySend = !isIdle(state, facts.time) && facts.isLeading && state.awaited === undefined
   return maySend ? { state, ...schedule(state, facts) } : { state }
 }
 
@@ -174,19 +199,43 @@ export function isAtRest(state: Readonly<TickState>, time: TimeView, isOnline: b
 export function afterElection(state: Readonly<TickState>, now: number): { readonly state: TickState; readonly mustCatchUp: boolean } {
   const { presence } = state
   const mustCatchUp = presence.phase === 'offline' ? now - presence.since > ABSENCE_MS : presence.phase === 'starting'
-  return { state: { ...state, catchUp: { phase: 'elected' }, unconfirmed: undefined }, mustCatchUp }
+  return { state: { ...state, isAppended: false, catchUp: { phase: 'elected' }, unconfirmed: undefined }, mustCatchUp }
 }
 
 /** Returns the step that writes the present time to the log. Undefined if this member does not lead, or no period runs. */
 export function tickAtOnce(before: Readonly<TickState>, facts: TickFacts): TickStep | undefined {
   if (!facts.isLeading || !awaitsTime(facts.time)) return undefined
   const state = { ...before }
-  return state.sent.phase === 'awaiting-reply' ? { state } : { state, ...execute(state, facts) }
+  return state.awaited !== undefined ? { state } : { state, ...execute(state, facts) }
 }
 
-/** Returns until when an applied write waits for the next tick. Undefined if the log shows closely enough when its timers were set. */
-export function deadlineOfWrite(state: Readonly<TickState>, time: TimeView, now: number): number | undefined {
-  return !hasUnstarted(time) || (isTicking(state, time) && now - state.last.at < START_MS) ? undefined : now + TICK_TIMEOUT_MS
+/** Whether `ticksAhead` would return no tick, whatever the time is. A collection without periods asks this before each batch of calls. */
+export function needsNoTickAhead({ last, sent }: Readonly<TickState>, time: TimeView): boolean {
+  return last.label?.isFollowed !== true && sent.length === 0 && time.tickId === last.id
+}
+
+/** Returns the ticks that a leader must append before it appends calls. It must have applied all entries of earlier terms. */
+export function ticksAhead(before: Readonly<TickState>, facts: TickFacts): TickStep & { readonly ticks: readonly Tick[] } {
+  const state = { ...before }
+  observe(state, facts)
+  const { last } = state
+  const sent = unapplied(state, facts)
+  const isOverdue = ({ at, label }: LastTick | Tick, isOwn = true): boolean =>
+    label?.isFollowed === true && (!isOwn || facts.now > at + START_MS)
+  const newest = sent.at(-1)
+  const needsNew = newest === undefined ? isOverdue(last, last.isOwn) : isOverdue(newest)
+  // An executed tick may or may not be in the log, so either it or `last` is the last one there. A copy settles that.
+  const ticks = !state.isAppended && (needsNew || isOverdue(last, last.isOwn)) ? [...sent] : []
+  if (needsNew) ticks.push(addTick(state, facts))
+  if (ticks.length === 0) return { state, ticks }
+  state.isAppended = true
+  state.retryAt = facts.now + TICK_TIMEOUT_MS
+  return { state, ticks, wakeAt: state.retryAt }
+}
+
+/** Whether an applied write should wait for the next tick, because a catch-up could not tell when the waiting timers were set. */
+export function mustWaitForTick({ last }: Readonly<TickState>, time: TimeView): boolean {
+  return hasUnstarted(time) && last.label?.isFollowed !== true
 }
 
 function isIdle({ last }: TickState, time: TimeView): boolean {
@@ -211,13 +260,13 @@ function observe(state: TickState, { now, isOnline, hasOtherLeader, time }: Tick
   if (isOnline !== (presence.phase === 'online')) state.presence = isOnline ? { phase: 'online' } : { phase: 'offline', since: now }
   state.hasFollowed ||= hasOtherLeader
   const id = time.tickId
-  const hasTicked = id !== state.last.id
-  if (hasTicked) {
-    const own = sent.phase !== 'none' && sent.tick.id === id ? sent.tick : undefined
-    state.last = { id, at: own?.at ?? now, label: labelOfTick(id), isWitnessed: isOnline || own !== undefined }
-    state.retryAt = undefined
+  if (id !== state.last.id) {
+    const own = sent.find((tick) => tick.id === id)
+    state.last = { id, at: own?.at ?? now, label: labelOfTick(id), isOwn: own !== undefined, isWitnessed: isOnline || own !== undefined }
+    state.sent = own === undefined ? [] : sent.slice(sent.indexOf(own) + 1)
+    state.retryAt = state.sent.length === 0 ? undefined : now + TICK_TIMEOUT_MS
   }
-  if (writesWaitUntil !== undefined && (hasTicked || !hasUnstarted(time) || now >= writesWaitUntil)) state.writesWaitUntil = undefined
+  if (writesWaitUntil !== undefined && (!mustWaitForTick(state, time) || now >= writesWaitUntil)) state.writesWaitUntil = undefined
 }
 
 /** Sends the next ordinary tick if it is due. */
@@ -243,14 +292,15 @@ function gapAfterLast(state: TickState, time: TimeView): number {
 }
 
 function execute(state: TickState, facts: TickFacts): Effects {
-  const { now, time, clocks } = facts
-  if (state.unconfirmed !== undefined && clocks.hasReading) {
+  const { time, clocks } = facts
+  const [first] = unapplied(state, facts)
+  if (first === undefined && state.unconfirmed !== undefined && clocks.hasReading) {
     // The downtime is added late only if no period has begun since, because such a period would end early.
     if (state.unconfirmed.periods === time.periods) backdate(state, facts, state.unconfirmed.origin + time.now)
     state.unconfirmed = undefined
   }
-  const tick = newTick(state, facts, Math.floor(now - state.last.at))
-  state.sent = { phase: 'awaiting-reply', tick }
+  const tick = first ?? addTick(state, facts)
+  state.awaited = tick.id
   state.hasNewcomer = false
   return { action: { type: 'execute', tick } }
 }
@@ -261,19 +311,22 @@ function catchUp(state: TickState, facts: TickFacts): Effects {
   if (!awaitsTime(time) || !isTicking(state, time)) return { action: { type: 'serve-calls' } }
   if (state.catchUp.phase === 'adding') return addDowntime(state, facts, state.catchUp)
   if (state.catchUp.phase === 'elected') state.catchUp = { phase: 'measuring', since: now }
-  const { wall = 0, isShared = false } = state.last.label ?? {}
+  const { wall = 0, isShared = false, isFollowed = false } = state.last.label ?? {}
   let uncountedMs = 0
   if (!state.last.isWitnessed && wall !== 0) {
     if (now - clocks.askedAt >= ANSWER_MS) return { action: { type: 'ask-clocks' } }
     const lacksSecond = !clocks.hasReading && (isShared || clocks.hasOthers)
     const patience = lacksSecond && !state.hasFollowed ? SECOND_CLOCK_MS : clocks.isComplete ? 0 : ANSWER_MS
     if (now - state.catchUp.since < patience) return { wakeAt: now + MIN_GAP_MS }
-    if (lacksSecond) state.unconfirmed = { origin: wall - time.now, periods: time.periods }
-    else backdate(state, facts, wall)
+    if (!lacksSecond) backdate(state, facts, wall)
+    // A downtime that is added later also counts for the waiting timers, so they must start a full `START_MS` after the last tick.
+    else if (!hasUnstarted(time) || (isFollowed && now - state.last.at >= START_MS))
+      state.unconfirmed = { origin: wall - time.now, periods: time.periods }
     uncountedMs = clocks.latest() - wall - (now - state.last.at)
   }
   const downtime = Math.floor(now - state.last.at)
-  state.catchUp = { phase: 'adding', start: time.now + Math.min(downtime, START_MS), target: time.now + downtime }
+  const start = isFollowed && downtime >= START_MS ? time.now + START_MS : undefined
+  state.catchUp = { phase: 'adding', start, periods: time.periods, target: time.now + downtime }
   return { ...addDowntime(state, facts, state.catchUp), ...(uncountedMs > SECOND_CLOCK_MS && { uncountedMs }) }
 }
 
@@ -281,11 +334,9 @@ function addDowntime(state: TickState, facts: TickFacts, work: Extract<CatchUp, 
   const { now, time } = facts
   if (state.retryAt !== undefined && now < state.retryAt) return { wakeAt: state.retryAt }
   if (time.now >= work.target && time.nextDue > time.now) return { action: { type: 'serve-calls' } }
-  const elapsed = Math.max(0, (hasUnstarted(time) ? work.start : work.target) - time.now)
-  // A repeated tick keeps its id, so that this member recognizes whichever copy is applied.
-  const tick = work.tick?.args[1] === state.last.id ? work.tick : newTick(state, facts, elapsed)
-  state.catchUp = { ...work, tick }
-  state.sent = { phase: 'appended', tick }
+  const { start = -Infinity, periods } = work
+  const isBackdated = time.now <= start && hasUnstarted(time) && time.periods === periods
+  const tick = unapplied(state, facts)[0] ?? addTick(state, facts, isBackdated ? start - time.now : undefined)
   state.retryAt = now + TICK_TIMEOUT_MS
   return { action: { type: 'append', tick }, wakeAt: state.retryAt }
 }
@@ -295,14 +346,28 @@ function backdate(state: TickState, { now, clocks }: TickFacts, wall: number): v
   state.last = { ...state.last, at: Math.min(state.last.at, now - (clocks.earliest() - wall)) }
 }
 
-function newTick({ last }: TickState, { now, term, time, clocks, random }: TickFacts, elapsed: number): Tick {
+/** Returns this member's ticks that may still take effect in this term. */
+function unapplied({ sent }: TickState, { term }: TickFacts): readonly Tick[] {
+  return sent[0]?.args[0] === term ? sent : []
+}
+
+/** Adds a new tick to `sent`. It counts up to the present, unless it is backdated and adds only `backdatedMs`. */
+function addTick(state: TickState, facts: TickFacts, backdatedMs?: number): Tick {
+  const { now, term, time, clocks, random } = facts
   const { isShared, hasReading } = clocks
-  const at = last.at + elapsed
-  const before = last.label?.wall ?? 0
+  const sent = unapplied(state, facts)
+  const previous = sent.at(-1) ?? state.last
+  const elapsed = backdatedMs ?? Math.floor(now - previous.at)
+  const at = previous.at + elapsed
+  const before = previous.label?.wall ?? 0
   let wall = Math.max(0, clocks.latest() - (now - at))
   // When members stop one by one, the last one has only its own clock, which may be wrong. Its wall time therefore advances at least by
   // `elapsed` from that of the previous tick, and is 0 (unknown) if that tick had none.
   if (isShared && !hasReading) wall = before === 0 ? 0 : Math.max(wall, before + elapsed)
-  const id = tickIdOf({ wall, isShared, isFollowed: hasUnstarted(time) }, random(), last.id)
-  return { id, at, args: [term, last.id, id, elapsed, ...time.seen(), clocks.own()] }
+  const label = { wall, isShared, isFollowed: backdatedMs === undefined && awaitsTime(time) && sent.length < MAX_UNAPPLIED }
+  const id = tickIdOf(label, random(), previous.id)
+  const tick: Tick = { id, at, label, args: [term, previous.id, id, elapsed, ...time.seen(), clocks.own()] }
+  state.sent = [...sent, tick]
+  state.isAppended = false
+  return tick
 }

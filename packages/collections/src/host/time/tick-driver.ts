@@ -1,6 +1,17 @@
 import { Alarm } from '@mosaik/core/internal'
 import type { Timekeeper, TimeView } from '../../machine/time/timekeeper.ts'
-import { advanceTicks, afterElection, deadlineOfWrite, initialTickState, isAtRest, tickAtOnce, TICK_TIMEOUT_MS } from '../logic/ticks.ts'
+import type { CollectionCommand } from '../../machine/types.ts'
+import {
+  advanceTicks,
+  afterElection,
+  initialTickState,
+  isAtRest,
+  mustWaitForTick,
+  needsNoTickAhead,
+  tickAtOnce,
+  ticksAhead,
+  TICK_TIMEOUT_MS,
+} from '../logic/ticks.ts'
 import type { Tick, TickFacts, TickState, TickStep } from '../logic/ticks.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
 import type { MemberReplica } from '../replica.ts'
@@ -43,6 +54,7 @@ export class TickDriver {
       this.#state = state
       return mustCatchUp
     }
+    group.leadership.beforeCalls = () => this.#ticksAhead()
     listenToNotes(replica, (peer, note) => {
       this.#clocks.receive(peer, note)
       leases.receive(peer, note)
@@ -71,11 +83,17 @@ export class TickDriver {
   timersStarted(): Promise<void> | undefined {
     if (this.#writes !== undefined) return this.#writes.promise
     const { clock, signal } = this.#replica
-    const writesWaitUntil = deadlineOfWrite(this.#state, this.#time, clock.monotonic())
-    if (writesWaitUntil === undefined || signal.aborted) return undefined
+    if (!mustWaitForTick(this.#state, this.#time) || signal.aborted) return undefined
     this.#writes = Promise.withResolvers()
-    this.#perform({ state: { ...this.#state, writesWaitUntil } })
+    this.#perform({ state: { ...this.#state, writesWaitUntil: clock.monotonic() + TICK_TIMEOUT_MS } })
     return this.#writes.promise
+  }
+
+  #ticksAhead(): readonly CollectionCommand[] | undefined {
+    if (needsNoTickAhead(this.#state, this.#time)) return undefined
+    const step = ticksAhead(this.#state, this.#facts())
+    this.#perform(step)
+    return step.ticks.length === 0 ? undefined : step.ticks.map(({ args }) => ({ method: '~tick', args }))
   }
 
   #facts(): TickFacts {

@@ -4,7 +4,7 @@ export interface TickLabel {
   readonly wall: number
   /** Whether the collection had several members, so that one clock is not enough to measure a downtime. */
   readonly isShared: boolean
-  /** Whether another tick follows even if no timer runs. */
+  /** Whether another tick follows even if no timer runs, and no call enters the log before it unless this tick is recent. */
   readonly isFollowed: boolean
 }
 
