@@ -51,6 +51,14 @@ export const MAP_FAULTS: readonly Fault[] = [
     seed: 1,
   },
   {
+    name: 'calls-pass-an-old-tick',
+    file: 'collections/src/host/time/tick-driver.ts',
+    find: 'group.leadership.beforeCalls = () => this.#ticksAhead()',
+    replacement: '',
+    invariant: 'never-early',
+    seed: 11,
+  },
+  {
     name: 'leased-entries-stay-lost',
     file: 'collections/src/kinds/map/driver/leased-entries.ts',
     find: 'if (this.#lost.size > 0) this.#reinsertSoon()',

@@ -3,7 +3,7 @@ import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, networkOn } from '@mosaik/node'
 import { type Opener, openerOf } from '../../form.ts'
 import { checkDerivedState } from './derived-state.ts'
-import { CHECK_MS } from './interruptions.ts'
+import { CHECK_MS, type MachineClock } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
 import { CLOCK_DRIFT, CLOCK_SKEW_MS, LONG_CLOSE_MS } from './plan.ts'
 import type { CoordinationRun } from './run.ts'
@@ -72,7 +72,7 @@ export class CoordinationCluster {
     run.log(`start ${name} with ${keepsIdentity ? 'the same' : 'a new'} identity`)
     const endpoint = await (keepsIdentity
       ? world.restart((this.members[place] as CoordinationMember).endpoint)
-      : world.endpoint('coordination', { ...this.#drawClock(), logger: this.#logger(`n${place}`) }))
+      : world.endpoint('coordination', { ...this.#drawClock(place), logger: this.#logger(`n${place}`) }))
     const bootstrap = this.members.flatMap((other, i) => (i === place ? [] : other.endpoint.addresses))
     const network = await networkOn(endpoint, { discovery: { bootstrap } })
     checkDerivedState(run, name, network)
@@ -163,10 +163,12 @@ export class CoordinationCluster {
     return odd < 0 ? undefined : `${this.members[0]?.name} shows ${states[0]}, but ${this.members[odd]?.name} shows ${states[odd]}`
   }
 
-  #drawClock(): { readonly clockSkew: number; readonly clockRate: number } {
-    const { draw, interruptions } = this.#run
-    const clock = { clockSkew: draw.int(-CLOCK_SKEW_MS, CLOCK_SKEW_MS), clockRate: 1 + draw.float(-CLOCK_DRIFT, CLOCK_DRIFT) }
-    interruptions.clocks.push(clock)
+  #drawClock(place: number): MachineClock {
+    const { draw, interruptions, plan } = this.#run
+    const clock = plan.clocksAgree
+      ? { clockSkew: 0, clockRate: 1 }
+      : { clockSkew: draw.int(-CLOCK_SKEW_MS, CLOCK_SKEW_MS), clockRate: 1 + draw.float(-CLOCK_DRIFT, CLOCK_DRIFT) }
+    interruptions.machineStarted(place, clock)
     return clock
   }
 

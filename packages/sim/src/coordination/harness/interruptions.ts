@@ -1,4 +1,4 @@
-import { CLOCK_DRIFT, CLOCK_SKEW_MS, type CoordinationPlan } from './plan.ts'
+import { CLOCK_DRIFT, type CoordinationPlan } from './plan.ts'
 
 /** Time between two checks of the oracles, in ms. */
 export const CHECK_MS = 100
@@ -6,6 +6,12 @@ export const CHECK_MS = 100
 const LATE_MS = 1_000
 /** Time without a leader after which a new leader may measure that time by the wall clocks, in ms. */
 const ABSENCE_MS = 3_000
+
+/** The error of a machine's wall clock at the time 0 in ms, and the speed of its clocks. */
+export interface MachineClock {
+  readonly clockSkew: number
+  readonly clockRate: number
+}
 
 /** A period in which the group may have failed to serve some member. */
 interface Interruption {
@@ -29,8 +35,8 @@ export class Interruptions {
   readonly slackMs: number
   /** Latest time at which no running member had the state. No leader can know when a lease was renewed before it. */
   allDownAt = 0
-  /** The clock of every machine that has run a member. */
-  readonly clocks: { readonly clockSkew: number; readonly clockRate: number }[] = []
+  /** Every machine that has run a member, and the time at which another machine took its place. */
+  readonly #machines: (MachineClock & { readonly place: number; replacedAt: number })[] = []
   readonly #run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
   #faultsEndAt = 0
@@ -78,18 +84,16 @@ export class Interruptions {
 
   /** Returns the earliest time at which a timer of `ms` that was set at `time` may end. */
   earliest(time: number, ms: number): number {
-    return time + ms / (1 + CLOCK_DRIFT) - 1
+    return time + ms / (this.#run.plan.clocksAgree ? 1 : 1 + CLOCK_DRIFT) - 1
   }
 
-  /** Returns by how much the wall clocks, which all differ a little, may have shortened a timer that was running at `time`. */
+  /** Returns by how much the differences of the wall clocks may have shortened a timer that was running at `time`. */
   clockErrorSince(time: number): number {
     const { now } = this.#run
-    const hasLongGap = this.#all.some(
+    const gap = this.#all.find(
       ({ from, to, isLeaderless }) => isLeaderless && from > 0 && to >= time && Math.min(to, now) - from > ABSENCE_MS,
     )
-    if (!hasLongGap) return 0
-    const errors = this.clocks.flatMap(({ clockSkew, clockRate }) => [time, now].map((at) => clockSkew + (clockRate - 1) * at))
-    return Math.max(...errors) - Math.min(...errors)
+    return gap === undefined ? 0 : this.#spread(gap.from, now)
   }
 
   /** Whether a timer of `ms` that was set at `time` must not have ended yet. */
@@ -143,17 +147,31 @@ export class Interruptions {
     this.#run.log('steady')
   }
 
+  /** Records that a new machine runs the member in `place`. */
+  machineStarted(place: number, clock: MachineClock): void {
+    const before = this.#machines.findLast((machine) => machine.place === place)
+    if (before !== undefined) before.replacedAt = this.#run.now
+    this.#machines.push({ ...clock, place, replacedAt: Infinity })
+  }
+
+  /** Returns by how much the errors of the wall clocks that have been in use since `from` differ, from then until `to`. */
+  #spread(from: number, to: number): number {
+    const inUse = this.#machines.filter(({ replacedAt }) => replacedAt >= from - LATE_MS)
+    const errors = inUse.flatMap(({ clockSkew, clockRate }) => [from, to].map((at) => clockSkew + (clockRate - 1) * at))
+    return Math.max(...errors) - Math.min(...errors)
+  }
+
   /** Records that all processes have been stopped from `from` until now. */
   wasDown(from: number): void {
     this.#downtime = { from, to: this.#run.now }
   }
 
-  /** Returns how much downtime a timer that was running at `time` must have counted. The wall clocks differ a little. */
+  /** Returns how much downtime a timer that was running at `time` must have counted. */
   #downSince(time: number): number {
     const { from, to } = this.#downtime
     // A write that the stop has kept from being acknowledged may count from the restart.
     if (time >= from - this.slackMs || this.hasForkedSince(time)) return 0
-    return Math.max(0, to - from - 2 * (CLOCK_SKEW_MS + CLOCK_DRIFT * to) - 2 * LATE_MS)
+    return Math.max(0, to - from - this.#spread(from, to) - 2 * LATE_MS)
   }
 
   get #last(): Interruption {

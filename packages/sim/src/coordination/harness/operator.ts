@@ -11,6 +11,8 @@ const CONVERGE_MS = 120_000
 const FORKED_MS = 35_000
 /** Time that the messages on a slow path need to arrive after it is fast again, in ms. */
 const IN_FLIGHT_MS = 1_000
+/** Time within which the other voters replace a leader that is cut off, in ms. */
+const ELECTED_MS = 5_000
 const CHAOS = ['kill', 'close', 'pause', 'cut', 'cut', 'break', 'break', 'slow', 'slow', 'step'] as const
 
 /** Plays the episodes of a plan: replaces processes, and injects faults. */
@@ -85,7 +87,25 @@ export class CoordinationOperator {
   #outage(): Promise<void> {
     const { members, voters } = this.#cluster
     this.#run.count('outages')
+    if (this.#run.plan.storage === 'disk' && this.#draw.chance(0.5)) return this.#outageAfterElection()
     return this.#restart(this.#run.plan.storage === 'disk' ? [...members] : this.#draw.some(voters, voters.length - 1), 'kill')
+  }
+
+  /** Kills all processes with disks, last of all a new leader that appends calls for a second, but can commit none. */
+  async #outageAfterElection(): Promise<void> {
+    const [run, cluster] = [this.#run, this.#cluster]
+    const leaders = (): CoordinationMember[] => cluster.running.filter(({ handle }) => handle.group.isLeader)
+    const deposed = leaders()
+    const heir = (): CoordinationMember | undefined => leaders().find((leader) => !deposed.includes(leader))
+    this.#faults.cut(deposed, false, ELECTED_MS)
+    const healed = this.#interrupt(ELECTED_MS)
+    await run.until(() => heir() !== undefined, ELECTED_MS, 2)
+    const last = heir()
+    for (const member of cluster.running) if (member !== last) cluster.kill(member, false)
+    for (let i = 0; i < 5; i++) await this.#stir().then(() => run.pass(200))
+    if (last?.isRunning === true) cluster.kill(last, false)
+    await healed
+    for (const place of cluster.members.keys()) await cluster.start(place, true)
   }
 
   /** Closes or kills all processes with disks, and starts them much later. */
@@ -162,7 +182,7 @@ export class CoordinationOperator {
       if (fault === 'kill' || fault === 'close') active.push(this.#restart([a], fault))
       else if (fault === 'pause') active.push(this.#pause(a, ms))
       else if (fault === 'cut') active.push(this.#cut(draw.chance(0.3), ms))
-      else if (fault === 'step') active.push(this.#step(a))
+      else if (fault === 'step') active.push(run.plan.clocksAgree ? run.pass(0) : this.#step(a))
       else {
         if (fault === 'slow') this.#faults.slow(a, b, draw.int(50, 400), ms)
         else this.#faults.breakConnection(a, b)

@@ -43,6 +43,8 @@ export interface CoordinationPlan {
   readonly logEntries: number
   readonly maxLatencyMs: number
   readonly episodes: readonly Episode[]
+  /** Whether all clocks are exact, so that no period may end early at all. Otherwise each has its own skew and drift. */
+  readonly clocksAgree: boolean
 }
 
 export function drawCoordinationPlan(draw: Draw, nodes: number | undefined): CoordinationPlan {
@@ -56,5 +58,6 @@ export function drawCoordinationPlan(draw: Draw, nodes: number | undefined): Coo
     logEntries: draw.pick([4, 16, 256]),
     maxLatencyMs: draw.pick([2, 5, 20]),
     episodes: [...Array.from({ length: 3 }, () => draw.pick(EPISODES)), draw.pick(LAST_EPISODES)],
+    clocksAgree: draw.chance(0.5),
   }
 }
