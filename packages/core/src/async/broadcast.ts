@@ -56,11 +56,17 @@ export function createBroadcast<T>(options: BroadcastOptions): Broadcast<T> {
   return new RingBroadcast<T>(check.integer('backlog', options.backlog, { min: 1, max: MAX_BACKLOG }), options.clock)
 }
 
-/** All readers share one ring buffer and store only their position in it, so a slow reader uses no extra memory. */
+/**
+ * All readers share one ring buffer and store only their position in it, so a slow reader uses no extra memory. An event may
+ * hold large values, so the ring drops it once no reader needs it.
+ */
 class RingBroadcast<T> implements Broadcast<T> {
   readonly backlog: number
   readonly clock: Clock | undefined
-  readonly #ring: T[] = []
+  readonly #ring: (T | undefined)[] = []
+  /** For each place in the ring, the number of readers that have yet to read its event. */
+  readonly #unread: number[] = []
+  #readers = 0
   readonly #waiting = new Set<() => void>()
   published = 0
   closed = false
@@ -71,13 +77,15 @@ class RingBroadcast<T> implements Broadcast<T> {
   }
 
   publish(event: T): void {
-    if (this.closed) return
+    if (this.closed || this.#readers === 0) return
     this.#ring[this.published % this.backlog] = event
+    this.#unread[this.published % this.backlog] = this.#readers
     this.published++
     this.#wake()
   }
 
   subscribe({ signal }: WaitOptions = {}): AsyncIterableIterator<T | Lagged> {
+    this.#readers++
     return new Reader(this, signal)
   }
 
@@ -86,8 +94,18 @@ class RingBroadcast<T> implements Broadcast<T> {
     this.#wake()
   }
 
-  at(position: number): T {
-    return this.#ring[position % this.backlog] as T
+  /** Returns an event. Each reader may take it only once. */
+  take(position: number): T {
+    const place = position % this.backlog
+    const event = this.#ring[place] as T
+    if (--(this.#unread[place] as number) === 0) this.#ring[place] = undefined
+    return event
+  }
+
+  /** Removes a reader whose next event is at `position`. */
+  unsubscribe(position: number): void {
+    this.#readers--
+    for (let at = Math.max(position, this.published - this.backlog); at < this.published; at++) this.take(at)
   }
 
   /** Calls `wake` once, at the next event or on close. Returns a function that cancels the call. */
@@ -139,7 +157,7 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
         const step = this.#signal?.aborted === true && !this.#finished ? undefined : this.#step()
         if (step !== undefined) return resolve(step)
         if (this.#signal?.aborted === true) {
-          this.#finished = true
+          this.#finish()
           return reject(this.#signal.reason)
         }
         const retry = (): void => {
@@ -157,9 +175,14 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
   }
 
   return(): Promise<Step<T>> {
-    this.#finished = true
+    this.#finish()
     for (const retry of [...this.#pending]) retry()
     return Promise.resolve({ done: true, value: undefined })
+  }
+
+  #finish(): void {
+    if (!this.#finished) this.#source.unsubscribe(this.#position)
+    this.#finished = true
   }
 
   /**
@@ -173,7 +196,7 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
       this.#position = oldest
       return { done: false, value: { type: 'lagged', missed } }
     }
-    if (this.#position < this.#source.published) return { done: false, value: this.#source.at(this.#position++) }
+    if (this.#position < this.#source.published) return { done: false, value: this.#source.take(this.#position++) }
     return this.#source.closed ? { done: true, value: undefined } : undefined
   }
 }
