@@ -66,6 +66,14 @@ groups:
           summary: A disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left.
           description: Enlarge the volume or remove data. All replicas store the same writes, so check their disks too.
 
+      - alert: MosaikDiskShort
+        expr: max without (group) (mosaik_groups_disk_shortage) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A disk of {{ $labels.instance }} is running out of room for the next snapshots.
+          description: Writes that add data will fail on all replicas, or already do. Remove data, or enlarge the volume of every replica.
+
       - alert: MosaikMemoryFilling
         expr: (mosaik_collections_memory_used_ratio > 0.8) * on (network) group_left (name) mosaik:network:name
         for: 5m

@@ -72,4 +72,4 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: { storage: 1Gi }
+          requests: { storage: 1Gi } # at least three times the 96 MiB of data, plus 320 MiB

@@ -22,7 +22,7 @@ async function start(world: World) {
   }
   const disk: Disk = {
     ...mounted,
-    space: async () => ({ device: 'disk', free: 5, size: 100 }),
+    space: async () => ({ device: 'disk', free: 500_000, size: 1_000_000 }),
     remove: (path) => guarded('remove', () => mounted.remove(path)),
     rename: (from, to) => guarded('rename', () => mounted.rename(from, to)),
     open: async (path, mode) => {
@@ -55,7 +55,7 @@ it.each([
   expect(health()).toEqual([200, '0', '1'])
   await world.run('100s')
   expect(health()).toEqual([status, '0', '1'])
-  expect(['store_failures', 'disk_free_bytes', 'raft_online'].map((name) => sample(node, `groups_${name}`))).toEqual(['8', '5', '0'])
+  expect(['store_failures', 'disk_free_bytes', 'raft_online'].map((name) => sample(node, `groups_${name}`))).toEqual(['8', '500000', '0'])
   expect(node.whyNotReady().join()).toContain(code)
   await expect(orders.insert('2', 'rice')).rejects.toThrow(code)
   fault.of = () => undefined

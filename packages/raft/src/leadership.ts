@@ -71,8 +71,13 @@ export interface GroupLeadership<Command> {
   quorumSilence(): number
   /** @internal Describes this member and its lineage. */
   situation(): Situation
-  /** Another voter that is connected and has reached its memory limit, if there is one. */
+  /** Another voter that is connected and whose memory or disk is full, or this member if its disk is full. */
   readonly fullVoter: PeerId | undefined
+  /**
+   * @internal Describes the fullest disk among this member and the connected voters, if one is full. It `isExhausted` if the
+   * next snapshot may not fit.
+   */
+  fullDisk(): { readonly cause: string; readonly isExhausted: boolean } | undefined
   /** Asked once for each batch of calls that this member sends: whether `onFirstSend` must check them. */
   checksSends?(): boolean
   /** Checks a command just before it is first sent, which may be long after its call. If the hook throws, the call rejects. */

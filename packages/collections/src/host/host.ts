@@ -88,6 +88,11 @@ export class Host<State> implements ReplicaHost {
     return this.root.machine.grows(command) || (this.log.isCaughtUp && this.slots?.creates(command) === true)
   }
 
+  /** Whether a command may replace a value without freeing room. */
+  overwrites(command: CollectionCommand): boolean {
+    return this.slots?.freesRoom(command) !== true && this.root.machine.overwrites(command)
+  }
+
   assertRoom(command: CollectionCommand): void {
     this.memory.assertRoom(this, command)
   }

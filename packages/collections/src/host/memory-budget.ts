@@ -33,6 +33,7 @@ interface Holder {
   /** Undefined for a standalone collection. */
   readonly slots: object | undefined
   grows(command: CollectionCommand): boolean
+  overwrites(command: CollectionCommand): boolean
   machines(): Iterable<CollectionMachine<unknown>>
 }
 
@@ -122,13 +123,17 @@ export class MemoryBudget {
     return this.#shareOf(part) < SHARES.warn ? Infinity : SPARE.share * this.#limits[part]
   }
 
-  /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
+  /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full, or overwrite while no snapshot fits. */
   assertRoom(holder: Holder, command: CollectionCommand): void {
     const voter = holder.log.group?.leadership.fullVoter
-    if ((!this.#isFull && voter === undefined) || !holder.grows(command)) return
+    if (!this.#isFull && voter === undefined) return
+    const disk = holder.log.group?.leadership.fullDisk()
+    if (!holder.grows(command) && !(disk?.isExhausted === true && holder.overwrites(command))) return
     const codec = holder.root.machine.codecs?.command as Codec<CollectionCommand>
     if (this.jobCredit.pays(command.args, () => codec.encode(command).length)) return
-    const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
+    const cause =
+      disk?.cause ??
+      (this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`)
     throw new MosaikError(
       'ERR_FULL',
       `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}${CANNOT_GROW}${cause}`,

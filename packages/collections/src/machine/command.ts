@@ -64,6 +64,8 @@ export interface Traits<A extends readonly unknown[]> {
    * transaction that can remove data returns the change in bytes, so that the parts can be added up.
    */
   readonly grows: 'never' | 'always' | ((...args: A) => boolean | number)
+  /** For a command whose `grows` is a function: whether it is a removal in this call, and not an overwrite. Default: never. */
+  readonly removes?: (...args: A) => boolean
   /** `stored` if the result is a stored value or entry, to which the caller's schema applies as in a read. */
   readonly result: 'stored' | 'plain'
 }
@@ -81,10 +83,10 @@ const NO_FORMS: readonly OlderForm[] = []
 /** Declares a command. `apply` returns its result, and must do everything that can throw before it changes the state. */
 export function command<A extends readonly unknown[]>(
   args: Arguments<A>,
-  { role, level, older = NO_FORMS, grows, result }: NoInfer<Traits<A>>,
+  { role, level, older = NO_FORMS, grows, removes, result }: NoInfer<Traits<A>>,
   apply: NoInfer<(...args: A) => unknown>,
 ): Method {
-  return { args, role, level, older, grows, result, apply } as unknown as Method
+  return { args, role, level, older, grows, removes, result, apply } as unknown as Method
 }
 
 /** Returns the older form with `length` arguments, if the command has one. */
@@ -104,6 +106,11 @@ export function commandFallback(method: Method | undefined, decoded: CollectionC
   if (form === undefined) return undefined
   const { method: name, args, sent } = decoded
   return form.convert?.(decoded) ?? { method: name, args: args.slice(0, form.length), sent: sent?.slice(0, 1 + form.length) }
+}
+
+/** Whether a command may replace a value. It then lengthens the log even if the state does not grow. */
+export function commandOverwrites(method: Method | undefined, { args }: CollectionCommand): boolean {
+  return typeof method?.grows === 'function' && method.removes?.(...args) !== true
 }
 
 /** Returns by how many bytes a command would enlarge the state. `estimate` is the result for one that only says that it grows. */

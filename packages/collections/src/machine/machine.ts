@@ -9,7 +9,7 @@ import { StampReader, stampSource } from './stamped-state.ts'
 import { codecOfMethods, REFUSED } from './command-codec.ts'
 import { CommandScope } from './command-scope.ts'
 import { type Mergeable, mergingOf } from './merge/context.ts'
-import { commandFallback, commandGrowth, commandLevel, type Method } from './command.ts'
+import { commandFallback, commandGrowth, commandLevel, commandOverwrites, type Method } from './command.ts'
 import { replyCodec, replyOf, replyText, type ResultElement } from './reply.ts'
 import { receiverWithSections, type Section, sourceWithSections } from './sections.ts'
 import type { Timekeeper } from './time/timekeeper.ts'
@@ -166,6 +166,11 @@ class Machine<State> implements KindMachine<State> {
 
   grows(command: CollectionCommand): boolean {
     return this.growthOf(command) > 0
+  }
+
+  overwrites(command: CollectionCommand): boolean {
+    const decoded = this.commands.decode(this.commands.encode(command))
+    return commandOverwrites(this.methods.get(decoded.method), decoded)
   }
 
   growthOf(command: CollectionCommand): number {

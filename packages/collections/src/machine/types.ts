@@ -114,6 +114,8 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
   readonly heapBytes: number
   /** Whether a caller's command would make the current state larger. Throws `ERR_INVALID_DATUM`. */
   grows(command: CollectionCommand): boolean
+  /** Whether a caller's command may replace a value, and is no removal. Throws `ERR_INVALID_DATUM`. */
+  overwrites(command: CollectionCommand): boolean
   /** The timers and leases. Undefined for a kind that has none. */
   readonly time: Timekeeper | undefined
   /**

@@ -20,6 +20,7 @@ import type { Runner } from './runner.ts'
 import type { GroupMetrics } from './status/metrics.ts'
 import type { MemberView } from './status/view.ts'
 import type { Ticker } from './ticker.ts'
+import type { Volumes } from './volume.ts'
 
 /** The identity, settings and services of one member. They do not change while the member runs. */
 export interface MemberEnvironment {
@@ -67,6 +68,7 @@ export interface MemberEnvironment {
   /** Queue for long-running work, shared by all groups of the node. */
   readonly background: BackgroundQueue
   readonly store: LogStore
+  readonly volumes: Volumes
   readonly host: MachineHost
   readonly metrics: GroupMetrics
   /**
@@ -102,7 +104,7 @@ export interface Incarnation {
    * Tells the core and the peers about changes of this member's {@link Holdings}, and of `PeerStatus.mayLackWrites`.
    */
   report(holdings: Holdings, mayLackWrites: boolean): void
-  /** Tells the core and the peers how much of its memory limit this node uses. */
+  /** Tells the core and the peers how much of its memory limit and of its disk this node uses. */
   reportMemory(): void
   /** Tells the core and the peers about changes of this member's round trips to the voters. */
   reportRoundTrips(): void

@@ -103,7 +103,7 @@ export class EffectExecutor {
       case 'take-snapshot':
         return this.queue.push(() => this.#takeSnapshot(effect.snapshot, incarnation))
       case 'snapshot-settled':
-        return incarnation.writer.saving(context.snapshots.settle(effect.snapshot))
+        return context.snapshots.settle(effect.snapshot)
       case 'need-snapshot':
         return this.#fetchSnapshot(effect.snapshot, incarnation)
       case 'store-stalled':

@@ -3,10 +3,12 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
+import { DISK } from '../logic/disk-use.ts'
 import { lastIndexOf } from '../logic/entry.ts'
 import { changedRoundTrips } from '../logic/leader-placement.ts'
 import { explainRefusal, versionOfLevel } from '../logic/level.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
+import type { MemoryUse } from '../logic/membership/voter-selection.ts'
 import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import { LostProposals } from '../logic/proposals.ts'
@@ -134,8 +136,12 @@ class RunningIncarnation implements Incarnation {
     this.writer = new LogWriter({
       store,
       incarnation: id,
+      snapshotIndex: restored?.snapshot?.index ?? 0,
       keptBytes: settings.resubmit ? (settings.resubmitBytes ?? (context.env.host.merging === undefined ? RESUBMIT_BYTES : 0)) : 0,
-      onStored: (write) => this.runner.stored(write),
+      onStored: (write) => {
+        this.runner.stored(write)
+        context.snapshots.room.onWritten()
+      },
       onFailed: (error) => context.fail(error),
     })
     const proposals = new ProposalGate(this.core.state, context.leadership)
@@ -157,7 +163,7 @@ class RunningIncarnation implements Incarnation {
     this.#cancelGather = clock.after(this.#waitsForNobody() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
     // The only voter has no election timeout, and must not wait for the first regular tick either.
     if (this.core.state.randomizedElectionTimeout === 0) this.tickIn(0)
-    if (context.env.memory().use > 0) this.reportMemory()
+    if (context.env.memory().use > 0 || context.snapshots.room.use > 0) this.reportMemory()
   }
 
   async stop(reason?: CloseReason): Promise<void> {
@@ -184,8 +190,13 @@ class RunningIncarnation implements Incarnation {
   }
 
   reportMemory(): void {
-    this.runner.submit({ type: 'memory-use', use: this.#context.env.memory().use })
+    this.runner.submit({ type: 'memory-use', use: this.#memoryUse(), diskUse: this.#context.snapshots.room.use })
     this.#announce(true)
+  }
+
+  /** A full disk counts as full memory, so that the member gives way as a voter, and release 0.6 refuses writes too. */
+  #memoryUse(): MemoryUse {
+    return this.#context.snapshots.room.use >= DISK.full ? 10 : this.#context.env.memory().use
   }
 
   reportRoundTrips(): void {
@@ -195,12 +206,13 @@ class RunningIncarnation implements Incarnation {
 
   /** Sends this member's status to its peers. */
   #announce(isUrgent?: boolean): void {
-    const { processes, settings, memory } = this.#context.env
+    const { processes, settings } = this.#context.env
     const status = encodeStatus({
       version: versionOfLevel(settings.maxLevel),
       hasStamps: this.#holdings?.hasStamps === true,
       mayLackWrites: this.#mayLackWrites,
-      memoryUse: memory().use,
+      memoryUse: this.#memoryUse(),
+      diskUse: this.#context.snapshots.room.use,
       isCalm: this.#isCalm,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,

@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { isOnDisks } from '../logic/configuration.ts'
+import { DISK } from '../logic/disk-use.ts'
 import type { EntryData } from '../logic/entry.ts'
 import { seesOtherLineage } from '../logic/lineage/disks.ts'
 import { quorumSilenceOf } from '../logic/membership/reachability.ts'
@@ -8,12 +9,14 @@ import type { GroupLeadership } from '../leadership.ts'
 import { FieldWriter } from '../wire/bytes.ts'
 import type { CallLanes } from './calls/call-lanes.ts'
 import type { DriverContext } from './context.ts'
+import type { DiskRoom } from './snapshot/disk-room.ts'
 
 /** First byte of a frame that carries a note. See `GroupLeadership.send`. */
 export const NOTE_FRAME = 16
 
 interface LeadershipContext extends DriverContext {
   readonly calls: CallLanes
+  readonly snapshots: { readonly room: DiskRoom }
 }
 
 /** Implements {@link GroupLeadership} for one member. It outlives the member's incarnations. */
@@ -65,6 +68,18 @@ export class MemberLeadership implements GroupLeadership<unknown> {
     const state = this.#context.incarnation?.core.state
     if (state === undefined) return undefined
     for (const { peerId } of state.log.configuration.voters) if (state.peers.get(peerId)?.memoryUse === 10) return peerId
+    return state.diskUse >= DISK.full ? this.#context.env.me : undefined
+  }
+
+  fullDisk(): ReturnType<GroupLeadership<unknown>['fullDisk']> {
+    const { state, snapshots } = this.#context
+    if (state === undefined) return undefined
+    for (const use of [DISK.exhausted, DISK.full]) {
+      const voter = state.log.configuration.voters.find(({ peerId }) => state.peers.get(peerId)?.diskUse === use)?.peerId
+      const ofVoter = voter && `the disk of the voter ${voter} must keep its room for snapshots; remove data, or enlarge that volume`
+      const cause = state.diskUse === use ? snapshots.room.describe() : ofVoter
+      if (cause !== undefined) return { cause, isExhausted: use === DISK.exhausted }
+    }
     return undefined
   }
 

@@ -100,6 +100,13 @@ export async function resetStore(
   return undefined
 }
 
+/** Empties a store for the new member `incarnation`. Unlike `resetStore`, it keeps no archive, and so frees the room. */
+export async function discardStore(store: LogStore, incarnation: string): Promise<void> {
+  const hardState = encodeStoredState({ incarnation, lineage: undefined, term: 0, vote: undefined, commit: 0 })
+  await store.saveSnapshot({ at: EMPTY_LOG, chunks: [] }, { reset: EMPTY_LOG, hardState })
+  await store.compact?.()
+}
+
 /**
  * Decodes a record from a store. Throws `ERR_STORAGE`, also if the record has an unknown field. Ignoring such a field
  * would lose it the next time that the record is written.

@@ -107,7 +107,7 @@ function dispatch(s: State, event: Event): void {
       return
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks)
-    case 'state-shrunk':
+    case 'snapshot-due':
       return proposeMark(s, true)
     case 'snapshot-installed':
       return onSnapshotInstalled(s, event.snapshot)
@@ -132,7 +132,7 @@ function dispatch(s: State, event: Event): void {
     case 'round-trips':
       return announceRoundTrips(s, event.trips)
     case 'memory-use':
-      return setMemoryUse(s, s, event.use)
+      return setMemoryUse(s, s, event.use, event.diskUse ?? 0)
     case 'loop-stalling':
       return onLoopStalling(s)
     case 'election-timeout':
@@ -236,6 +236,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     mustSendAbsences: false,
     vacancy: undefined,
     memoryUse: 0,
+    diskUse: 0,
     roundTrips: [],
     pinnedFor: 0,
     headcounts: new Map(),

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import type { DiskUse } from './disk-use.ts'
 import type { EntryData } from './entry.ts'
 import type { Holdings } from './lineage/state.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
@@ -48,13 +49,13 @@ export type Event =
    * is its size in chunks. Larger snapshots are taken less often.
    */
   | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
-  | { readonly type: 'memory-use'; readonly use: MemoryUse }
+  | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse }
   /** This member's round trips to the voters have changed. */
   | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
   /** This node's event loop keeps stalling. */
   | { readonly type: 'loop-stalling' }
-  /** The state has shrunk, so that a new snapshot would free memory. */
-  | { readonly type: 'state-shrunk' }
+  /** A new snapshot would free memory or room on a disk. See `EarlySnapshots`. */
+  | { readonly type: 'snapshot-due' }
   /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */
   | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta }
   /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */

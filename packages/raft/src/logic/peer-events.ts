@@ -8,6 +8,7 @@ import { abandonFetch } from './lineage/recovery-fetch.ts'
 import { discountMember } from './lineage/recovery-timing.ts'
 import { forgetAbsence, noteAbsences, sendAbsences, witnessAbsence } from './membership/absence.ts'
 import { probeFollowers } from './membership/follower-health.ts'
+import type { DiskUse } from './disk-use.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { Envelope, HelloMessage } from './messages.ts'
 import { electionDelayFactor, type Preference } from './options.ts'
@@ -34,7 +35,11 @@ export function onBondUp(s: State, member: MemberId): void {
   if (s.closing !== undefined) announceDeparture(s, member.peerId)
 }
 
-export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites, isCalm = false, memoryUse = 0 }: PeerStatus): void {
+export function onPeerStatus(
+  s: State,
+  peerId: PeerId,
+  { version, mayLackWrites, isCalm = false, memoryUse = 0, diskUse = 0 }: PeerStatus,
+): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
   const isFirst = peer.version === undefined
@@ -42,13 +47,14 @@ export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites,
   if (isFirst) sendHello(s, peerId)
   peer.mayLackWrites = mayLackWrites
   peer.isCalm = isCalm
-  setMemoryUse(s, peer, memoryUse)
+  setMemoryUse(s, peer, memoryUse, diskUse)
 }
 
-/** Records how much memory this member or a peer uses. A quiescent leader wakes, since the voters may have to change. */
-export function setMemoryUse(s: State, member: { memoryUse: MemoryUse }, use: MemoryUse): void {
+/** Records how much memory and disk this member or a peer uses. A quiescent leader wakes, since the voters may have to change. */
+export function setMemoryUse(s: State, member: State | Peer, use: MemoryUse, diskUse: DiskUse): void {
   if (use !== member.memoryUse && s.leading !== undefined) unquiesce(s)
   member.memoryUse = use
+  member.diskUse = diskUse
 }
 
 export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import type { DiskUse } from './disk-use.ts'
 import { versionOfLevel } from './level.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { HelloMessage } from './messages.ts'
@@ -15,8 +16,10 @@ export interface PeerStatus {
   readonly mayLackWrites: boolean
   /** Whether the peer's event loop runs without stalls. */
   readonly isCalm?: boolean
-  /** Releases up to 0.6 say only whether they are full. */
+  /** Releases up to 0.6 say only whether they are full. A member with a full disk also counts as full. */
   readonly memoryUse?: MemoryUse
+  /** Releases up to 0.6 do not announce it. */
+  readonly diskUse?: DiskUse
 }
 
 /**
@@ -69,6 +72,7 @@ export class Peer {
   mayLackWrites = false
   isCalm = false
   memoryUse: MemoryUse = 0
+  diskUse: DiskUse = 0
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
 

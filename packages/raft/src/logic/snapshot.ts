@@ -83,9 +83,9 @@ function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMe
 
 /**
  * Triggers a snapshot on all members by appending a `snapshot-mark` entry. Only the leader does this, once the log has
- * grown enough relative to the size of the state (Raft thesis, 5.1.2), or if the state `hasShrunk`.
+ * grown enough relative to the size of the state (Raft thesis, 5.1.2), or if the mark `isEarly`.
  */
-export function proposeMark(s: State, hasShrunk = false): void {
+export function proposeMark(s: State, isEarly = false): void {
   const { leading, log, options } = s
   if (
     leading === undefined ||
@@ -96,7 +96,7 @@ export function proposeMark(s: State, hasShrunk = false): void {
   )
     return
   const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0) }
-  if (!hasShrunk && !isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
+  if (!isEarly && !isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
 

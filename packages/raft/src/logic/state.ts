@@ -5,6 +5,7 @@ import type { Role, Standing } from './effects.ts'
 import type { Lineage } from './lineage/lineage.ts'
 import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState } from './lineage/state.ts'
 import type { Log } from './log.ts'
+import type { DiskUse } from './disk-use.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { RoundTrip, VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
@@ -120,6 +121,7 @@ export interface State {
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined
   memoryUse: MemoryUse
+  diskUse: DiskUse
   /** The round trips that this member has announced. */
   roundTrips: readonly RoundTrip[]
   /** Real time for which the leadership does not move to the middle of the voters, in ms. See `leader-placement.ts`. */

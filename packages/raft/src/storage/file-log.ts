@@ -8,6 +8,7 @@ import { lineageEndedError, notOpen, pruned, thrownText, storageError } from './
 import { MAX_OWNER_LENGTH } from './limits.ts'
 import { openDirectoryStore, type OpenStore, type StoreOptions } from './open.ts'
 import type { SnapshotFile } from './snapshot-file.ts'
+import { SnapshotWrites } from './snapshot-writes.ts'
 import type {
   EndedLog,
   LogEntry,
@@ -64,7 +65,8 @@ export function fileLog(directory: string, options: FileLogOptions = {}): LogSto
   const disk = check.having('disk', check.options('options', options).disk, ['makeDirectory', 'open', 'lock']) ?? systemDisk
   const segmentBytes = check.integer('segmentBytes', options.segmentBytes, { min: 4096, max: 256 * MIB, default: 16 * MIB })
   const cacheBytes = check.integer('cacheBytes', options.cacheBytes, { min: 0, default: 8 * MIB })
-  return new FileLog({ directory: disk.absolute?.(directory) ?? directory, disk, segmentBytes, cacheBytes }, options)
+  const snapshotWrites = SnapshotWrites.on(disk)
+  return new FileLog({ directory: disk.absolute?.(directory) ?? directory, disk, segmentBytes, cacheBytes, snapshotWrites }, options)
 }
 
 class FileLog implements LogStore {
@@ -150,12 +152,14 @@ class FileLog implements LogStore {
 
   async entries(from: Index, to: Index, maxBytes?: number): Promise<readonly LogEntry[]> {
     const { state, journal } = this.#needOpen()
+    const { compactions } = journal
     try {
       return await readRange(this.#options.disk, state, { from, to, maxBytes }, (segment) => journal.fileOf(segment))
     } catch (error) {
       if (MosaikError.is(error, 'ERR_INVALID_OPTION')) throw error
       if (this.#needOpen().state !== state) throw lineageEndedError(`entries ${from} to ${to} cannot be read`)
       if (from < this.first) throw pruned(`entries ${from} to ${to} cannot be read`, this.first)
+      if (journal.compactions !== compactions) return this.entries(from, to, maxBytes)
       throw MosaikError.is(error) ? error : storageError(`entries ${from} to ${to} cannot be read: ${thrownText(error)}`, error)
     }
   }
@@ -174,9 +178,13 @@ class FileLog implements LogStore {
     return done
   }
 
+  async compact(): Promise<void> {
+    return this.#needWritable().journal.compact()
+  }
+
   async saveSnapshot(snapshot: NewSnapshot, also: LogWrite = {}): Promise<SnapshotMark> {
     const write = copyWrite(also, this.#slabs)
-    return this.#save(snapshot, async (store, file) => {
+    return this.#save(snapshot, write.reset === undefined, async (store, file) => {
       let done: Promise<void>
       try {
         this.#needOpen()
@@ -196,7 +204,7 @@ class FileLog implements LogStore {
   async succeed(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }> {
     checkNextHistory(next)
     const lineage = { name: next.name, hardState: new Uint8Array(next.hardState) }
-    return this.#save(snapshot, async (store, file) => {
+    return this.#save(snapshot, false, async (store, file) => {
       this.#isEnding = true
       try {
         const directory = await store.succeed(file, lineage)
@@ -243,9 +251,9 @@ class FileLog implements LogStore {
 
   /**
    * Writes a snapshot's files, and then passes them to the callback `use`, which must make the new snapshot the current
-   * one.
+   * one. A snapshot that `canWait` gives way to a log that finds the disk full.
    */
-  async #save<T>(snapshot: NewSnapshot, use: (store: OpenStore, file: SnapshotFile) => Promise<T>): Promise<T> {
+  async #save<T>(snapshot: NewSnapshot, canWait: boolean, use: (store: OpenStore, file: SnapshotFile) => Promise<T>): Promise<T> {
     const store = this.#needOpen()
     checkNewSnapshot(snapshot)
     if (this.#saving) throw new MosaikError('ERR_ALREADY_EXISTS', `${this.#options.directory}: another snapshot is being saved`)
@@ -253,7 +261,8 @@ class FileLog implements LogStore {
     this.#saving = true
     try {
       const { at, meta = [], chunks, annexChunks = 0 } = snapshot
-      return await use(store, await store.snapshots.write({ at: { ...at }, meta: new Uint8Array(meta), chunks, annexChunks }))
+      const copy = { at: { ...at }, meta: new Uint8Array(meta), chunks, annexChunks }
+      return await use(store, await store.snapshots.write(copy, canWait ? this.#options.snapshotWrites : undefined))
     } finally {
       this.#saving = false
     }

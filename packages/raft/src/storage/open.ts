@@ -7,6 +7,7 @@ import { recover, type Recovered } from './wal/recover.ts'
 import { thrownText, storageError } from './errors.ts'
 import type { SnapshotFile } from './snapshot-file.ts'
 import { SnapshotDirectory } from './snapshot-directory.ts'
+import type { SnapshotWrites } from './snapshot-writes.ts'
 import type { NextHistory, Opened } from './types.ts'
 
 export interface StoreOptions {
@@ -14,6 +15,7 @@ export interface StoreOptions {
   readonly disk: Disk
   readonly segmentBytes: number
   readonly cacheBytes: number
+  readonly snapshotWrites: SnapshotWrites
   /** See `RecoverOptions.pause`. */
   readonly pause?: (() => Promise<void>) | undefined
 }
@@ -86,9 +88,10 @@ async function openLog(
   ownership: StoreOwnership,
   { lock, snapshots }: Resources,
 ): Promise<OpenLog> {
-  const { directory, disk, segmentBytes } = options
+  const { directory, disk, segmentBytes, snapshotWrites } = options
   const snapshotPaths = (number: number): readonly string[] => snapshots.pathsOf(number)
-  const journal = new Journal({ disk, directory, state, segmentBytes, verify: lock.verify?.bind(lock), snapshotPaths }, found)
+  const verify = lock.verify?.bind(lock)
+  const journal = new Journal({ disk, directory, state, segmentBytes, verify, snapshotPaths, snapshotWrites }, found)
   try {
     await journal.open(found)
     const controls = ownershipRecords(state, ownership)

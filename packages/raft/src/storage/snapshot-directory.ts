@@ -1,6 +1,7 @@
 import { type Disk, type DiskLock, MosaikError } from '@mosaik/core'
 import { notOpen, thrownText, storageError } from './errors.ts'
 import { countChunks, openSnapshot, readChunk, type SnapshotFile, TEMPORARY, writeSnapshot } from './snapshot-file.ts'
+import type { SnapshotWrites } from './snapshot-writes.ts'
 import type { NewSnapshot } from './types.ts'
 
 const ENDINGS = ['.snap', '.annex', TEMPORARY]
@@ -19,7 +20,8 @@ export class SnapshotDirectory {
   readonly #disk: Disk
   readonly #directory: string
   readonly #lock: DiskLock
-  readonly #closing = new AbortController()
+  #isClosed = false
+  #aborter: AbortController | undefined
   #writing: Promise<unknown> | undefined
   readonly #held = new Map<SnapshotFile, Held>()
   #current: SnapshotFile | undefined
@@ -55,11 +57,13 @@ export class SnapshotDirectory {
     return this.#current
   }
 
-  /** Writes a new snapshot, without making it current. */
-  async write(snapshot: NewSnapshot): Promise<SnapshotFile> {
-    const work = { snapshot, signal: this.#closing.signal, verify: async () => this.#lock.verify?.([]) }
+  /** Writes a new snapshot, without making it current. As one of `writes`, it gives way to a log. */
+  async write(snapshot: NewSnapshot, writes: SnapshotWrites | undefined): Promise<SnapshotFile> {
+    this.#aborter = new AbortController()
+    const work = { snapshot, signal: this.#aborter.signal, verify: async () => this.#lock.verify?.([]) }
     const writing = writeSnapshot(this.#disk, this.#directory, ++this.#number, work)
     this.#writing = writing
+    writes?.add(this.#aborter, writing)
     return this.#add(await writing)
   }
 
@@ -81,7 +85,7 @@ export class SnapshotDirectory {
   async discard(file: SnapshotFile): Promise<void> {
     for (const { path } of file.parts) {
       // A failure to delete is ignored, because leftover snapshot files are removed when the store is next opened.
-      if (!this.#closing.signal.aborted) await this.#disk.remove(path).catch(() => {})
+      if (!this.#isClosed) await this.#disk.remove(path).catch(() => {})
     }
     await this.#release(file)
   }
@@ -96,7 +100,8 @@ export class SnapshotDirectory {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(notOpen(this.#directory))
+    this.#isClosed = true
+    this.#aborter?.abort(notOpen(this.#directory))
     // Wait for a snapshot that is being written. Its error is ignored here, because the caller of `write` receives it.
     await this.#writing?.catch(() => {})
     const files = [...this.#held.keys()].flatMap(({ parts }) => parts)

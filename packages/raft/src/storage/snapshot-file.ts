@@ -176,7 +176,8 @@ export async function readChunk({ path, file, offsets }: ChunkFile, number: numb
 }
 
 export const TEMPORARY = '.tmp'
-const WRITE_BYTES = 2 ** 20
+/** Buffered bytes from which a snapshot is written. On a throttled disk, the log's next write waits behind them. */
+const WRITE_BYTES = 128 * 1024
 
 /**
  * One verified file of a snapshot. A snapshot has a main file, and may have an annex: a second file with further
@@ -204,6 +205,7 @@ class SnapshotWriter implements ChunkFile {
   #waiting: Buffer[] = []
   #written = 0
   #size = 0
+  #isRenamed = false
 
   static async create(disk: Disk, path: string, head: Uint8Array): Promise<SnapshotWriter> {
     const writer = new SnapshotWriter(disk, path, await disk.open(path + TEMPORARY, 'create').catch(failed))
@@ -233,12 +235,13 @@ class SnapshotWriter implements ChunkFile {
   /** Gives the file its final name. The caller syncs the directory. */
   async rename(): Promise<void> {
     await this.#disk.rename(this.path + TEMPORARY, this.path).catch(failed)
+    this.#isRenamed = true
   }
 
-  /** Closes and removes the temporary file. If that fails, the next `open` of the store removes it. */
+  /** Closes and removes the file. If that fails, the next `open` of the store removes it. */
   async abandon(): Promise<void> {
     await this.file.close().catch(() => {})
-    await this.#disk.remove(this.path + TEMPORARY).catch(() => {})
+    await this.#disk.remove(this.#isRenamed ? this.path : this.path + TEMPORARY).catch(() => {})
   }
 
   /** Buffers a record, and returns the offset at which it ends. */

@@ -201,6 +201,8 @@ export interface LogStore extends AsyncDisposable {
    * already pruned.
    */
   prune(upTo: Index): Promise<void>
+  /** @internal Frees the room that pruned entries still take, or prepares for that at the next call. The log stays the same. */
+  compact?(): Promise<void>
   /**
    * Replaces the current snapshot. `also` is an optional log write that is stored atomically with it: after a crash,
    * either both are stored or neither. Saving a snapshot does not shorten the log. For that, call `prune`, or pass

@@ -1,8 +1,11 @@
+import type { DiskUse } from '../logic/disk-use.ts'
 import type { PeerStatus } from '../logic/peer.ts'
 
 const HAS_STAMPS = 1
 const MAY_LACK_WRITES = 2
 const IS_CALM = 8
+/** Position of the two flags that hold the `DiskUse`. */
+const DISK_SHIFT = 6
 /** The flag of each step of `MemoryUse`, highest first. */
 const MEMORY_FLAGS = [
   [10, 4],
@@ -32,6 +35,7 @@ export function encodeStatus({
   hasStamps,
   mayLackWrites,
   memoryUse,
+  diskUse = 0,
   isCalm,
   quorum,
   process,
@@ -42,6 +46,7 @@ export function encodeStatus({
     (hasStamps ? HAS_STAMPS : 0) |
     (mayLackWrites ? MAY_LACK_WRITES : 0) |
     (MEMORY_FLAGS.find(([use]) => use === memoryUse)?.[1] ?? 0) |
+    (diskUse << DISK_SHIFT) |
     (isCalm === true ? IS_CALM : 0)
   return Uint8Array.of(
     version,
@@ -59,6 +64,7 @@ export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ..
     hasStamps: (flags & HAS_STAMPS) !== 0,
     mayLackWrites: (flags & MAY_LACK_WRITES) !== 0,
     memoryUse: MEMORY_FLAGS.find(([, flag]) => (flags & flag) !== 0)?.[0] ?? 0,
+    diskUse: (flags >> DISK_SHIFT) as DiskUse,
     isCalm: (flags & IS_CALM) !== 0,
     quorum,
     process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),

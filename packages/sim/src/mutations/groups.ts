@@ -176,8 +176,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'pruned-before-snapshot-is-durable',
     file: 'raft/src/driver/log-writer.ts',
-    find: 'this.#saved.then(\n      () => (upTo < store.first || upTo > (store.snapshot?.at.index ?? 0) ?',
-    replacement: 'Promise.resolve().then(\n      () => (upTo < store.first ?',
+    find: 'Math.min(this.#released, this.#saved)',
+    replacement: 'this.#released',
     invariant: 'pruned-behind-a-snapshot',
     seed: 9,
   },

@@ -72,6 +72,10 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
     return command.to?.machine.grows(command) ?? commandGrowth(this.methods.get(command.method), command, 1) > 0
   }
 
+  overwrites(command: DatabaseCommand): boolean {
+    return (transactionParts(command) ?? [command]).some((part) => part.to?.machine.overwrites(part))
+  }
+
   /** Returns the highest level among a command and its parts. */
   levelOf(command: DatabaseCommand): number {
     const own = command.to?.machine.levelOf(command) ?? commandLevel(this.methods.get(command.method), command)

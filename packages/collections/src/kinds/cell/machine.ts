@@ -24,11 +24,15 @@ export function cellMachine<T>(options: MachineOptions, type?: ElementType<T>): 
   return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => {
     const grows = (value: T | undefined): boolean => heapSizeOf(value) > state.heapBytes
     const exchange = [expectedOrNone(element, () => state.value), optionalOne('next', element)] as const
+    const exchanging = {
+      grows: (_: unknown, next: T | undefined) => grows(next),
+      removes: (_: unknown, next: T | undefined) => next === undefined,
+    }
     return {
       write: command([one('value', element)], { role: WRITE, level: 0, grows, result: 'stored' }, (value) =>
         write(state, stamper, value, true),
       ),
-      compareExchange: command(exchange, { role: WRITE, level: 0, grows: (_, next) => grows(next), result: 'plain' }, (expected, next) => {
+      compareExchange: command(exchange, { role: WRITE, level: 0, ...exchanging, result: 'plain' }, (expected, next) => {
         const { value } = state
         const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
         if (!isExpected) return stamper.refuse()

@@ -61,10 +61,17 @@ export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>):
 }
 
 /** Whether an `append` drops as much as it adds. Lowering the retention is how a program removes a topic's data. */
-function makesRoom<T>({ log, limits }: TopicState<T>, value: Stored<T>, given: GivenRetention | null): boolean {
-  const [entries, bytes, age] = mergedRetention(given ?? [null, null, null], limits)
+function makesRoom<T>(state: TopicState<T>, value: Stored<T>, given: GivenRetention | null): boolean {
+  const { log, limits } = state
+  const [entries, bytes] = mergedRetention(given ?? [null, null, null], limits)
   const replacesLarger = log.size === entries && (!(value instanceof StoredBytes) || value.length <= log.valueAt(log.start).length)
-  return replacesLarger || log.size > entries || log.bytes + storedSizeOf(value) > bytes || (log.size > 0 && age < limits[2])
+  return replacesLarger || log.bytes + storedSizeOf(value) > bytes || lowersRetention(state, given)
+}
+
+/** Whether an append brings a retention that the topic exceeds. */
+function lowersRetention<T>({ log, limits }: TopicState<T>, given: GivenRetention | null): boolean {
+  const [entries, bytes, age] = mergedRetention(given ?? [null, null, null], limits)
+  return log.size > entries || log.bytes > bytes || (log.size > 0 && age < limits[2])
 }
 
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
@@ -99,7 +106,14 @@ function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandS
   const older = [{ level: 0, length: first.length, convert }]
   return command(
     [...first, nullable(givenRetentionArgument()), countArgument('time')],
-    { role: CUSTOM_WRITE, level: 2, older, grows: (value, _id, _limits, given) => !makesRoom(state, value, given), result: 'plain' },
+    {
+      role: CUSTOM_WRITE,
+      level: 2,
+      older,
+      grows: (value, _id, _limits, given) => !makesRoom(state, value, given),
+      removes: (_value, _id, _limits, given) => lowersRetention(state, given),
+      result: 'plain',
+    },
     append,
   )
 }

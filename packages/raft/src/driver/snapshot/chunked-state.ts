@@ -10,6 +10,8 @@ export interface ChunkedStateInit {
   readonly starts: readonly ChunkStart[]
   /** The concatenated hashes of all chunks. */
   readonly hashes: Uint8Array
+  /** Total size of the chunks. */
+  readonly bytes: number
 }
 
 /**
@@ -30,6 +32,10 @@ export class ChunkedState {
     this.#init = init
     this.hashes = new Uint8Array(hashes) // copied, since a view would keep Node's shared buffer pool alive
     this.root = rootOf(hashes)
+  }
+
+  get bytes(): number {
+    return this.#init.bytes
   }
 
   get count(): number {
@@ -72,6 +78,7 @@ export async function chunkState(
   maxItems: number,
   { background, signal }: { readonly background: BackgroundQueue; readonly signal?: AbortSignal },
 ): Promise<ChunkedState> {
+  let bytes = 0
   const starts: ChunkStart[] = []
   const hashes: Uint8Array[] = []
   const chunker = new Chunker(sections, maxItems)
@@ -79,9 +86,10 @@ export async function chunkState(
     await background.next()
     signal?.throwIfAborted()
     const chunk = chunker.nextTransient()
-    if (chunk === undefined) return new ChunkedState({ sections, maxItems, starts, hashes: Buffer.concat(hashes) })
+    if (chunk === undefined) return new ChunkedState({ sections, maxItems, starts, hashes: Buffer.concat(hashes), bytes })
     if (starts.length === MAX_CHUNKS) throw tooLarge(maxItems)
     starts.push(chunk.start)
+    bytes += chunk.bytes.byteLength
     hashes.push(hashOf(chunk.bytes))
   }
 }

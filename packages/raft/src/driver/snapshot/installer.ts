@@ -24,6 +24,7 @@ export class SnapshotInstaller {
   readonly #maxItems: number
   readonly #unchunker = new Unchunker()
   readonly #hashes: Uint8Array[] = []
+  #bytes = 0
   /** The items of the latest chunk that the receiver has not got yet. */
   #staged: { readonly section: number; readonly items: readonly SnapshotItem[] } = { section: 0, items: [] }
 
@@ -52,6 +53,7 @@ export class SnapshotInstaller {
   stage(chunk: Uint8Array, hash: Uint8Array): void {
     this.#staged = this.#unchunker.read(chunk)
     this.#hashes.push(hash)
+    this.#bytes += chunk.byteLength
   }
 
   /** Adds some of the staged items. Throws `ERR_PROTOCOL` and `ERR_GROUP_FAILED`. */
@@ -70,6 +72,7 @@ export class SnapshotInstaller {
   commit(): ChunkedState {
     this.#unchunker.end()
     const sections = this.#receiver.commit()
-    return new ChunkedState({ sections, maxItems: this.#maxItems, starts: this.#unchunker.starts, hashes: Buffer.concat(this.#hashes) })
+    const { starts } = this.#unchunker
+    return new ChunkedState({ sections, maxItems: this.#maxItems, starts, hashes: Buffer.concat(this.#hashes), bytes: this.#bytes })
   }
 }

@@ -21,18 +21,18 @@ import type { Contributor } from '../lineage/contributor.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
 import { encodeStoredSnapshot, type StoredChunks, unreadable } from '../store.ts'
 import { type ChunkedState, chunkState } from './chunked-state.ts'
+import { DiskRoom } from './disk-room.ts'
 import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
 import { SnapshotInstaller } from './installer.ts'
 import { RemovedData } from './removed-data.ts'
+import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from './saver.ts'
 import { SnapshotSender } from './sender.ts'
 
 /**
- * Maximum number of this member's own snapshots that wait at each of two stages:
- * - Waiting to be hashed. At the limit, new snapshots are skipped.
- * - Waiting for a majority to confirm their root hash. Above the limit, the oldest is dropped.
+ * Maximum number of this member's own snapshots that wait to be hashed, and of those that wait for a majority to confirm
+ * their root hash. Above the limit, the oldest is dropped.
  */
 const MAX_HELD = 4
-const NO_INCARNATION = '0000000000000000'
 
 interface SnapshotContext extends DriverContext {
   readonly applier: Applier
@@ -43,7 +43,11 @@ interface SnapshotContext extends DriverContext {
 interface Snapshot {
   readonly state: ChunkedState
   readonly annex: AnnexView | undefined
+  /** The state's size in memory, in bytes, if the machine knows it. */
+  readonly stateBytes?: number | undefined
 }
+
+type UnhashedSnapshot = Omit<Snapshot, 'state'> & { readonly sections: readonly SnapshotSource[] }
 
 export interface FetchListener {
   /**
@@ -92,10 +96,13 @@ export interface TakenSnapshot {
  */
 export class SnapshotManager {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
+  readonly room: DiskRoom
+  readonly saver: SnapshotSaver
   readonly #context: SnapshotContext
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
   readonly #removedData: RemovedData
+  readonly #unhashed = new Map<Index, UnhashedSnapshot>()
   #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher } | undefined
@@ -112,13 +119,15 @@ export class SnapshotManager {
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
   #partial: { readonly meta: SnapshotMeta; readonly progress: FetchProgress } | undefined
   #hashing: Promise<unknown> = Promise.resolve()
-  #waiting = 0
-  #saves: Promise<void> = Promise.resolve()
+  /** Resolves when the saves that `close` has cancelled have ended. */
+  #cancelled: Promise<void> = Promise.resolve()
 
   constructor(context: SnapshotContext) {
     this.#context = context
     this.#removedData = new RemovedData(context)
     this.#sender = new SnapshotSender(context, this.counts)
+    this.room = new DiskRoom(context)
+    this.saver = new SnapshotSaver(context, this.room)
   }
 
   /** Returns the members of this lineage that may have a snapshot. */
@@ -138,21 +147,21 @@ export class SnapshotManager {
    *
    * Snapshots are hashed one at a time, so this one may have to wait. The promise resolves with undefined in these
    * cases:
-   * - Too many snapshots are already waiting.
+   * - Too many later snapshots are waiting.
    * - This member stops, or starts over with a new log, before the hashing is done.
    *
    * Throws `ERR_GROUP_FAILED`.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
-    if (this.#waiting >= MAX_HELD) {
-      this.#context.env.logger.warn('skipping the snapshot at index %d, since %d earlier ones are still being hashed', index, this.#waiting)
-      return Promise.resolve(undefined)
-    }
-    this.#waiting++
-    this.#removedData.snapshotTaken()
+    const { applier, env } = this.#context
     const { signal } = this.#aborter
-    const annex = this.#context.applier.annex()
-    const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
+    this.#unhashed.set(index, { sections, annex: applier.annex(), stateBytes: this.#noteSnapshot() })
+    for (const oldest of this.#unhashed.keys()) {
+      if (this.#unhashed.size < MAX_HELD) break
+      this.#unhashed.delete(oldest)
+      env.logger.warn('skipping the snapshot at index %d, since %d later ones wait to be hashed', oldest, this.#unhashed.size)
+    }
+    const work = this.#hashing.then(() => this.#hold(index, signal))
     this.#hashing = work.catch(() => {}) // the caller receives the error through `work`
     return work
   }
@@ -161,13 +170,13 @@ export class SnapshotManager {
    * Saves a snapshot that this member has taken, and offers it to other members. Called once a majority has confirmed
    * that their snapshots at this index have the same root hash.
    */
-  async settle(meta: SnapshotMeta): Promise<void> {
+  settle(meta: SnapshotMeta): void {
     const snapshot = this.#held.get(meta.index)
     if (snapshot === undefined) return
     for (const index of this.#held.keys()) if (index <= meta.index) this.#held.delete(index)
     if (this.#partial !== undefined && this.#partial.meta.index <= meta.index) this.#partial = undefined
     this.#offer(meta, snapshot)
-    await this.#save(meta, snapshot)
+    this.saver.saveOwn(this.#unsaved(meta, snapshot))
   }
 
   /**
@@ -190,7 +199,7 @@ export class SnapshotManager {
       const { root } = begin()
       if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.annex() })
-      this.#removedData.snapshotTaken()
+      this.room.onStored(this.#noteSnapshot())
       return annex.contributions()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
@@ -222,8 +231,10 @@ export class SnapshotManager {
     const { store } = this.#context.env
     const held = { state, annex: this.#context.applier.annex() }
     this.#offer(meta, held)
+    this.room.onStored(this.#noteSnapshot())
     const at = { term: meta.term, index: meta.index }
-    const snapshot = { at, meta: encodeStoredSnapshot(incarnation, meta), ...(await this.#chunksOf(held)) }
+    const { bytes: _, ...chunks } = await this.#chunksOf(held)
+    const snapshot = { at, meta: encodeStoredSnapshot(incarnation, meta), ...chunks }
     if (store.succeed !== undefined) return (await store.succeed(snapshot, next)).directory
     await store.saveSnapshot(snapshot, { reset: at, hardState: next.hardState })
     return undefined
@@ -342,6 +353,7 @@ export class SnapshotManager {
   }
 
   tick(now: number): void {
+    this.room.tick(now)
     this.#removedData.tick(now)
   }
 
@@ -354,11 +366,14 @@ export class SnapshotManager {
   async reset(): Promise<void> {
     this.close()
     this.#aborter = new AbortController()
-    await this.#saves
+    await this.#cancelled
   }
 
   close(): void {
     this.#aborter.abort(new MosaikError('ERR_CLOSED', 'work on snapshots was cancelled because this member has stopped or is being reset'))
+    this.#cancelled = this.saver.cancel(this.#aborter.signal.reason as Error)
+    this.room.reset()
+    this.#unhashed.clear()
     this.#stopFetching()
     this.#partial = undefined
     this.#requested = undefined
@@ -366,16 +381,21 @@ export class SnapshotManager {
     this.#sender.close()
   }
 
-  async #hold(
-    index: Index,
-    sections: readonly SnapshotSource[],
-    annex: AnnexView | undefined,
-    signal: AbortSignal,
-  ): Promise<TakenSnapshot | undefined> {
+  /** Notes that the current state is that of a snapshot, and returns its size in memory. */
+  #noteSnapshot(): number | undefined {
+    this.#removedData.snapshotTaken()
+    return this.#context.env.host.bytes
+  }
+
+  async #hold(index: Index, signal: AbortSignal): Promise<TakenSnapshot | undefined> {
+    const unhashed = signal.aborted ? undefined : this.#unhashed.get(index)
+    if (unhashed === undefined) return undefined
+    this.#unhashed.delete(index)
+    const { sections, ...rest } = unhashed
     const { settings, background } = this.#context.env
     try {
       const state = await chunkState(sections, settings.sync.fetchBatchSize, { background, signal })
-      this.#held.set(index, { state, annex })
+      this.#held.set(index, { state, ...rest })
       for (const oldest of this.#held.keys()) if (this.#held.size > MAX_HELD) this.#held.delete(oldest)
       this.counts.taken++
       return { root: state.root, chunks: state.count }
@@ -386,12 +406,11 @@ export class SnapshotManager {
   }
 
   async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
-    const snapshot = { state: installer.commit(), annex: this.#context.applier.annex() }
+    const snapshot = { state: installer.commit(), annex: this.#context.applier.annex(), stateBytes: this.#noteSnapshot() }
     this.counts.installed++
-    this.#removedData.snapshotTaken()
     listener.onSwapped()
     this.#offer(meta, snapshot)
-    await this.#save(meta, snapshot, { term: meta.term, index: meta.index })
+    await this.saver.saveFetched(this.#unsaved(meta, snapshot))
     listener.onDone()
   }
 
@@ -406,9 +425,9 @@ export class SnapshotManager {
   }
 
   /** Returns the chunks to store: first the annex, then the state. Returns none if the store is not durable. */
-  async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
+  async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<SizedChunks> {
     const { store, background, settings } = this.#context.env
-    if (!store.durable) return { chunks: [] }
+    if (!store.durable) return { chunks: [], bytes: 0 }
     const chunker = new Chunker(annexSections(snapshot?.annex, this.#context.contributor.pending), settings.sync.fetchBatchSize)
     const leading: Uint8Array[] = []
     for (let chunk = chunker.next(); chunk !== undefined; chunk = chunker.next()) {
@@ -420,29 +439,12 @@ export class SnapshotManager {
       // The lists of levels go into the snapshot's own file, so that releases that ignore the annex also refuse the store.
       annexChunks: leading.filter((chunk) => levelListedIn(sectionOf(chunk)) === undefined).length,
       chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(background)),
+      bytes: leading.reduce((sum, { length }) => sum + length, snapshot?.state.bytes ?? 0),
     }
   }
 
-  /** Stores a snapshot. Saves are queued, since a store accepts only one at a time. */
-  #save(meta: SnapshotMeta, snapshot: Snapshot, reset?: { readonly term: number; readonly index: Index }): Promise<void> {
-    const { store } = this.#context.env
-    const { signal } = this.#aborter
-    const at = { term: meta.term, index: meta.index }
-    const stored = encodeStoredSnapshot(this.#context.incarnation?.id ?? NO_INCARNATION, meta)
-    const save = async (): Promise<void> => {
-      if (signal.aborted) return
-      try {
-        await store.saveSnapshot(
-          { at, meta: stored, ...(await this.#chunksOf(snapshot, signal)) },
-          reset === undefined ? undefined : { reset },
-        )
-      } catch (error) {
-        if (!signal.aborted) throw error
-      }
-    }
-    const saved = this.#saves.then(save)
-    this.#saves = saved.catch(() => {}) // the caller receives the error through `saved`
-    return saved
+  #unsaved(meta: SnapshotMeta, snapshot: Snapshot): UnsavedSnapshot {
+    return { meta, stateBytes: snapshot.stateBytes, chunks: (signal) => this.#chunksOf(snapshot, signal) }
   }
 }
 

@@ -1,7 +1,7 @@
+import { EarlySnapshots } from '../../logic/early-snapshots.ts'
 import { SessionTrimmer } from '../../logic/session-trimming.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
-import { Shrinkage } from './shrinkage.ts'
 
 /** Interval at which the client sessions are measured, ms. */
 const REVIEW_MS = 5_000
@@ -11,7 +11,7 @@ type Context = DriverContext & { readonly applier: Applier }
 /** Makes removed data leave the two places that outlast its removal: the outcomes of client sessions, and the last snapshot. */
 export class RemovedData {
   readonly #context: Context
-  readonly #shrinkage = new Shrinkage()
+  readonly #early = new EarlySnapshots()
   readonly #trimmer = new SessionTrimmer()
   /** Size of the outcomes in the last snapshot, in bytes. */
   #snapshotOutcomes = 0
@@ -26,13 +26,15 @@ export class RemovedData {
     const { env, applier } = this.#context
     this.#trimmer.observe(env.clock.monotonic(), applier.sessionCaches())
     this.#snapshotOutcomes = this.#trimmer.bytes
-    this.#shrinkage.reset(this.#bytes)
+    this.#early.reset(env.clock.monotonic(), this.#bytes)
   }
 
   tick(now: number): void {
-    const { incarnation, state } = this.#context
+    const { env, incarnation, state } = this.#context
     if (now >= this.#reviewAt) this.#reviewSessions(now)
-    if (this.#shrinkage.check(now, this.#bytes) && state?.leading !== undefined) incarnation?.runner.submit({ type: 'state-shrunk' })
+    if (state === undefined) return
+    const isDue = this.#early.check(state, now, this.#bytes, env.host.bytes !== undefined, env.store.snapshot?.bytes ?? 0)
+    if (isDue && state.leading !== undefined) incarnation?.runner.submit({ type: 'snapshot-due' })
   }
 
   /** Size of the state. Outcomes count only as far as the last snapshot has them, since no snapshot is needed to free later ones. */

@@ -48,7 +48,7 @@ export interface MetricsSample {
 const GAUGES = [
   'raft.role', 'raft.online', 'raft.term', 'raft.committed', 'raft.applied', 'raft.lag', 'raft.log.entries', 'raft.log.bytes',
   'raft.sessions', 'raft.committee.voters', 'raft.committee.non_voters', 'raft.committee.observers', 'raft.committee.size',
-  'raft.apart',   'calls.waiting', 'queries.waiting',
+  'raft.apart',   'calls.waiting', 'queries.waiting', 'disk.shortage',
 ] as const // prettier-ignore
 type GaugeName = (typeof GAUGES)[number]
 
@@ -193,6 +193,7 @@ export class GroupMetrics implements TrafficCounter {
       'raft.apart': apart,
       'calls.waiting': calls,
       'queries.waiting': reads,
+      'disk.shortage': state.diskUse,
     }
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
     // When the member starts over with a new Raft core (a new incarnation), its count of ignored messages restarts at

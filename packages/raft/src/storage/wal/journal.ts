@@ -1,14 +1,15 @@
 import { type Disk, type DiskFile, MosaikError } from '@mosaik/core'
-import { isFileBusy } from '@mosaik/core/internal'
+import { diskTroubleOf, isFileBusy } from '@mosaik/core/internal'
 import type { Index, Term } from '../../logic/types.ts'
 import { thrownText, storageError } from '../errors.ts'
 import { WAL_BATCH_BYTES, MAX_WAITING_BYTES } from '../limits.ts'
+import type { SnapshotWrites } from '../snapshot-writes.ts'
 import { encodeWalFrame, type FramePart, SEGMENT_FORMAT } from './frame.ts'
 import type { SegmentStart } from './record.ts'
 import type { Recovered } from './recover.ts'
 import { fileOffset } from './sectors.ts'
 import { newSegment, type Segment } from './segment.ts'
-import type { LogState } from './state.ts'
+import { type LogState, readRange } from './state.ts'
 
 /**
  * Block of zeros that is written to the end of the log file to preallocate space. Later frames overwrite the zeros, so
@@ -26,6 +27,8 @@ const SMALL_FRAME_BYTES = 64 * 1024
 const MAX_KEPT_BYTES = WAL_BATCH_BYTES + 512 * 1024
 /** Approximate overhead of one entry or control record, on disk and in the queue, in bytes. */
 const RECORD_BYTES = 64
+/** Maximum size of the entries that a compaction copies, in bytes. */
+const MAX_COPIED_BYTES = 64 * 1024
 const URGENT = { isUrgent: true }
 
 export interface JournalOptions {
@@ -38,6 +41,7 @@ export interface JournalOptions {
   readonly verify: ((paths: readonly string[]) => Promise<void>) | undefined
   /** Returns the paths of the files of the snapshot with this number. */
   readonly snapshotPaths: (number: number) => readonly string[]
+  readonly snapshotWrites: SnapshotWrites
 }
 
 /** Queued writes that are stored in one frame of the log, and therefore become durable with the same sync. */
@@ -45,6 +49,8 @@ interface Batch {
   readonly parts: FramePart[]
   bytes: number
   readonly done: PromiseWithResolvers<void>
+  /** True for the batch of `compact`, which takes no writes. */
+  readonly isCompaction: boolean
 }
 
 interface ActiveSegment {
@@ -69,6 +75,8 @@ interface ActiveSegment {
 export class Journal {
   /** The error that has stopped all writing, if any. */
   failure: MosaikError | undefined
+  /** Number of compactions so far. Each may have moved entries to another file. */
+  compactions = 0
   readonly #options: JournalOptions
   readonly #segments: Segment[]
   #active: ActiveSegment | undefined
@@ -114,8 +122,8 @@ export class Journal {
     let batch = this.#waiting.at(-1)
     // An empty write completes when all earlier writes have completed.
     if (part.controls.length === 0 && part.entries.length === 0) return (batch ?? this.#current)?.done.promise ?? Promise.resolve()
-    if (batch === undefined || batch.bytes + bytes > WAL_BATCH_BYTES) {
-      batch = { parts: [], bytes: 0, done: Promise.withResolvers() }
+    if (batch === undefined || batch.isCompaction || batch.bytes + bytes > WAL_BATCH_BYTES) {
+      batch = { parts: [], bytes: 0, done: Promise.withResolvers(), isCompaction: false }
       this.#waiting.push(batch)
     }
     batch.parts.push(part)
@@ -123,6 +131,18 @@ export class Journal {
     this.#waitingBytes += bytes
     this.#running ??= this.#run()
     return batch.done.promise
+  }
+
+  /**
+   * Starts a new segment, so that the current one can be deleted. A short log is copied into the new segment, which frees
+   * all others at once. A longer one frees them when it is pruned.
+   */
+  compact(): Promise<void> {
+    if (this.failure !== undefined) throw this.failure
+    const done = Promise.withResolvers<void>()
+    this.#waiting.push({ parts: [], bytes: 0, done, isCompaction: true })
+    this.#running ??= this.#run()
+    return done.promise
   }
 
   /** Returns the term of an entry, even if the entry is not durable yet. */
@@ -207,7 +227,7 @@ export class Journal {
     for (let batch = this.#waiting.shift(); batch !== undefined; batch = this.#waiting.shift()) {
       this.#current = batch
       try {
-        await this.#commit(batch.parts)
+        await (batch.isCompaction ? this.#compact() : this.#commit(batch.parts))
         this.#current = undefined
         this.#waitingBytes -= batch.bytes
         batch.done.resolve()
@@ -220,14 +240,25 @@ export class Journal {
     this.#running = undefined
   }
 
+  async #compact(): Promise<void> {
+    const { disk, state } = this.#options
+    const { before, last } = state.window
+    if (this.#segments.length === 0) return
+    const isShort = last > before && state.bytes + RECORD_BYTES * (last - before) <= MAX_COPIED_BYTES
+    const entries = isShort ? await readRange(disk, state, { from: before + 1, to: last }, (segment) => this.fileOf(segment)) : []
+    this.compactions++
+    await this.#commit(isShort ? [{ controls: [{ type: 'truncate', from: before + 1 }], entries }] : [], true, true)
+    await this.#removeEmpty()
+  }
+
   /**
    * Writes and syncs one frame, then applies it to the in-memory state. `isAcknowledged` is true if a caller waits to
    * learn that the frame is durable. For such a frame, the method also checks that the store's files have not been
    * deleted, moved or replaced.
    */
-  async #commit(given: readonly FramePart[], isAcknowledged = true): Promise<void> {
-    const { state, segmentBytes, disk, directory } = this.#options
-    const isNew = this.#active === undefined || this.#active.end >= segmentBytes
+  async #commit(given: readonly FramePart[], isAcknowledged = true, startsSegment = false): Promise<void> {
+    const { state, segmentBytes, disk, directory, snapshotWrites } = this.#options
+    const isNew = startsSegment || this.#active === undefined || this.#active.end >= segmentBytes
     const active = isNew ? await this.#roll() : (this.#active as ActiveSegment)
     const start = { type: 'start', start: state.start(active.segment.number) } as const
     const parts = isNew ? [{ controls: [start], entries: [] }, ...given] : given
@@ -238,7 +269,16 @@ export class Journal {
     // adds no delay.
     const verified = isAcknowledged ? this.#verify() : undefined
     verified?.catch(() => {}) // Avoids an unhandled rejection if the write fails first.
-    await this.#write(active, block)
+    const { ended } = snapshotWrites
+    try {
+      await this.#write(active, block)
+    } catch (error) {
+      if (diskTroubleOf(error) !== 'full') throw error
+      await snapshotWrites.giveWay(error)
+      if (snapshotWrites.ended === ended) throw error
+      // A snapshot had taken the room. Unlike a second sync, writing the whole frame again is safe.
+      await this.#write(active, block)
+    }
     if (verified !== undefined) await verified
     if (isNew) await disk.syncDirectory(directory)
     this.#sequence = sequence

@@ -89,6 +89,7 @@ function storingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMeth
   const ofEntry = (k: K, v: unknown): boolean => growthOf(entries, text(k), v) > 0
   const ofList = (pairs: Pairs<K, V>): boolean => pairs.reduce((all, [k, v]) => all + growthOf(entries, text(k), v), 0) > 0
   const ofNext = (k: K, _expected: unknown, next: unknown): boolean => ofEntry(k, next)
+  const exchanging = { key: 'first', grows: ofNext, removes: (_k: K, _expected: unknown, next: unknown) => next === undefined } as const
 
   const insert = (k: K, v: Stored<V>, ending: EntryEnding = NEVER): unknown => resultOf(value, entries.put(text(k), v, true, ending))
   const extend = (pairs: Pairs<K, V>, ending: EntryEnding = NEVER): number => {
@@ -109,8 +110,8 @@ function storingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMeth
     insertWith: write([...entry, lifetime], { role: PER_KEY, level: 1, key: 'first', grows: ofEntry, result: 'stored' }, insert),
     extend: write([list], { role: WRITE, level: 0, key: 'many', grows: ofList, result: 'plain' }, extend),
     extendWith: write([list, lifetime], { role: PER_KEY, level: 1, key: 'many', grows: ofList, result: 'plain' }, extend),
-    compareExchange: write(exchange, { role: WRITE, level: 0, key: 'first', grows: ofNext, result: 'plain' }, swap),
-    compareExchangeWith: write([...exchange, lifetime], { role: PER_KEY, level: 1, key: 'first', grows: ofNext, result: 'plain' }, swap),
+    compareExchange: write(exchange, { role: WRITE, level: 0, ...exchanging, result: 'plain' }, swap),
+    compareExchangeWith: write([...exchange, lifetime], { role: PER_KEY, level: 1, ...exchanging, result: 'plain' }, swap),
     increment: write(sum, { role: PER_KEY, level: 1, key: 'first', grows: ofEntry, result: 'plain' }, increment),
   }
 }
@@ -184,9 +185,10 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Map
   }
   const grows = (_: unknown, writes: readonly KeyWrite<V>[]): number =>
     writes.reduce((sum, { text, value }) => sum + growthOf(entries, text, value), 0)
+  const removes = (_: unknown, writes: readonly KeyWrite<V>[]): boolean => writes.every(({ value }) => value === undefined)
   return {
     // Competing transactions take turns through `FairQueues`, so none is held back for another.
-    transaction: write(commit, { role, level: 1, key: 'none', grows, result: 'plain' }, (reads, writes, node, patience) => {
+    transaction: write(commit, { role, level: 1, key: 'none', grows, removes, result: 'plain' }, (reads, writes, node, patience) => {
       const changed = firstChanged(entries, reads)
       const isValid = changed === undefined
       if (node === ANNOUNCER) entries.onAnnounced?.(reads)

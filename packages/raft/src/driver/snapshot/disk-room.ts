@@ -1,0 +1,139 @@
+import { DISK, type DiskUse, nextSnapshotBytes } from '../../logic/disk-use.ts'
+import { storageError } from '../../storage/errors.ts'
+import type { DriverContext } from '../context.ts'
+import type { StoreVolume, VolumeUser } from '../volume.ts'
+
+/** Shortest time between two compactions of a collection's log while its disk has room, ms. */
+const COMPACT_MS = 5 * 60_000
+
+/** Keeps room for a member's next snapshot: it reports the need to the {@link StoreVolume}, and frees what the log can spare. */
+export class DiskRoom implements VolumeUser {
+  lacksRoom = false
+  readonly #context: DriverContext
+  /** Undefined for a store in memory, and until the store has been measured. */
+  #volume: StoreVolume | undefined
+  #joining: Promise<void> | undefined
+  /** The state's size in memory at the stored snapshot, in bytes. */
+  #stateBytes = 0
+  /** `LogStore.bytes` at the last write. */
+  #logBytes = 0
+  #save: { readonly bytes: number; written: number } | undefined
+  #compactedAt: number
+
+  constructor(context: DriverContext) {
+    this.#context = context
+    this.#compactedAt = context.env.clock.monotonic()
+  }
+
+  get use(): DiskUse {
+    return this.#volume?.use ?? 0
+  }
+
+  get needed(): number {
+    const { env, state } = this.#context
+    const stored = env.store.snapshot?.bytes ?? 0
+    const { bytes } = env.host
+    // A state of unknown size is assumed to have grown by the log since the last snapshot.
+    const next =
+      bytes === undefined
+        ? stored + (state?.log.bytesBetween(state.snapshot?.index ?? 0, state.commit) ?? 0)
+        : nextSnapshotBytes(stored, this.#stateBytes, bytes)
+    return Math.max(this.unwritten, next - (this.#save?.written ?? 0))
+  }
+
+  get unwritten(): number {
+    return this.#save === undefined ? 0 : this.#save.bytes - this.#save.written
+  }
+
+  describe(): string | undefined {
+    return this.#volume?.describe()
+  }
+
+  onUseChanged(): void {
+    this.#context.incarnation?.reportMemory()
+  }
+
+  /** Called after each write to the log. */
+  onWritten(): void {
+    const { store } = this.#context.env
+    this.#volume?.watch(store, Math.max(0, store.bytes - this.#logBytes))
+    this.#logBytes = store.bytes
+  }
+
+  tick(now: number): void {
+    const { env, incarnation } = this.#context
+    if (incarnation === undefined || !env.store.durable) return
+    if (this.#volume === undefined) return void this.#join()
+    this.#volume.watch(env.store, 0)
+    if (this.use >= DISK.short) incarnation.writer.pruneAll()
+    // A compaction needs a little room itself.
+    if (this.use === DISK.exhausted || env.host.bytes === undefined || incarnation.writer.keepsOldEntries) return
+    if (now - this.#compactedAt >= COMPACT_MS) void this.#compact()
+  }
+
+  /** Returns the free bytes, or undefined if they are unknown. */
+  async measure(): Promise<number | undefined> {
+    if (this.#volume === undefined) await this.#join()
+    return this.#volume?.measure(this.#context.env.store)
+  }
+
+  /**
+   * Passes `chunks` to `save`, and counts them as they are written. Rejects at once if their `bytes` do not fit, since the
+   * attempt would take the room of all other files.
+   */
+  async whileSaving(
+    bytes: number,
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    save: (chunks: AsyncIterable<Uint8Array>) => Promise<unknown>,
+  ): Promise<void> {
+    const free = (await this.measure()) ?? Infinity
+    if (bytes > free) {
+      const cause = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
+      throw storageError(`a snapshot of ${bytes} bytes does not fit on the disk, which has ${Math.max(0, free)} bytes free`, cause)
+    }
+    const progress = (this.#save = { bytes, written: 0 })
+    async function* counted(): AsyncGenerator<Uint8Array, void, undefined> {
+      for await (const chunk of chunks) {
+        progress.written += chunk.length
+        yield chunk
+      }
+    }
+    await save(counted()).finally(() => (this.#save = undefined))
+  }
+
+  /** Called when the store holds the snapshot of a state that took `stateBytes` of memory. */
+  onStored(stateBytes = 0): void {
+    this.#stateBytes = stateBytes
+    this.lacksRoom = false
+  }
+
+  /** Frees the log behind a snapshot that has just been saved, if the disk is short. */
+  async afterSave(): Promise<void> {
+    if (this.use < DISK.short) return
+    await this.#compact()
+    await this.measure()
+  }
+
+  /** Called when the member starts over or ends. */
+  reset(): void {
+    this.lacksRoom = false
+    if (this.#context.ended !== undefined) this.#volume?.users.delete(this)
+  }
+
+  async #compact(): Promise<void> {
+    const compacted = this.#context.incarnation?.writer.compact()
+    if (compacted !== undefined) this.#compactedAt = this.#context.env.clock.monotonic()
+    await compacted
+  }
+
+  #join(): Promise<void> {
+    const { volumes, store } = this.#context.env
+    return (this.#joining ??= volumes.of(store).then((volume) => {
+      if (this.#context.ended !== undefined) return
+      this.#volume = volume
+      volume.users.add(this)
+      if (volume.use > 0) this.onUseChanged()
+      volume.watch(store, 0)
+    }))
+  }
+}

@@ -1,0 +1,42 @@
+import type { DiskSpace } from '@mosaik/core'
+
+/** How short of room a volume is. See {@link DISK}. */
+export type DiskUse = 0 | 1 | 2 | 3
+
+/**
+ * The steps of {@link DiskUse}. Each includes the measures of those before it.
+ * - `short`: the node warns, and its groups take snapshots early to shorten their logs.
+ * - `full`: collections refuse writes that add data.
+ * - `exhausted`: the next snapshot may not fit, so collections also refuse overwrites, which lengthen the log.
+ */
+export const DISK = { short: 1, full: 2, exhausted: 3 } as const
+
+/** Each step with the free space below which it begins, as multiples of the next snapshots and of the reserve. */
+const STEPS = [
+  [DISK.exhausted, 17 / 16, 1 / 2],
+  [DISK.full, 9 / 8, 1],
+  [DISK.short, 3 / 2, 2],
+] as const
+const MAX_RESERVE = 128 * 1024 * 1024
+
+/** Returns the bytes that a volume keeps free for writes that are under way, and for those that free room. */
+export function reserveOf({ size }: DiskSpace): number {
+  return Math.min(size / 8, MAX_RESERVE)
+}
+
+/** Returns the step of a volume whose next snapshots take `needed` bytes. A step ends an eighth of the reserve late. */
+export function diskUseOf(space: DiskSpace, needed: number, before: DiskUse): DiskUse {
+  const reserve = reserveOf(space)
+  return (
+    STEPS.find(([use, snapshots, reserves]) => space.free < snapshots * needed + (reserves + (before >= use ? 1 / 8 : 0)) * reserve)?.[0] ??
+    0
+  )
+}
+
+/**
+ * Estimates the size of a collection's next snapshot. The last one took `stored` bytes, when the collection took `then`
+ * bytes of memory. Data is smaller on disk than in memory, so growth counts in full and shrinkage only where it must.
+ */
+export function nextSnapshotBytes(stored: number, then: number, now: number): number {
+  return Math.min(stored + Math.max(0, now - then), now + Math.max(0, stored - then))
+}
