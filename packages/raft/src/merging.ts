@@ -1,3 +1,4 @@
+import type { Unfinished } from '@mosaik/core/internal'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource } from './types.ts'
 
 /**
@@ -78,6 +79,11 @@ export interface StateMerging<Command, Reply> {
    * overwrites. A refused write must leave `coverage` unchanged.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
+  /**
+   * @internal Like `apply`, but it may leave the steps of a long command to the caller. Readers see the old state until the last
+   * step. The caller applies no other command and takes no snapshot before that, and must replace the state if it abandons the steps.
+   */
+  applyInSteps?(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply | Unfinished<Reply>
   /**
    * Gives every entry a stamp that is derived from its content, when the group begins to record stamps. The group
    * applies no command until the last step.

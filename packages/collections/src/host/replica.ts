@@ -4,6 +4,7 @@ import { MAX_UNMEASURED, timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, CallOptions, LineageId } from '@mosaik/raft'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
 import type { Part } from '../logic/values/element.ts'
+import { CHANGES_BACKLOG } from '../machine/command-scope.ts'
 import { outcomeOf } from '../machine/reply.ts'
 import type {
   AppliedWrite,
@@ -19,8 +20,6 @@ import { type CollectionLog, type Execution, type MemberGroup, retryTransient } 
 import { ReplicaMetrics } from './metrics.ts'
 import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
 
-/** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
-const BACKLOG = 4_096
 /** A timeout that never passes in practice, for a command that only its signal should cancel, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
 const MISMATCH = 'its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
@@ -152,7 +151,7 @@ export class Replica<State> {
     const series = { network: endpoint.networkId, group: log.id, store: id, name: this.publicName, kind, metricName }
     this.metrics = new ReplicaMetrics(metrics, series)
     this.#displacedLog = new DisplacedLog(this.logger, log.group, this.publicName, options, kind === 'database')
-    this.#changes = createBroadcast({ backlog: BACKLOG, clock: this.clock })
+    this.#changes = createBroadcast({ backlog: CHANGES_BACKLOG, clock: this.clock })
     this.#measure = this.metrics.lazily(() => {
       this.#isMeasureDue = false
       if (this.mismatch === undefined) this.metrics.size(machine.size, machine.bytes)
@@ -372,7 +371,7 @@ export class Replica<State> {
    * must call `left` once when it stops reading.
    */
   changes(wait?: WaitOptions): { readonly changes: AsyncIterableIterator<(() => Change) | Lagged>; readonly left: () => void } {
-    if (++this.#readers === 1) this.#observer.applied = (write, context) => this.#onApplied(write, context)
+    if (++this.#readers === 1) this.#observer.applied = (write, context, skipped) => this.#onApplied(write, context, skipped)
     const left = (): void => {
       if (--this.#readers === 0) this.#observer.applied = undefined
     }
@@ -381,7 +380,7 @@ export class Replica<State> {
     return { changes, left }
   }
 
-  #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
+  #onApplied(write: () => AppliedWrite, { index }: ApplyContext, skipped: number = 0): void {
     // Skip a write that is being applied for the second time, because it has already been published as a change. Writes
     // are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and
     // then replays the later log entries.
@@ -391,6 +390,7 @@ export class Replica<State> {
     if (this.#isReplaced && index > this.log.committed) return
     const lineage = this.log.lineage ?? NO_LINEAGE
     if (this.#isReplaced) this.#publishReset({ lineage, index: index - 1 })
+    if (skipped > 0) this.#changes.skip(skipped)
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
   }
 

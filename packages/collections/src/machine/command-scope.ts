@@ -1,6 +1,9 @@
 import type { ApplyContext } from '@mosaik/raft'
 import type { AppliedWrite, MachineObserver } from './types.ts'
 
+/** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
+export const CHANGES_BACKLOG = 4_096
+
 /** Gives methods and time hooks access to the command that is being applied. */
 export class CommandScope {
   /** Log position of the command. The machine sets this and resets `isTouched` before each command. */
@@ -20,10 +23,11 @@ export class CommandScope {
 
   /**
    * Adds a change to `changes()`, which gives it `type: 'write'` and the version. `describe` is called later, once per
-   * reader, so it must use only values that no longer change.
+   * reader, so it must use only values that no longer change. A command with more than `CHANGES_BACKLOG` changes may
+   * publish only that many last ones, and pass the number of the others as `skipped` with the first.
    */
-  publish(describe: () => AppliedWrite): void {
+  publish(describe: () => AppliedWrite, skipped?: number): void {
     this.isTouched = true
-    this.observer?.applied?.(describe, this.context)
+    this.observer?.applied?.(describe, this.context, skipped)
   }
 }

@@ -80,7 +80,10 @@ export type Arguments<A extends readonly unknown[]> = { readonly [I in keyof A]:
 
 const NO_FORMS: readonly OlderForm[] = []
 
-/** Declares a command. `apply` returns its result, and must do everything that can throw before it changes the state. */
+/**
+ * Declares a command. `apply` returns its result, and must do everything that can throw before it changes the state. A command
+ * whose work grows with the state uses `inSteps`, and may throw only in its first step. See `STEP_SIZE`.
+ */
 export function command<A extends readonly unknown[]>(
   args: Arguments<A>,
   { role, level, older = NO_FORMS, grows, removes, result }: NoInfer<Traits<A>>,

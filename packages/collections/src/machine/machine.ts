@@ -1,5 +1,6 @@
 import { type Codec, withoutCopies } from '@mosaik/core'
-import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { finished, Unfinished } from '@mosaik/core/internal'
+import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource, Steps } from '@mosaik/raft'
 import { refusalTextOf } from '../logic/invalid.ts'
 import type { Stamper } from '../logic/stamps/stamper.ts'
 import { type ItemLoader, loadingReceiver } from '../logic/structures/key-tree.ts'
@@ -70,7 +71,7 @@ export interface Parts<State> {
   prepare?(commands: readonly CollectionCommand[], index: number): PreparedPart
   use?(): string | undefined
   /** Called before a database drops the collection. It may use `stamper`. */
-  dropping?(index: number): void
+  dropping?(index: number): Steps<void>
 }
 
 /** Estimated heap of one timer, in bytes. */
@@ -184,24 +185,35 @@ class Machine<State> implements KindMachine<State> {
   }
 
   apply(command: CollectionCommand, context: ApplyContext): CollectionReply {
-    return applyTo(this, command, context)
+    return finished(applyTo(this, command, context))
   }
 
-  applyStamped(command: CollectionCommand, context: ApplyContext, session: string, number: number, coverage: Coverage): CollectionReply {
+  applyInSteps(
+    command: CollectionCommand,
+    context: ApplyContext,
+    session: string,
+    number: number,
+    coverage: Coverage | undefined,
+  ): CollectionReply | Unfinished<CollectionReply> {
     const { entries, stamper } = this.parts
     if (stamper.table.needsCompaction) stamper.table = stamper.table.compact(entries().view().columns())
     stamper.begin(session, number, coverage, command.ordinal)
     const reply = applyTo(this, command, context)
+    return reply instanceof Unfinished ? reply.andThen(this.#endStamping.bind(this)) : this.#endStamping(reply)
+  }
+
+  #endStamping(reply: CollectionReply): CollectionReply {
+    const { stamper } = this.parts
     if (typeof reply === 'object' && reply !== null && 'refused' in reply) stamper.refuse()
     stamper.end()
     return reply
   }
 
-  beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void {
+  *beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): Steps<void> {
     const { entries, stamper } = this.parts
     stamper.begin(session, number, coverage)
-    this.parts.dropping?.(index)
-    stamper.dropAll(entries().view().columns())
+    yield* this.parts.dropping?.(index) ?? []
+    yield* stamper.dropAll(entries().view().columns())
     stamper.end()
   }
 
@@ -232,6 +244,7 @@ class Machine<State> implements KindMachine<State> {
     scope.observer?.replacing?.()
     let droppedInSections = 0
     const replaced = (dropped: number): void => {
+      parts.stamper.refuse() // the snapshot may replace a state whose last command was left unfinished
       parts.stamper.table = stamps.table
       scope.observer?.replaced(dropped + droppedInSections + stamps.dropped)
     }
@@ -286,27 +299,40 @@ function stampedMerging(machine: Machine<unknown>): CollectionMachine<unknown>['
       }
       return { isChanged: prepared.isChanged, commit }
     },
-    apply: (command, context, session, number, coverage) => machine.applyStamped(command, context, session, number, coverage),
+    apply: (command, context, session, number, coverage) => finished(machine.applyInSteps(command, context, session, number, coverage)),
+    applyInSteps: (command, context, session, number, coverage) => machine.applyInSteps(command, context, session, number, coverage),
     receiver: (stamps, isOwn) => machine.stampedReceiver(stamps, isOwn),
   }
 }
 
-function applyTo(machine: Machine<unknown>, command: CollectionCommand, context: ApplyContext): CollectionReply {
+function applyTo(
+  machine: Machine<unknown>,
+  command: CollectionCommand,
+  context: ApplyContext,
+): CollectionReply | Unfinished<CollectionReply> {
   const { method: name, args } = command
-  const { methods, scope, parts } = machine
+  const { methods, scope } = machine
   if (name === REFUSED) return { refused: String(args[0]) }
   const found = methods.get(name)
   if (found === undefined) return { refused: `there is no method '${name}'` }
-  const { reports } = found.role
   scope.context = context
-  scope.isTouched = reports !== 'housekeeping'
+  scope.isTouched = found.role.reports !== 'housekeeping'
   let result: unknown
   try {
     result = found.apply(...args)
   } catch (cause) {
     return { refused: refusalTextOf(cause) } // for example, the user's codec threw
   }
-  const { observer } = scope
+  if (result instanceof Unfinished) return result.andThen(conclude.bind(undefined, machine, command, found))
+  return conclude(machine, command, found, result)
+}
+
+/** Reports a command that has been applied, and returns its reply. */
+function conclude(machine: Machine<unknown>, command: CollectionCommand, found: Method, result: unknown): CollectionReply {
+  const { method: name, args } = command
+  const { scope, parts } = machine
+  const { observer, context } = scope
+  const { reports } = found.role
   if (reports === 'automatic') observer?.applied?.(() => writeOf(name, found, args, machine.copyResult(name, result)), context)
   parts.afterCommand?.(command)
   if (scope.isTouched) machine.writes++

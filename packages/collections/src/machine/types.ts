@@ -1,5 +1,6 @@
 import type { Codec, Fifo, StoreId } from '@mosaik/core'
-import type { ApplyContext, Coverage, MergingStateMachine, SnapshotSource } from '@mosaik/raft'
+import type { Unfinished } from '@mosaik/core/internal'
+import type { ApplyContext, Coverage, MergingStateMachine, SnapshotSource, Steps } from '@mosaik/raft'
 import type { ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
 import type { HistoryBudget } from '../kinds/map/logic/history.ts'
@@ -71,9 +72,9 @@ export interface MachineObserver {
   /**
    * Called for each write that is not refused, even if it changed nothing. The argument `write` is a function that
    * returns a description of the write, as a fresh copy on each call. Writes in the same batch have the same log index
-   * in `context`.
+   * in `context`. `skipped` is the number of changes just before this one that were left out. See `CHANGES_BACKLOG`.
    */
-  applied?: ((write: () => AppliedWrite, context: ApplyContext) => void) | undefined
+  applied?: ((write: () => AppliedWrite, context: ApplyContext, skipped?: number) => void) | undefined
   /**
    * Called when this member's schema rejects a received value. The value is stored anyway, so that all members keep the
    * same state. There is one call for each such value in an applied write, a snapshot or a merge.
@@ -141,11 +142,18 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   readonly isObserved: boolean
   /** The reason why the collection cannot be dropped now, such as `a lock is held`. Undefined if it can. */
   readonly use: string | undefined
-  readonly applyStamped: CollectionMachine<State>['merging']['apply']
+  /** See `StateMerging.applyInSteps`. `coverage` is undefined while the state has no stamps. */
+  applyInSteps(
+    command: CollectionCommand,
+    context: ApplyContext,
+    session: string,
+    number: number,
+    coverage: Coverage | undefined,
+  ): CollectionReply | Unfinished<CollectionReply>
   /** The log position of the command that is being applied. */
   readonly scope: { readonly context: ApplyContext }
   /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
-  beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): void
+  beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): Steps<void>
   levelOf(command: CollectionCommand): number
   /** Estimates by how many bytes a part of a transaction would enlarge the state. It is negative if the part frees memory. */
   growthOf(command: CollectionCommand): number

@@ -19,6 +19,8 @@ export type Lagged = {
 export interface Broadcast<T> {
   /** Publishes an event without waiting for readers. Does nothing after `close`. */
   publish(event: T): void
+  /** @internal Counts events that every reader would miss. The caller must then publish `backlog` events at once. */
+  skip(count: number): void
   /**
    * Iterates over the events published after this call. A reader that has fallen behind first receives
    * `{ type: 'lagged', missed }`, then the newest `backlog` events. When the broadcast closes, the iteration ends after
@@ -82,6 +84,10 @@ class RingBroadcast<T> implements Broadcast<T> {
     this.#unread[this.published % this.backlog] = this.#readers
     this.published++
     this.#wake()
+  }
+
+  skip(count: number): void {
+    if (!this.closed) this.published += count
   }
 
   subscribe({ signal }: WaitOptions = {}): AsyncIterableIterator<T | Lagged> {

@@ -11,6 +11,7 @@
  */
 export { allPending } from '../async/closing.ts'
 export { bindContext, withoutContext } from '../async/context.ts'
+export { finished, inSteps, Unfinished } from '../async/unfinished.ts'
 export { scalarOptions } from '../check/scalar-options.ts'
 export { strayCharacters } from '../check/stray-characters.ts'
 export { decodeCanonicalAt, decodePartly } from '../codec/canonical-decode.ts'

@@ -1,4 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
+import { finished, Unfinished } from '@mosaik/core/internal'
 import { type BatchOutcome, ClientSessions, type StoredSession } from '../logic/client-sessions.ts'
 import {
   beginsStamps,
@@ -50,6 +51,12 @@ export interface ApplyListener {
   upgraded?(): void
 }
 
+/** A command that the machine has begun to apply, such as a large removal. No later entry may be applied before its last step. */
+export interface LongCommand {
+  readonly index: Index
+  readonly steps: Steps<void>
+}
+
 const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
 
 type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
@@ -75,29 +82,31 @@ export class Applier {
   }
 
   /**
-   * Applies entries synchronously. Entries that take long to apply (see `isLongWork`) must be passed to `applyLong`
-   * instead. Throws `ERR_GROUP_FAILED`.
+   * Applies the entries of a span from the index `from` on. It stops at a command that needs further steps, and returns that
+   * command. Entries that always take long (see `isLongWork`) must be passed to `applyLong` instead. Throws `ERR_GROUP_FAILED`.
    */
-  apply(entries: readonly Span[], listener: ApplyListener = this.#listener): void {
-    for (const { index, term, data } of entries) {
-      if (data.kind === 'commands') this.#applyBatch(index, term, data, listener)
-      else if (data.kind === 'run')
-        for (let i = 0; i < entryCountOf(data); i++) this.#applyBatch(index + i, term, commandAt(data, i), listener)
-      else if (data.kind === 'session-open') {
-        const forgotten = this.#sessions.open(data.session, index)
-        if (forgotten !== undefined) listener.expired(forgotten)
-        listener.opened(data.session)
-      } else if (data.kind === 'session-expire') {
-        this.#sessions.expire(data.session)
-        listener.expired(data.session)
-      } else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) {
-        this.merger.stage(data)
-        listener.staged?.(data)
-      } else if (data.kind === 'upgrade') {
-        this.#level = Math.max(this.#level, data.level)
-        listener.upgraded?.()
+  apply({ index, term, data }: Span, from: Index = index, listener: ApplyListener = this.#listener): LongCommand | undefined {
+    if (data.kind === 'commands') return this.#applyBatch(index, term, data, listener) ?? undefined
+    if (data.kind === 'run') {
+      for (let i = from - index; i < entryCountOf(data); i++) {
+        const long = this.#applyBatch(index + i, term, commandAt(data, i), listener)
+        if (long !== undefined) return long
       }
+    } else if (data.kind === 'session-open') {
+      const forgotten = this.#sessions.open(data.session, index)
+      if (forgotten !== undefined) listener.expired(forgotten)
+      listener.opened(data.session)
+    } else if (data.kind === 'session-expire') {
+      this.#sessions.expire(data.session)
+      listener.expired(data.session)
+    } else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) {
+      this.merger.stage(data)
+      listener.staged?.(data)
+    } else if (data.kind === 'upgrade') {
+      this.#level = Math.max(this.#level, data.level)
+      listener.upgraded?.()
     }
+    return undefined
   }
 
   /**
@@ -118,7 +127,7 @@ export class Applier {
   *applyTail(entries: readonly Entry[]): Steps<void> {
     for (const [i, entry] of entries.entries()) {
       if (isLongWork(entry.data)) yield* this.applyLong(entry)
-      else this.apply([entry], QUIET)
+      else yield* this.apply(entry, entry.index, QUIET)?.steps ?? []
       if (i % 1_024 === 1_023) yield
     }
   }
@@ -207,13 +216,21 @@ export class Applier {
     if (this.#level > 0) listener.upgraded?.()
   }
 
-  #applyBatch(index: Index, term: number, data: CommandsData, listener: ApplyListener): void {
-    const { session, number, lowWater, caller } = data
+  #applyBatch(index: Index, term: number, data: CommandsData, listener: ApplyListener): LongCommand | void {
+    const { session, number, caller } = data
     const admission = this.#sessions.admit(session, number)
     if (admission === 'unknown') return listener.expired(session)
     if (admission !== 'new') return listener.applied(session, number, admission.outcome)
     const isNew = caller === undefined || !this.#sessions.hasHad(caller)
-    const outcome = { index, replies: isNew ? this.#run(index, term, data) : [] }
+    const replies = isNew ? this.#run(index, term, data) : []
+    if (replies instanceof Unfinished) return { index, steps: replies.andThen(this.#settle.bind(this, index, data, isNew, listener)).steps }
+    this.#settle(index, data, isNew, listener, replies)
+  }
+
+  /** Records the outcome of a batch in its client session, and reports it. */
+  #settle(index: Index, data: CommandsData, isNew: boolean, listener: ApplyListener, replies: readonly unknown[]): void {
+    const { session, number, lowWater, caller } = data
+    const outcome = { index, replies }
     const forgotten = this.#sessions.settle(session, number, lowWater, outcome)
     const others = caller !== undefined && isNew ? this.#sessions.count(caller, index) : NO_SESSIONS
     listener.applied(session, number, outcome)
@@ -225,7 +242,7 @@ export class Applier {
    * Runs the commands of a batch and returns their replies. A command is skipped if a merge has already added its write
    * to the state. If any command is skipped, the whole batch returns an empty list of replies.
    */
-  #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
+  #run(index: Index, term: number, data: CommandsData): readonly unknown[] | Unfinished<readonly unknown[]> {
     const { host, groupId, networkId } = this.#env
     const { merger } = this
     const { payloads } = data
@@ -236,8 +253,12 @@ export class Applier {
       const payload = payloads[offset] as Uint8Array
       const context = { index, offset, term, groupId, networkId }
       if (merger.skips(session, number + offset)) hasSkipped = true
-      else if (merger.hasStamps) replies[offset] = host.applyStamped(payload, context, session, number + offset, merger.coverage)
-      else {
+      else if (merger.hasStamps) {
+        const reply = host.applyStamped(payload, context, session, number + offset, merger.coverage)
+        // Between steps, readers would see a part of a batch of several commands.
+        if (reply instanceof Unfinished && replies.length === 1) return reply.andThen((only) => [only])
+        replies[offset] = finished(reply)
+      } else {
         replies[offset] = host.apply(payload, context)
         if (!merger.mergesStates) merger.coverage.add(session, number + offset)
       }

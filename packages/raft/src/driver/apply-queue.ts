@@ -20,8 +20,8 @@ type Task = () => Steps<void> | void
 /**
  * Runs the tasks that change a member's state, one at a time and in order.
  *
- * A task normally runs at once. While a long task, such as a merge or a long log, runs, further tasks are queued.
- * Replication and elections continue meanwhile.
+ * A task normally runs at once. While a long task, such as a merge, a large removal or a long log, runs, further
+ * tasks are queued. Replication and elections continue meanwhile.
  *
  * Queued tasks use little memory, since they refer to entries that the log holds anyway.
  */

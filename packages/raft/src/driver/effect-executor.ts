@@ -6,7 +6,7 @@ import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
 import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
-import type { Applier } from './applier.ts'
+import type { Applier, LongCommand } from './applier.ts'
 import { ApplyQueue, STEP_MS } from './apply-queue.ts'
 import type { CallLanes } from './calls/call-lanes.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
@@ -42,6 +42,8 @@ const STATELESS: ReadonlySet<Effect['type']> = new Set([
 
 /** Number of entries after which a slice ends, even on a simulated clock, which stands still. */
 const STEP_ENTRIES = 1_024
+/** Number of a long command's steps after which a slice ends, likewise. */
+const COMMAND_STEPS = 8
 const STALLED =
   'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
 const MOVED = 'this node transfers leadership to %s, which is nearer to the other voters'
@@ -167,16 +169,24 @@ export class EffectExecutor {
     const last = entries.at(-1)
     if (last === undefined) return
     if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
-    const next = this.#applySlice(entries, 0)
-    if (next < entries.length) return this.#applyRest(entries, next)
+    const slice = this.#applySlice(entries, 0)
+    if (slice !== entries.length) return this.#applyRest(entries, slice)
   }
 
-  *#applyRest(entries: readonly Span[], from: number): Steps<void> {
-    for (let next = from; next < entries.length; next = this.#applySlice(entries, next)) yield
+  *#applyRest(entries: readonly Span[], first: number | Steps<number>): Steps<void> {
+    for (let slice = first; ;) {
+      const next = typeof slice === 'number' ? slice : yield* slice
+      if (next === entries.length) return
+      yield
+      slice = this.#applySlice(entries, next)
+    }
   }
 
-  /** Applies entries from the position `from` for about `STEP_MS`, and returns the position of the next one. */
-  #applySlice(entries: readonly Span[], from: number): number {
+  /**
+   * Applies entries from the position `from` for about `STEP_MS`, and returns the position of the next one. At a long command, it
+   * returns the steps that lead to that position.
+   */
+  #applySlice(entries: readonly Span[], from: number): number | Steps<number> {
     const { applier, env } = this.#context
     const { metrics, clock } = env
     const began = clock.monotonic()
@@ -184,12 +194,33 @@ export class EffectExecutor {
     let next = from
     do {
       const span = entries[next++] as Span
-      applier.apply([span])
+      const long = applier.apply(span)
+      if (long !== undefined) return this.#finishSpan(entries, next - 1, long)
       if (span.data.kind === 'commands') compactEntryData(span.data)
     } while (next < entries.length && (entries[next] as Span).index < end && clock.monotonic() - began < STEP_MS)
     metrics.appliedSince(began)
     this.#applied(entries[next - 1] as Span)
     return next
+  }
+
+  /** Finishes the span at the position `at`, whose command `first` has begun. Returns the next position. */
+  *#finishSpan(entries: readonly Span[], at: number, first: LongCommand): Steps<number> {
+    const { applier, env } = this.#context
+    const span = entries[at] as Span
+    if (at > 0) this.#applied(entries[at - 1] as Span)
+    for (let long: LongCommand | undefined = first; long !== undefined; long = applier.apply(span, long.index + 1)) {
+      if (long.index > span.index) this.#applied(span, long.index - 1)
+      for (let count = 1, began = env.clock.monotonic(); long.steps.next().done !== true; count++) {
+        if (count % COMMAND_STEPS !== 0 && env.clock.monotonic() - began < STEP_MS) continue
+        yield
+        began = env.clock.monotonic()
+      }
+      this.#applied(span, long.index)
+      yield // a reader takes the command's changes before later ones fill its queue
+      if (long.index === lastIndexOf(span)) return at + 1
+    }
+    this.#applied(span)
+    return at + 1
   }
 
   *#applyLong(entry: Entry): Steps<void> {
@@ -204,8 +235,7 @@ export class EffectExecutor {
     this.#applied(entry)
   }
 
-  #applied(last: Span): void {
-    const index = lastIndexOf(last)
+  #applied(last: Span, index: number = lastIndexOf(last)): void {
     const { view, contributor } = this.#context
     view.position.set({ term: last.term, index })
     this.#context.incarnation?.runner.submit({ type: 'applied', index })

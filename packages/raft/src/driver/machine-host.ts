@@ -1,6 +1,7 @@
 import { cbor, datumCodec, MosaikError, withoutCopies } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
-import type { Coverage, MergingStateMachine, StateMerging } from '../merging.ts'
+import { Unfinished } from '@mosaik/core/internal'
+import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
 
@@ -194,11 +195,28 @@ export class MachineHost {
   /**
    * Like `apply`, but also gives the state machine the command's id: its client `session` and its `number` in that
    * session. The machine records the id, so that a later merge of two lineages can identify the write. `coverage` is
-   * the set of writes that the state has seen.
+   * the set of writes that the state has seen. The reply to a long command is `Unfinished`.
    */
   applyStamped(payload: Uint8Array, context: ApplyContext, session: string, number: number, coverage: Coverage): unknown {
     try {
-      return this.#keep(this.merging?.apply(this.#commands.decode(payload), context, session, number, coverage))
+      const merging = this.merging as StateMerging<unknown, unknown>
+      const reply = (merging.applyInSteps ?? merging.apply).call(
+        merging,
+        this.#commands.decode(payload),
+        context,
+        session,
+        number,
+        coverage,
+      )
+      return reply instanceof Unfinished ? new Unfinished(this.#finish(reply.steps, context)) : this.#keep(reply)
+    } catch (cause) {
+      throw this.#failure(applying(context), cause)
+    }
+  }
+
+  *#finish(steps: Steps<unknown>, context: ApplyContext): Steps<unknown> {
+    try {
+      return this.#keep(yield* steps)
     } catch (cause) {
       throw this.#failure(applying(context), cause)
     }

@@ -104,7 +104,7 @@ export class Callers extends Cluster {
   override run(node: Node, effect: Effect): void {
     const { calls, applier } = this.of(node)
     if (effect.type === 'apply') {
-      applier.apply(effect.entries)
+      for (const span of effect.entries) applier.apply(span)
       return this.step(node, { type: 'applied', index: lastIndexOf(effect.entries.at(-1)!) })
     }
     if (effect.type === 'take-snapshot') {

@@ -84,8 +84,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'remove-many-counts-arguments',
-    file: 'collections/src/kinds/map/machine/commands.ts',
-    find: 'return size - entries.size',
+    file: 'collections/src/kinds/map/machine/entries.ts',
+    find: 'return size - this.size',
     replacement: 'return texts.length',
     invariant: 'as-a-plain-one',
     seed: 9,
@@ -197,7 +197,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'backlog-of-one-change',
     file: 'collections/src/host/replica.ts',
-    find: 'backlog: BACKLOG',
+    find: 'backlog: CHANGES_BACKLOG',
     replacement: 'backlog: 1',
     invariant: 'changes-tell-all',
     seed: 2,

@@ -77,8 +77,8 @@ export const DATABASE_FAULTS: readonly Fault[] = [
   {
     name: 'ended-lease-keeps-its-lock',
     file: 'collections/src/database/machine/state.ts',
-    find: 'if (slot?.exists === true) this.applyTo(slot, command)',
-    replacement: 'if (slot?.exists === true) this.touched.add(slot)',
+    find: 'slot?.exists === true ? this.applyInSteps(slot, command) : undefined',
+    replacement: 'undefined',
     invariant: 'work-ends',
     seed: 1,
   },

@@ -1,5 +1,5 @@
 import type { Codec, PeerId } from '@mosaik/core'
-import type { Encoded } from '@mosaik/core/internal'
+import { type Encoded, inSteps } from '@mosaik/core/internal'
 import { refusalTextOf, unknownFeature } from '../../logic/invalid.ts'
 import { REFUSALS } from '../../logic/refusals.ts'
 import { type Argument, asArray, checkedArgument, countArgument } from '../../logic/values/argument.ts'
@@ -97,7 +97,7 @@ export function databaseMethods(state: DatabaseState): Record<string, Method> {
       state.applyToAll('locks', { method: '~gate', args: [gate.term, gate.lineage, gate.isOpen, wall] })
       return true
     }),
-    drop: command([text('identity')], { role: WRITE, level: 2, grows: 'never', result: 'plain' }, (identity): CollectionReply => {
+    drop: command([text('identity')], { role: WRITE, level: 2, grows: 'never', result: 'plain' }, (identity) => {
       const slot = slots.existing.get(identity)
       if (slot === undefined) return false
       const { use } = slot.machine
@@ -106,8 +106,7 @@ export function databaseMethods(state: DatabaseState): Record<string, Method> {
           code: 'ERR_CONFLICT',
           refused: `the collection ${slot.name} was not dropped, because ${use}; end that on every node first`,
         }
-      state.drop(slot)
-      return true
+      return inSteps(state.drop(slot))
     }),
     transaction: command([commandsArgument(slots)], { role: WRITE, level: 2, grows, result: 'plain' }, (parts) => transact(state, parts)),
   }

@@ -1,4 +1,5 @@
 import { type Codec, withoutCopies } from '@mosaik/core'
+import { finished, Unfinished } from '@mosaik/core/internal'
 import type { ApplyContext, Coverage, SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { elementOf } from '../../logic/values/element.ts'
@@ -33,6 +34,7 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
     const { state } = this
     this.merging = {
       apply: (command, context, session, number, coverage) => this.apply(command, context, session, number, coverage),
+      applyInSteps: (command, context, session, number, coverage) => this.#applyInSteps(command, context, session, number, coverage),
       *restamp() {
         for (const { machine } of state.slots.existing.values()) yield* machine.merging.restamp()
       },
@@ -57,15 +59,25 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   }
 
   apply(command: DatabaseCommand, context: ApplyContext, session: string = '', number: number = 0, coverage?: Coverage): CollectionReply {
+    return finished(this.#applyInSteps(command, context, session, number, coverage))
+  }
+
+  #applyInSteps(
+    command: DatabaseCommand,
+    context: ApplyContext,
+    session: string,
+    number: number,
+    coverage: Coverage | undefined,
+  ): CollectionReply | Unfinished<CollectionReply> {
     const { state } = this
     const { to, method, args } = command
     state.begin(context, session, number, coverage)
     if (method === REFUSED) return { refused: String(args[0]) }
-    if (to?.exists === true) return state.applyTo(to, command)
+    if (to?.exists === true) return state.applyInSteps(to, command)
     if (to !== undefined) return to.machine.creates(command) && (state.refusalOf([to]) ?? state.applyTo(to, command))
-    const reply = this.methods.get(method)?.apply(...args) as CollectionReply
-    if (reply === true) coverage?.add(session, number)
-    return reply
+    const reply = this.methods.get(method)?.apply(...args) as CollectionReply | Unfinished<CollectionReply>
+    if (reply instanceof Unfinished) return reply.andThen(covered.bind(undefined, coverage, session, number))
+    return covered(coverage, session, number, reply)
   }
 
   grows(command: DatabaseCommand): boolean {
@@ -132,4 +144,10 @@ export class DatabaseMachine implements CollectionMachine<DatabaseState> {
   #replaced(displaced?: readonly (() => Displaced)[]): void {
     this.#observer?.replaced(0, displaced)
   }
+}
+
+/** Adds one of the database's own commands to `coverage` if it has succeeded. Returns its reply. */
+function covered(coverage: Coverage | undefined, session: string, number: number, reply: CollectionReply): CollectionReply {
+  if (reply === true) coverage?.add(session, number)
+  return reply
 }

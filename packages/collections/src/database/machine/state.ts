@@ -1,5 +1,6 @@
 import { createFifo } from '@mosaik/core'
-import type { ApplyContext, Coverage } from '@mosaik/raft'
+import { finished, Unfinished } from '@mosaik/core/internal'
+import type { ApplyContext, Coverage, Steps } from '@mosaik/raft'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { HistoryBudget } from '../../kinds/map/logic/history.ts'
 import { RemovalLog } from '../../kinds/map/logic/renewals.ts'
@@ -86,15 +87,20 @@ export class DatabaseState implements SharedState {
   }
 
   /** Applies a command to a collection, which exists from then on. */
-  applyTo(slot: Slot, command: CollectionCommand): CollectionReply {
-    const { machine } = slot
+  applyInSteps(slot: Slot, command: CollectionCommand): CollectionReply | Unfinished<CollectionReply> {
     const { context } = this
     if (!slot.exists) this.create(slot, context.index)
-    const reply =
-      this.#coverage === undefined
-        ? machine.apply(command, context)
-        : machine.applyStamped(command, context, this.#session, this.#number, this.#coverage)
-    if (machine.isTouched) slot.changedAt = context.index
+    const reply = slot.machine.applyInSteps(command, context, this.#session, this.#number, this.#coverage)
+    return reply instanceof Unfinished ? reply.andThen(this.#applied.bind(this, slot)) : this.#applied(slot, reply)
+  }
+
+  /** Like `applyInSteps`, for one of several parts of a command. Readers must not see the state between such parts. */
+  applyTo(slot: Slot, command: CollectionCommand): CollectionReply {
+    return finished(this.applyInSteps(slot, command))
+  }
+
+  #applied(slot: Slot, reply: CollectionReply): CollectionReply {
+    if (slot.machine.isTouched) slot.changedAt = this.context.index
     this.changed(slot)
     return reply
   }
@@ -109,9 +115,10 @@ export class DatabaseState implements SharedState {
     this.setChangedAt(slot, changedAt)
   }
 
-  drop(slot: Slot): void {
-    slot.machine.beforeDrop(this.context.index, this.#session, this.#number, this.#coverage)
+  *drop(slot: Slot): Steps<true> {
+    yield* slot.machine.beforeDrop(this.context.index, this.#session, this.#number, this.#coverage)
     this.empty(slot, this.context.index)
+    return true
   }
 
   empty(slot: Slot, changedAt: number): void {
@@ -135,11 +142,12 @@ export class DatabaseState implements SharedState {
     this.agenda.changed(slot)
   }
 
-  #onLeaseEnded(id: string, wall: number, owner: string | undefined): void {
+  #onLeaseEnded(id: string, wall: number, owner: string | undefined): Unfinished<unknown> | void {
     const command = { method: '~ended', args: [id, wall] }
     const slot = owner === undefined ? undefined : this.slots.at(owner)
-    if (slot?.exists === true) this.applyTo(slot, command)
-    else if (slot !== undefined) this.touched.add(slot)
+    const reply = slot?.exists === true ? this.applyInSteps(slot, command) : undefined
+    if (reply instanceof Unfinished) return reply
+    if (slot !== undefined) this.touched.add(slot)
     else if (--this.holds === 0) for (const kind of ['work-queue', 'topic'] as const) this.applyToAll(kind, command)
   }
 }

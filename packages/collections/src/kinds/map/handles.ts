@@ -33,7 +33,7 @@ export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
   const { state } = replica.machine
   const expired = replica.metrics.counter('map.expired')
   const evicted = replica.metrics.counter('map.evicted')
-  state.onExpired = (cause) => (cause === 'limit' ? evicted : expired).add()
+  state.onExpired = (cause, count) => (cause === 'limit' ? evicted : expired).add(count)
   // The machine of a database's Map may be older than its replica, and may outlive it.
   state.history.reached(replica.version.index || replica.log.applied)
   replica.signal.addEventListener('abort', () => (state.onExpired = state.onTransaction = undefined))

@@ -1,8 +1,9 @@
-import { ReaderPace } from '@mosaik/core/internal'
+import { ReaderPace, timeSlice } from '@mosaik/core/internal'
 import type { Replica } from '../../host/replica.ts'
 import { isWithin, type KeyInterval } from './logic/key-range.ts'
-import { ChangeQueue, EntryChange, type HistoryListener } from './logic/history.ts'
+import { BulkRemoval, ChangeQueue, EntryChange, type HistoryItem, type HistoryListener } from './logic/history.ts'
 import type { RecordTree } from './logic/record-tree.ts'
+import { STEP_SIZE } from '../../logic/steps.ts'
 import { detached, type Stored } from '../../logic/values/stored.ts'
 import type { MapEntries } from './machine/entries.ts'
 import { within } from './machine/tree-map.ts'
@@ -10,6 +11,12 @@ import type { MapEvent, Version } from '../../types/index.ts'
 
 /** Beyond this many unread writes, a watcher copies their values. Each would otherwise keep a whole slab in memory. */
 const SHARED_WRITES = 16
+/** While it lists an event's entries, a watcher reads the clock after `check` entries. It pauses after `most`, even on a simulated clock. */
+const LISTING = { check: 64, most: 16 * STEP_SIZE }
+
+/** An event whose entries may still have to be listed and copied. */
+type TakenEvent<K, V> = MapEvent<K, V> | (Omit<MapEvent<K, V>, 'entries'> & { readonly changes: Iterable<EntryChange<Stored<V>>> })
+type NetChange<V> = Pick<EntryChange<V>, 'text' | 'cause' | 'value' | 'previous'>
 
 export interface WatchInit<K, V> {
   readonly replica: Replica<MapEntries<K, V>>
@@ -36,7 +43,9 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   /** The changes that the reader has not taken yet. Undefined after a gap, when the next event must be a `reset`. */
   #queue: ChangeQueue<Stored<V>> | undefined
   /** The event of a write whose evictions have just been yielded. It is the next event. */
-  #evicting: MapEvent<K, V> | undefined
+  #evicting: TakenEvent<K, V> | undefined
+  /** The event whose entries are being listed. Overlapping calls of `next` wait for it. */
+  #listing: Promise<MapEvent<K, V>> | undefined
   /** The index of the write whose evictions an earlier watch has yielded, until the first event. */
   #evictedAt: number | undefined
 
@@ -70,13 +79,18 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
         this.#end()
         throw mismatch
       }
+      if (this.#listing !== undefined) {
+        await Promise.allSettled([this.#listing])
+        continue
+      }
       if (!this.#hasEvent()) {
         await this.#init.replica.untilReadable(this.#hasEvent, { signal }).catch(this.#end)
         continue
       }
-      const event = this.#take()
+      const taken = this.#take()
       this.#evictedAt = undefined
-      if (event.type === 'reset' || event.entries.length > 0) return { done: false, value: event }
+      const event = 'changes' in taken ? await (this.#listing = this.#list(taken)).finally(() => (this.#listing = undefined)) : taken
+      if (!signal.aborted && (event.type === 'reset' || event.entries.length > 0)) return { done: false, value: event }
     }
     this.#init.signal?.throwIfAborted()
     return { done: true, value: undefined }
@@ -87,10 +101,16 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     return Promise.resolve({ done: true, value: undefined })
   }
 
-  changed(change: EntryChange<Stored<V>>): void {
+  changed(change: HistoryItem<Stored<V>>): void {
     const queue = this.#queue
-    if (queue === undefined || !isWithin(this.#init.interval, change.text)) return
-    queue.push(queue.writes < SHARED_WRITES ? change : detachedChange(change))
+    if (queue === undefined) return
+    const { interval } = this.#init
+    if (change instanceof BulkRemoval) {
+      const part = new BulkRemoval(change.index, change.cause, change.removed.within(interval))
+      if (queue.writes >= SHARED_WRITES && part.removed.size <= STEP_SIZE)
+        for (const each of part.changes()) queue.push(detachedChange(each))
+      else if (part.removed.size > 0) queue.push(part)
+    } else if (isWithin(interval, change.text)) queue.push(queue.writes < SHARED_WRITES ? change : detachedChange(change))
     if (queue.isOverfull && queue.writes > 1) this.#queue = undefined // a reader that keeps up gets writes of any size
   }
 
@@ -119,28 +139,45 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     for (const change of changes) this.changed(change)
   }
 
-  #take(): MapEvent<K, V> {
+  #take(): TakenEvent<K, V> {
     const { replica, interval } = this.#init
-    const entries = this.#entries
     const evicting = this.#evicting
     this.#evicting = undefined
     if (evicting !== undefined) return evicting
     if (this.#initial === undefined && this.#queue !== undefined) return this.#takeWrite(this.#queue)
-    const { tree, version } = this.#initial ?? { tree: entries.tree, version: replica.version }
+    const { tree, version } = this.#initial ?? { tree: this.#entries.tree.clone(), version: replica.version }
     if (this.#initial === undefined) this.#queue = new ChangeQueue()
     this.#initial = undefined
-    return { type: 'reset', version, entries: Array.from(within(tree, interval), ([text, value]) => entries.copyOf(text, value)) }
+    const changes = within(tree, interval).map(([text, value]) => new EntryChange(version.index, 'write', text, value, undefined))
+    return { type: 'reset', version, changes }
   }
 
-  #takeWrite(queue: ChangeQueue<Stored<V>>): MapEvent<K, V> {
-    const changes: EntryChange<Stored<V>>[] = []
+  /** Copies the entries of an event that may be large, and lets the event loop run in between. */
+  async #list({ changes, ...event }: Exclude<TakenEvent<K, V>, MapEvent<K, V>>): Promise<MapEvent<K, V>> {
+    const slice = timeSlice(this.#init.replica.clock)
+    const entries: MapEvent<K, V>['entries'][number][] = []
+    let size = 0
+    for (const { text, value, previous, bytes } of changes) {
+      const count = entries.push(this.#entries.copyOf(text, value, previous))
+      size += bytes
+      if (count % LISTING.check !== 0 || !(count % LISTING.most === 0 || slice.isOver)) continue
+      this.#queue?.allow(count, size)
+      await slice.next()
+      if (this.#ended.signal.aborted) break
+    }
+    return { ...event, entries }
+  }
+
+  #takeWrite(queue: ChangeQueue<Stored<V>>): TakenEvent<K, V> {
+    const changes: HistoryItem<Stored<V>>[] = []
     const index = queue.shift(changes)
     const { evicted, others = [] } = Object.groupBy(netOf(changes), ({ cause }) => (cause === 'limit' ? 'evicted' : 'others'))
-    const eventOf = (type: 'write' | 'expire', at: number, net: typeof others): MapEvent<K, V> => ({
-      type,
-      version: { lineage: this.#init.replica.version.lineage, index: at },
-      entries: net.map(({ text, value, previous }) => this.#entries.copyOf(text, value, previous)),
-    })
+    const eventOf = (type: 'write' | 'expire', at: number, net: typeof others): TakenEvent<K, V> => {
+      const version = { lineage: this.#init.replica.version.lineage, index: at }
+      if (net[0] instanceof BulkRemoval) return { type, version, changes: net[0].changes() }
+      const copy = ({ text, value, previous }: NetChange<Stored<V>>) => this.#entries.copyOf(text, value, previous)
+      return { type, version, entries: (net as NetChange<Stored<V>>[]).map(copy) }
+    }
     const event = eventOf(changes.some(({ cause }) => cause === 'write') ? 'write' : 'expire', index, others)
     if (evicted === undefined || index === this.#evictedAt) return event
     if (others.length === 0) return eventOf('expire', index, evicted)
@@ -158,14 +195,19 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   }
 }
 
-function detachedChange<V>({ index, cause, text, value, previous, bytes }: EntryChange<Stored<V>>): EntryChange<Stored<V>> {
-  return Object.assign(new EntryChange<Stored<V>>(index, cause, text, detached(value), detached(previous)), { bytes })
+function detachedChange<V>({ index, cause, text, value, previous }: EntryChange<Stored<V>>): EntryChange<Stored<V>> {
+  return new EntryChange<Stored<V>>(index, cause, text, detached(value), detached(previous))
 }
 
-/** Returns the net effect of one write on each key. A write may change a key twice, as `extend` does with equal keys. */
-function netOf<V>(changes: readonly EntryChange<V>[]): readonly Pick<EntryChange<V>, 'text' | 'cause' | 'value' | 'previous'>[] {
+/**
+ * Returns the net effect of one write on each key. A write may change a key twice, as `extend` does with equal keys. A
+ * `BulkRemoval` stays whole if only evictions follow it.
+ */
+function netOf<V>(changes: readonly HistoryItem<V>[]): readonly (NetChange<V> | BulkRemoval<V>)[] {
   if (changes.length === 1) return changes
-  const byKey = Map.groupBy(changes, ({ text }) => text)
+  if (changes[0] instanceof BulkRemoval && changes.slice(1).every(({ cause }) => cause === 'limit')) return changes
+  const ofKeys = changes.flatMap((change) => (change instanceof BulkRemoval ? [...change.changes()] : change))
+  const byKey = Map.groupBy(ofKeys, ({ text }) => text)
   const net = Array.from(byKey, ([text, all]) => {
     const { cause, value } = all.at(-1) as EntryChange<V>
     return { text, cause, value, previous: all[0]?.previous }

@@ -1,8 +1,11 @@
 import { canonicalPooled, type CanonicalValue, check, decodeCanonical } from '@mosaik/core'
+import { inSteps } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft'
 import { findValue, keyOfText, keyText, keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { afterPriority, priorityText } from '../../logic/keys/order.ts'
 import type { PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
+import { eachInSteps, isFilterFaster, ofOneStep } from '../../logic/steps.ts'
 import { createKeyTree, type KeyTree, treeSource } from '../../logic/structures/key-tree.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'
 import { type Argument, asArray, many, one, optionalOne, tuples } from '../../logic/values/argument.ts'
@@ -116,6 +119,28 @@ class QueueWriter<P, K, V> {
     this.stamper.drop(trees.byKey.droppedStamp)
     return slot
   }
+
+  /** Removes the entries whose `order` is from `low` up to but without `high`, and returns their number. */
+  *takeBetween(low: string, high: string | undefined): Steps<number> {
+    const { state, stamper } = this
+    const old = state.trees
+    const few = ofOneStep(old.slotsBetween(low, high))
+    if (few !== undefined) return few.map(({ text }) => this.take(text)).length
+    let count = 0
+    yield* eachInSteps(old.slotsBetween(low, high), ({ text }) => {
+      stamper.drop(old.byKey.stampOf(text))
+      count++
+    })
+    state.trees = yield* old.without(low, high, count)
+    return count
+  }
+
+  *clear(): Steps<number> {
+    const { byKey } = this.state.trees
+    yield* this.stamper.dropAll(byKey.columns())
+    this.state.trees = new QueueIndexes()
+    return byKey.size
+  }
 }
 
 /** Whether a write would add an entry, or make one larger. `priority` is undefined if the entry keeps its own. */
@@ -185,7 +210,7 @@ function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, v
 }
 
 function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }: Elements<P, K, V>): Record<string, Method> {
-  const { state, stamper } = writer
+  const { state } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
   const found = keyToFind(key, () => state.trees.byKey)
   const pop = (slot: QueueSlot<P, V> | undefined): PriorityEntry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
@@ -202,22 +227,11 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
       const { from, to, fromExclusive = false, toInclusive = false } = bounds
       const low = from === undefined ? '' : fromExclusive ? afterPriority(from) : priorityText(from)
       const high = to === undefined ? undefined : toInclusive ? afterPriority(to) : priorityText(to)
-      const slots: QueueSlot<P, V>[] = []
-      for (const [order, slot] of state.trees.byOrder.entries(low)) {
-        if (high !== undefined && order >= high) break
-        slots.push(slot)
-      }
-      for (const slot of slots) writer.take(slot.text)
-      return slots.length
+      return inSteps(writer.takeBetween(low, high))
     }),
     popMin: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => pop(state.trees.lowest())),
     popMax: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => pop(state.trees.highest())),
-    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => {
-      const { size } = state
-      stamper.dropAll(state.trees.byKey.columns())
-      state.trees = new QueueIndexes()
-      return size
-    }),
+    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => inSteps(writer.clear())),
   }
 }
 
@@ -349,6 +363,27 @@ class QueueIndexes<P, V> {
     this.#valueBytes -= heapSizeOf(slot?.value)
     if (slot !== undefined) this.byOrder.delete(slot.order)
     return slot
+  }
+
+  /** Yields the entries whose `order` is from `low` up to but without `high`. The trees must not be modified meanwhile. */
+  *slotsBetween(low: string, high: string | undefined): Generator<QueueSlot<P, V>, undefined> {
+    for (const [order, slot] of this.byOrder.entries(low)) {
+      if (high !== undefined && order >= high) return
+      yield slot
+    }
+  }
+
+  /** Returns a copy without the `count` entries of `slotsBetween`. */
+  *without(low: string, high: string | undefined, count: number): Steps<QueueIndexes<P, V>> {
+    if (!isFilterFaster(count, this.byKey.size)) {
+      const clone = this.clone()
+      yield* eachInSteps(this.slotsBetween(low, high), ({ text }) => clone.take(text))
+      return clone
+    }
+    const keeps = (_: string, { order }: QueueSlot<P, V>): boolean => order < low || (high !== undefined && order >= high)
+    const rest = new QueueIndexes(yield* this.byKey.filtered(keeps), yield* this.byOrder.filtered(keeps))
+    yield* eachInSteps(rest.byOrder.values(), ({ value }) => (rest.#valueBytes += heapSizeOf(value)))
+    return rest
   }
 
   lowest(): QueueSlot<P, V> | undefined {

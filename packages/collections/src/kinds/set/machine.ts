@@ -1,4 +1,6 @@
 import { showAs } from '@mosaik/core'
+import { inSteps } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft'
 import { findKeyText, hasKey, keyOfText, keyText } from '../../logic/keys/key-text.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, NO_BYTES, type KeyTree, treeLoader, treeSource } from '../../logic/structures/key-tree.ts'
@@ -69,13 +71,15 @@ function methodsOf<T>(state: SetState<T>, stamper: Stamper, element: Element<T>)
       const texts = values.map(text)
       return changed(() => texts.forEach((at) => stamper.delete(state.tree, at)))
     }),
-    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => {
-      const { size } = state.tree
-      stamper.dropAll(state.tree.columns())
-      state.tree = createKeyTree()
-      return size
-    }),
+    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => inSteps(clear(state, stamper))),
   }
+}
+
+function* clear(state: { tree: KeyTree<undefined> }, stamper: Stamper): Steps<number> {
+  const { size } = state.tree
+  yield* stamper.dropAll(state.tree.columns())
+  state.tree = createKeyTree()
+  return size
 }
 
 /**

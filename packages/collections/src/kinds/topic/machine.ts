@@ -1,5 +1,6 @@
 import { isBytes } from '@mosaik/core'
-import type { SnapshotItem } from '@mosaik/raft'
+import { inSteps, type Unfinished } from '@mosaik/core/internal'
+import type { SnapshotItem, Steps } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { keyText } from '../../logic/keys/key-text.ts'
 import {
@@ -9,7 +10,9 @@ import {
   retentionArgument,
   type RetentionLimits,
 } from '../../logic/retention.ts'
+import type { PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
+import { eachInSteps, STEP_SIZE } from '../../logic/steps.ts'
 import { EntryLog } from './logic/entry-log.ts'
 import { checkedArgument, countArgument, flagArgument, nullable, one, textArgument } from '../../logic/values/argument.ts'
 import { type Stored, storedElementOf, StoredBytes, storedSizeOf } from '../../logic/values/stored.ts'
@@ -74,27 +77,47 @@ function lowersRetention<T>({ log, limits }: TopicState<T>, given: GivenRetentio
   return log.size > entries || log.bytes > bytes || (log.size > 0 && age < limits[2])
 }
 
+/** Whether the limits remove more entries than one step handles, if the entries have the average size. `added` is in bytes. */
+function isFarBeyond({ size, bytes }: EntryLog, added: number, limits: RetentionLimits): boolean {
+  return size > STEP_SIZE && Math.max(size - limits[0], ((bytes + added - limits[1]) * size) / bytes) > STEP_SIZE
+}
+
+/** Removes the oldest entries beyond the limits, one at a time, and yields their stamps. */
+function* shiftedStamps(log: EntryLog, limits: RetentionLimits): Generator<PackedStamp, undefined> {
+  for (let stamp = shiftExcess(log, limits); stamp !== undefined; stamp = shiftExcess(log, limits)) yield stamp
+}
+
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
   const { element } = state
+  const commit = (log: EntryLog, retention: RetentionLimits, value: Stored<T>, id: string | null, result: number): number => {
+    state.log = log
+    state.retention = retention
+    if (scope.hasReaders) scope.publish(() => ({ method: 'append', value: element.copy(value), id: id ?? undefined, result }))
+    return result
+  }
+  function* trimAndCommit(...args: Parameters<typeof commit>): Steps<number> {
+    yield* eachInSteps(shiftedStamps(args[0], args[1]), (stamp) => stamper.drop(stamp))
+    return commit(...args)
+  }
   const append = (
     value: Stored<T>,
     id: string | null,
     limits: RetentionLimits | null,
     given?: GivenRetention | null,
     time?: number,
-  ): number => {
+  ): number | Unfinished<number> => {
     let retention = state.limits
     if (given === undefined) retention = limits ?? retentionArgument().receive(limits) // throws, since the older form needs limits
     else if (given !== null) retention = mergedRetention(given, retention)
-    const { log } = state
+    const isLong = isFarBeyond(state.log, storedSizeOf(value), retention)
+    const log = isLong ? state.log.clone() : state.log
     const key = id === null ? undefined : keyText(id)
     const existing = key === undefined ? undefined : log.positionOf(key)
     const result = existing ?? log.end
     if (existing === undefined) log.push(element.dataOf(value), key, stamper.stamp(false, stamper.ordinal), time)
-    state.retention = retention
+    if (isLong) return inSteps(trimAndCommit(log, retention, value, id, result))
     for (let stamp = shiftExcess(log, retention); stamp !== undefined; stamp = shiftExcess(log, retention)) stamper.drop(stamp)
-    if (scope.hasReaders) scope.publish(() => ({ method: 'append', value: element.copy(value), id: id ?? undefined, result }))
-    return result
+    return commit(log, retention, value, id, result)
   }
   // Below level 2, an `append` sets all three limits. The sender fills in those that the caller omits with the current ones. If it does
   // not know them yet, it sends no limit, so that a guess cannot remove entries.
@@ -177,7 +200,7 @@ function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: Command
   const isItem = (item: unknown): boolean => Array.isArray(item) && item.length === 2 && item.every(isBytes)
   const items = checkedArgument<readonly SnapshotItem[]>('items', 'a list of items', (data) => Array.isArray(data) && data.every(isItem))
   const args = [items, flagArgument('isFirst')] as const
-  return command(args, { role: CUSTOM_WRITE, level, grows: (batch) => batch.length > 0, result: 'plain' }, (batch, isFirst) => {
+  function* restore(batch: readonly SnapshotItem[], isFirst: boolean): Steps<void> {
     const { entries, cursors, head } = readSaved(batch, state.element, isLevel2)
     const isEmpty = isFirst || state.log.size === 0
     const log = isEmpty ? new EntryLog(entries[0]?.position ?? head?.end ?? (isFirst ? 0 : state.log.end)) : state.log.clone()
@@ -186,18 +209,20 @@ function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: Command
         throw invalidDatum(`the saved entry ${position} does not continue the topic; stop its writers, and restore again`, position)
       log.push(data, id, stamper.stamp(false, offset), time)
     })
+    if (isFirst) yield* stamper.dropAll(state.log.columns())
     if (isFirst && state.log.end > 0) {
       state.lastRestore = scope.context.index
       if (isLevel2) forgetPositions(state)
     }
-    if (isFirst) stamper.dropAll(state.log.columns())
     if (isEmpty) state.time.ages?.clear()
     state.log = log
     state.retention = head?.retention ?? NO_LIMITS
     if (isFirst) for (const key of state.cursors.clone().keys()) seek(state, key, null)
     for (const [key, position] of cursors) if (state.hasRoomFor(key)) seek(state, key, position)
     scope.publish(() => ({ method: 'restore', result: undefined }))
-  })
+  }
+  const grows = (batch: readonly SnapshotItem[]): boolean => batch.length > 0
+  return command(args, { role: CUSTOM_WRITE, level, grows, result: 'plain' }, (batch, isFirst) => inSteps(restore(batch, isFirst)))
 }
 
 /**

@@ -1,5 +1,7 @@
-import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
+import { inSteps } from '@mosaik/core/internal'
+import type { SnapshotItem, SnapshotSource, Steps } from '@mosaik/raft'
 import { Stamper } from '../../logic/stamps/stamper.ts'
+import { eachInSteps } from '../../logic/steps.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'
 import { Sequence, SequenceBuilder } from '../../logic/structures/sequence.ts'
 import { integerArgument, many, one } from '../../logic/values/argument.ts'
@@ -63,22 +65,22 @@ function endMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>
     }),
     popBack: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => take(state, stamper, state.length - 1)),
     popFront: command([], { role: WRITE, level: 0, grows: 'never', result: 'stored' }, () => take(state, stamper, 0)),
-    truncate: command([integerArgument('length')], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (length) => {
-      const excess = length < 0 ? 0 : Math.max(0, state.length - length)
-      if (excess === 0) return 0
-      stamper.dropAll(state.sequence.columns(length))
-      for (const value of state.sequence.from(length)) state.valueBytes -= heapSizeOf(value)
-      state.sequence = state.sequence.take(length)
-      return excess
-    }),
-    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => {
-      const { length } = state
-      stamper.dropAll(state.sequence.columns())
-      state.sequence = new Sequence()
-      state.valueBytes = 0
-      return length
-    }),
+    truncate: command([integerArgument('length')], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, (length) =>
+      length < 0 || length >= state.length ? 0 : inSteps(truncate(state, stamper, length)),
+    ),
+    clear: command([], { role: WRITE, level: 0, grows: 'never', result: 'plain' }, () => inSteps(truncate(state, stamper, 0))),
   }
+}
+
+/** Removes the elements from the index `length` on, and returns their number. */
+function* truncate<T>(state: VecState<T>, stamper: Stamper, length: number): Steps<number> {
+  const { sequence } = state
+  let valueBytes = length === 0 ? 0 : state.valueBytes
+  yield* stamper.dropAll(sequence.columns(length))
+  if (length > 0) yield* eachInSteps(sequence.from(length), (value) => (valueBytes -= heapSizeOf(value)))
+  state.sequence = sequence.take(length)
+  state.valueBytes = valueBytes
+  return sequence.length - length
 }
 
 function indexMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {

@@ -1,4 +1,5 @@
-import type { Coverage } from '@mosaik/raft'
+import type { Coverage, Steps } from '@mosaik/raft'
+import { eachInSteps } from '../steps.ts'
 import type { StampedTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable, type WriteId } from './stamp-table.ts'
 
@@ -109,9 +110,12 @@ export class Stamper {
     if (number !== this.#coveredNumber || session !== this.#coveredSession) this.#cover(session, number)
   }
 
-  dropAll(leaves: Iterable<StampColumns>): void {
+  *dropAll(leaves: Iterable<StampColumns>): Steps<void> {
     if (this.#coverage === undefined) return
-    for (const { stamps } of leaves) for (let i = 0; i < stamps.length; i++) this.drop(stamps[i] as PackedStamp)
+    const drop = ({ stamps }: StampColumns): void => {
+      for (let i = 0; i < stamps.length; i++) this.drop(stamps[i] as PackedStamp)
+    }
+    yield* eachInSteps(leaves, drop, ({ stamps }) => stamps.length)
   }
 
   /**

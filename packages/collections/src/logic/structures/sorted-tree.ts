@@ -1,8 +1,12 @@
+import type { Steps } from '@mosaik/raft'
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
+import { eachInSteps } from '../steps.ts'
 import type { Columns } from './cursor.ts'
 import { commonLength, TreeNode } from './tree-node.ts'
 
 const ENTRY_BYTES = 72
+/** Number of keys in the nodes that `filtered` builds. It leaves room for inserts. */
+const BUILT_WIDTH = 48
 
 /**
  * A B+ tree whose keys are strings with one byte per character. Cloning is O(1), because nodes are copied on write.
@@ -98,6 +102,33 @@ export class SortedTree<V> {
     this.#size--
     this.#keyBytes -= key.length
     return previous
+  }
+
+  /** Returns a new tree with the entries for which `keeps` holds. This tree must not be modified meanwhile. */
+  *filtered(keeps: (key: string, value: V) => boolean): Steps<SortedTree<V>> {
+    const tree = new SortedTree<V>()
+    let leaf = tree.#root
+    let nodes = [leaf]
+    const copy = ({ keys, values, stamps }: TreeNode<V>): void => {
+      for (let i = 0; i < keys.length; i++) {
+        const key = keys[i] as string
+        if (!keeps(key, values[i] as V)) continue
+        if (leaf.keys.length === BUILT_WIDTH) {
+          leaf.measure()
+          nodes.push((leaf = new TreeNode(tree.#owner, [], [])))
+        }
+        leaf.keys.push(key)
+        if (values.length > 0) leaf.values.push(values[i] as V)
+        if (stamps.length > 0) leaf.stamps.push(stamps[i] as PackedStamp)
+        tree.#size++
+        tree.#keyBytes += key.length
+      }
+    }
+    yield* eachInSteps(leavesOf(this.#root), copy, ({ keys }) => keys.length)
+    leaf.measure()
+    while (nodes.length > 1) nodes = yield* parentsOf(nodes, tree.#owner)
+    tree.#root = nodes[0] as TreeNode<V>
+    return tree
   }
 
   /** Returns the value of the first key that is not below `key`. */
@@ -214,6 +245,22 @@ export class SortedTree<V> {
   }
 
   readonly #editable = (node: TreeNode<V>): TreeNode<V> => (node.owner === this.#owner ? node : node.copy(this.#owner))
+}
+
+function* parentsOf<V>(nodes: readonly TreeNode<V>[], owner: object): Steps<TreeNode<V>[]> {
+  const parents: TreeNode<V>[] = []
+  for (let at = 0; at < nodes.length; at += BUILT_WIDTH) {
+    const children = nodes.slice(at, at + BUILT_WIDTH)
+    const parent = new TreeNode<V>(
+      owner,
+      children.map(({ keys }) => keys.at(-1) as string),
+      [],
+      children,
+    )
+    parent.measure()
+    if (parents.push(parent) % BUILT_WIDTH === 0) yield
+  }
+  return parents
 }
 
 function stampAt<V>(leaf: TreeNode<V> | undefined, at: number | undefined, key: string): PackedStamp {

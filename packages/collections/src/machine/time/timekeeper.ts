@@ -1,4 +1,5 @@
 import type { CanonicalValue, PeerId } from '@mosaik/core'
+import { Unfinished } from '@mosaik/core/internal'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { type Argument, asArray, checkedArgument, countArgument, textArgument } from '../../logic/values/argument.ts'
 import { command, HOUSEKEEPING, type Method, URGENT } from '../command.ts'
@@ -37,9 +38,9 @@ export interface TimeHooks {
   timerFired?(key: string, due: number): void
   /**
    * Called when a lease has been removed, by its holder or for lack of renewals. `wall` is the
-   * wall time of the node that sent the command, ms.
+   * wall time of the node that sent the command, ms. The hook may leave further steps to the command.
    */
-  leaseEnded?(id: string, wall: number, owner?: string): void
+  leaseEnded?(id: string, wall: number, owner?: string): Unfinished<unknown> | void
   /** Called with the leader's wall time before a tick fires timers. Only the ticks of a kind with this hook carry it, from level 2 on. */
   ticking?(wall: number): void
   readonly aging?: Aging
@@ -226,11 +227,11 @@ export class Timekeeper {
     return true
   }
 
-  #end(id: string, wall: number): true {
+  #end(id: string, wall: number): true | Unfinished<true> {
     const lease = this.leases.delete(id)
     this.onLease?.(id)
-    this.#hooks.leaseEnded?.(id, wall, lease?.owner)
-    return true
+    const rest = this.#hooks.leaseEnded?.(id, wall, lease?.owner)
+    return rest instanceof Unfinished ? rest.andThen(() => true as const) : true
   }
 }
 

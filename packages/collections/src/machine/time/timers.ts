@@ -1,3 +1,4 @@
+import type { Steps } from '@mosaik/raft'
 import { numberText } from '../../logic/keys/order.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 
@@ -68,6 +69,13 @@ export class Timers {
     this.#byKey = createKeyTree()
     this.#waiting = createKeyTree()
     this.#running = createKeyTree()
+  }
+
+  /** Keeps only the timers for whose key `keeps` holds. */
+  *retain(keeps: (key: string) => boolean): Steps<void> {
+    this.#byKey = yield* this.#byKey.filtered(keeps)
+    this.#waiting = yield* this.#waiting.filtered((_, { key }) => keeps(key))
+    this.#running = yield* this.#running.filtered((_, { key }) => keeps(key))
   }
 
   /** Returns an independent copy in O(1). A merge edits such a copy, and assigns it to `Timekeeper.timers` on commit. */

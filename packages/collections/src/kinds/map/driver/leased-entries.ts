@@ -1,6 +1,7 @@
 import { deadline, MosaikError, sleep } from '@mosaik/core'
-import type { LineageId } from '@mosaik/raft'
-import type { EntryChange, HistoryListener } from '../logic/history.ts'
+import type { LineageId, Steps } from '@mosaik/raft'
+import { type BulkRemoval, EntryChange, type HistoryItem, type HistoryListener } from '../logic/history.ts'
+import { eachInSteps } from '../../../logic/steps.ts'
 import { detached, type Stored, storedSizeOf } from '../../../logic/values/stored.ts'
 import type { KeyWrite } from '../machine/arguments.ts'
 import type { MapEntries } from '../machine/entries.ts'
@@ -33,8 +34,8 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   readonly #keeper: LeaseKeeper
   readonly #closed: AbortSignal
   /** The entries of the current lease, and those of ended leases that wait to be inserted again, by `keyText`. */
-  readonly #held = new Map<string, Owned<V>>()
-  readonly #lost = new Map<string, Owned<V>>()
+  #held = new Map<string, Owned<V>>()
+  #lost = new Map<string, Owned<V>>()
   /** Number of pending writes under each lease. */
   readonly #writing = new Map<string, number>()
   /** The pending removals. Each has a promise that never rejects, and a function that builds the test for its keys. */
@@ -99,8 +100,12 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
     this.#pendingRemovals.set(settled, matcher)
   }
 
-  changed({ text, cause, index }: EntryChange<Stored<V>>): void {
-    if (cause !== 'lease') this.#refresh(text, index)
+  changed(change: HistoryItem<Stored<V>>): void {
+    if (change instanceof EntryChange && change.cause !== 'lease') this.#refresh(change.text, change.index)
+  }
+
+  *beforeRemoval({ cause, index, removed }: BulkRemoval<Stored<V>>): Steps<void> {
+    if (cause !== 'lease' && this.#held.size + this.#lost.size > 0) yield* eachInSteps(removed.keys(), (text) => this.#take(text, index))
   }
 
   retimed(text: string): void {
@@ -108,9 +113,12 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   }
 
   /** An entry that is dropped before its lease has ended stays removed. */
-  dropping(at: number): void {
+  *dropping(at: number): Steps<void> {
     for (const owned of [this.#held, this.#lost])
-      for (const [text, { lease, index }] of owned) if (index < at && this.#entries.leased.leaseOf(text) === lease) owned.delete(text)
+      yield* eachInSteps(
+        owned,
+        ([text, { lease, index }]) => index < at && this.#entries.leased.leaseOf(text) === lease && owned.delete(text),
+      )
   }
 
   replaced(): void {
@@ -121,12 +129,9 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   #refresh(text: string, index: number): void {
     const { leased, tree, time } = this.#entries
     const lease = leased.leaseOf(text)
-    // The handle gives a lease up before the group ends it. Until then, writes still change or remove the lease's entries.
-    const lost = this.#lost.get(text)
-    const givenUp = lost !== undefined && index > lost.index && time.leases.has(lost.lease) ? lost : undefined
-    const before = this.#held.get(text) ?? givenUp
-    this.#held.delete(text)
-    if (givenUp !== undefined) this.#lost.delete(text)
+    const held = this.#held.get(text)
+    const givenUp = this.#take(text, index)
+    const before = held ?? givenUp
     if (lease === undefined || (lease !== this.#lease?.id && lease !== givenUp?.lease && !this.#writing.has(lease))) return
     const { serial, ms = Infinity } = time.timers.get(text) ?? {}
     const endsAt = before !== undefined && before.serial === serial ? before.endsAt : this.#replica.clock.monotonic() + ms
@@ -138,6 +143,16 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
       this.#lost.set(text, owned)
       this.#reinsertSoon()
     }
+  }
+
+  /** Forgets a key that the write at `index` changes. Returns its record if the handle has given its lease up. */
+  #take(text: string, index: number): Owned<V> | undefined {
+    this.#held.delete(text)
+    // The handle gives a lease up before the group ends it. Until then, writes still change or remove the lease's entries.
+    const lost = this.#lost.get(text)
+    if (lost === undefined || index <= lost.index || !this.#entries.time.leases.has(lost.lease)) return undefined
+    this.#lost.delete(text)
+    return lost
   }
 
   /** Reads the entries of the lease from a state that a snapshot or merge has replaced, unless the lease is gone there. */
@@ -168,6 +183,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   #onLeaseEnded(id: string): void {
     this.#endedLeases = [...this.#endedLeases, id].slice(-MAX_ENDED)
     this.#lease = undefined
+    if (this.#lost.size === 0) [this.#lost, this.#held] = [this.#held, this.#lost] // copying a large lease would block the event loop
     for (const [text, owned] of this.#held) this.#lost.set(text, owned)
     this.#held.clear()
     if (this.#lost.size > 0) this.#reinsertSoon()

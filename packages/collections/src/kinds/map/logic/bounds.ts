@@ -1,3 +1,4 @@
+import type { Steps } from '@mosaik/raft'
 import { numberText } from '../../../logic/keys/order.ts'
 import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 import type { RecordTree } from './record-tree.ts'
@@ -44,6 +45,12 @@ export class MapBounds {
 
   removed(text: string): void {
     this.#unlist(this.byKey.delete(text))
+  }
+
+  /** Keeps only the keys for which `keeps` holds. */
+  *retain(keeps: (text: string) => boolean): Steps<void> {
+    this.byKey = yield* this.byKey.filtered(keeps)
+    this.#bySerial = yield* this.#bySerial.filtered((_, text) => keeps(text))
   }
 
   clear(): void {

@@ -1,4 +1,7 @@
 import { createFifo, type Fifo } from '@mosaik/core'
+import type { Steps } from '@mosaik/raft'
+import { storedSizeOf } from '../../../logic/values/stored.ts'
+import type { RemovedEntries } from './removed-entries.ts'
 
 /** Limits of a Map's history, and of the writes that wait for one reader of `watch`. */
 const MAX_WRITES = 4_096
@@ -20,10 +23,10 @@ export class EntryChange<V> {
   readonly text: string
   readonly value: V | undefined
   readonly previous: V | undefined
-  /** Approximate memory that the change keeps alive. Its creator adds the size of the values. */
-  bytes: number
+  /** Approximate memory that the change keeps alive. */
+  readonly bytes: number
   /** The following change of the same Map, while its history keeps both. */
-  next: EntryChange<V> | undefined
+  next: HistoryItem<V> | undefined
 
   constructor(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined) {
     this.index = index
@@ -31,26 +34,61 @@ export class EntryChange<V> {
     this.text = text
     this.value = value
     this.previous = previous
-    this.bytes = CHANGE_BYTES + text.length
+    // A value that is later overwritten appears in two changes, so a change counts only as the larger of its values.
+    this.bytes = CHANGE_BYTES + text.length + Math.max(storedSizeOf(value), storedSizeOf(previous))
   }
 }
 
+/** Stands for one `EntryChange` for each entry that a command has removed, without an object per entry. */
+export class BulkRemoval<V> {
+  readonly index: number
+  readonly cause: Cause
+  readonly removed: RemovedEntries<V>
+  readonly bytes: number
+  next: HistoryItem<V> | undefined
+
+  constructor(index: number, cause: Cause, removed: RemovedEntries<V>) {
+    this.index = index
+    this.cause = cause
+    this.removed = removed
+    this.bytes = CHANGE_BYTES * removed.size + removed.bytes
+  }
+
+  *changes(): Generator<EntryChange<V>, undefined> {
+    for (const [text, previous] of this.removed.entries()) yield new EntryChange(this.index, this.cause, text, undefined, previous)
+  }
+}
+
+export type HistoryItem<V> = EntryChange<V> | BulkRemoval<V>
+
 /** A queue of changes in log order. All changes with the same index count as one write. */
 export class ChangeQueue<V> {
-  readonly #changes = createFifo<EntryChange<V>>()
+  readonly #changes = createFifo<HistoryItem<V>>()
   #writes = 0
   #bytes = 0
   #lastIndex = 0
+  /** What the queue may hold beyond its limits, until it is empty again. */
+  #spareWrites = 0
+  #spareBytes = 0
 
   get writes(): number {
     return this.#writes
   }
 
   get isOverfull(): boolean {
-    return this.#writes > MAX_WRITES || this.#bytes > MAX_BYTES
+    return this.#writes > MAX_WRITES + this.#spareWrites || this.#bytes > MAX_BYTES + this.#spareBytes
   }
 
-  push(change: EntryChange<V>): void {
+  /**
+   * Raises the limits by the size of a large event, for the writes that arrive while it is built. Those writes would otherwise
+   * cause a `reset`, which takes as long to build and causes the next one.
+   */
+  allow(writes: number, bytes: number): void {
+    this.#spareWrites = Math.max(this.#spareWrites, writes)
+    this.#spareBytes = Math.max(this.#spareBytes, bytes)
+  }
+
+  push(change: HistoryItem<V>): void {
     if (this.#writes === 0 || change.index !== this.#lastIndex) this.#writes++
     this.#lastIndex = change.index
     this.#bytes += change.bytes
@@ -58,26 +96,28 @@ export class ChangeQueue<V> {
   }
 
   /** Removes the oldest write, adds its changes to `taken`, and returns its index. The queue must not be empty. */
-  shift(taken: EntryChange<V>[]): number {
+  shift(taken: HistoryItem<V>[]): number {
     const changes = this.#changes
-    const { index } = changes.first as EntryChange<V>
+    const { index } = changes.first as HistoryItem<V>
     for (let change = changes.first; change !== undefined && change.index === index; change = changes.first) {
       changes.shift()
       this.#bytes -= change.bytes
       taken.push(change)
     }
-    this.#writes--
+    if (--this.#writes === 0) this.#spareWrites = this.#spareBytes = 0
     return index
   }
 }
 
 /** Receives the changes of a Map's entries synchronously. Its methods must not throw. */
 export interface HistoryListener<V> {
-  changed(change: EntryChange<V>): void
+  changed(change: HistoryItem<V>): void
+  /** A command is about to remove these entries. The returned steps are part of that command. */
+  beforeRemoval?(removal: BulkRemoval<V>): Steps<void>
   /** An entry has kept its value, but got another `ttl`. */
   retimed?(text: string): void
-  /** A database is about to drop the Map, with the log entry at `index`. */
-  dropping?(index: number): void
+  /** A database is about to drop the Map, with the log entry at `index`. The returned steps are part of that entry. */
+  dropping?(index: number): Steps<void>
   /** A merge has changed the entries with the keys `texts`, or a snapshot has replaced all entries. */
   replaced(texts?: readonly string[]): void
 }
@@ -95,8 +135,8 @@ export class HistoryBudget {
 export class MapHistory<V> {
   readonly listeners: Set<HistoryListener<V>> = new Set()
   /** The ends of a linked list. A write touches fewer objects in it than in a `ChangeQueue`. */
-  #oldest: EntryChange<V> | undefined
-  #newest: EntryChange<V> | undefined
+  #oldest: HistoryItem<V> | undefined
+  #newest: HistoryItem<V> | undefined
   /** The log index after which the history has every change. Undefined until the index of a replaced state is known. */
   #start: number | undefined
   /** Number of writes that `replace` has forgotten, and that the budget still lists. */
@@ -108,7 +148,7 @@ export class MapHistory<V> {
     this.#start = budget.hasGaps ? undefined : 0
   }
 
-  add(change: EntryChange<V>): void {
+  add(change: HistoryItem<V>): void {
     if (this.listeners.size > 0) for (const listener of this.listeners) listener.changed(change)
     this.#start ??= change.index - 1
     if (change.index <= this.#start) return // an earlier part of this write has exceeded the limit
@@ -126,11 +166,6 @@ export class MapHistory<V> {
     else this.#start = this.#shift()
   }
 
-  /** Whether a listener or the history needs further changes of the write at `index`. */
-  needs(index: number): boolean {
-    return this.listeners.size > 0 || index !== this.#start
-  }
-
   /** Forgets all changes, because the state has changed in another way than by a write. See `HistoryListener`. */
   replace(texts?: readonly string[]): void {
     for (; this.#oldest !== undefined; this.#replaced++) this.#shift()
@@ -144,16 +179,16 @@ export class MapHistory<V> {
   }
 
   /** Returns the changes after the log index `index`, or undefined if some of them are no longer kept. */
-  after(index: number): EntryChange<V>[] | undefined {
+  after(index: number): HistoryItem<V>[] | undefined {
     if (this.#start === undefined || index < this.#start) return undefined
-    const changes: EntryChange<V>[] = []
+    const changes: HistoryItem<V>[] = []
     for (let change = this.#oldest; change !== undefined; change = change.next) if (change.index > index) changes.push(change)
     return changes
   }
 
   /** Removes the oldest write, and returns its index. The history must not be empty. */
   #shift(): number {
-    const { index } = this.#oldest as EntryChange<V>
+    const { index } = this.#oldest as HistoryItem<V>
     for (let change = this.#oldest; change !== undefined && change.index === index; change = this.#oldest) {
       this.#oldest = change.next
       change.next = undefined // a reader that holds the change must not hold all later ones

@@ -1,3 +1,4 @@
+import type { Steps } from '@mosaik/raft'
 import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 
 /** Records which lease each leased key of a Map belongs to. All lease ids have the same length. */
@@ -27,6 +28,18 @@ export class LeasedKeys {
     if (lease === undefined) return void this.byKey.delete(text)
     this.byKey.set(text, lease, 0)
     this.#byLease.set(lease + text, text, 0)
+  }
+
+  /** Keeps only the keys for which `keeps` holds. */
+  *retain(keeps: (text: string) => boolean): Steps<void> {
+    this.byKey = yield* this.byKey.filtered(keeps)
+    this.#byLease = yield* this.#byLease.filtered((_, text) => keeps(text))
+  }
+
+  /** Removes all keys of a lease. */
+  *end(lease: string): Steps<void> {
+    this.byKey = yield* this.byKey.filtered((_, id) => id !== lease)
+    this.#byLease = yield* this.#byLease.filtered((at) => !at.startsWith(lease))
   }
 
   /** Returns an independent copy in O(1). */

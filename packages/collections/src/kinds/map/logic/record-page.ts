@@ -102,8 +102,22 @@ export class RecordPage {
     page.stamps = this.stamps.slice(from, to)
     page.#cells = this.#cells.slice(CELLS * from, CELLS * to)
     page.#setPrefix(this.#prefix)
-    if (to - from < this.size) page.#lengthenPrefix()
+    if (to > from && to - from < this.size) page.#lengthenPrefix()
     return page
+  }
+
+  /** Returns a page with the entries at `indexes`, which ascend, and a page with the others. */
+  partition(owner: object, indexes: readonly number[]): [chosen: RecordPage, others: RecordPage] {
+    const others = new RecordPage(owner, this.bound)
+    if (indexes.length === this.size) return [this, others]
+    const chosen = new RecordPage(owner, this.bound)
+    for (let i = 0; i < this.size; i++) {
+      const page = indexes[chosen.size] === i ? chosen : others
+      page.#cells.push(this.#headAt(i), this.slabAt(i), this.offsetAt(i))
+      page.stamps.push(this.stamps[i] as PackedStamp)
+    }
+    for (const page of [chosen, others]) page.#setPrefix(this.#prefix)
+    return [chosen, others]
   }
 
   /** Returns the entries. Their keys and values are listed on first use. */

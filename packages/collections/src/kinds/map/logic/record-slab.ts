@@ -24,6 +24,11 @@ export class RecordSlab implements Readings {
     this.bytes = Buffer.allocUnsafeSlow(size)
   }
 
+  /** Whether more than half of the slab is unused. */
+  get isSparse(): boolean {
+    return 2 * this.live < this.bytes.length
+  }
+
   /** Returns the number of bytes that `append` needs. */
   static roomFor(key: string, value: unknown): number {
     return HEADER_BYTES + key.length + storedSizeOf(value)

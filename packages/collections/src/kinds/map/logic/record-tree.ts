@@ -1,8 +1,12 @@
+import type { Steps } from '@mosaik/raft'
 import { NO_STAMP, type PackedStamp } from '../../../logic/stamps/stamp-table.ts'
+import { eachInSteps, STEP_SIZE } from '../../../logic/steps.ts'
 import type { Columns } from '../../../logic/structures/cursor.ts'
 import type { StampedTree } from '../../../logic/structures/key-tree.ts'
+import type { KeyInterval } from './key-range.ts'
 import { RecordPage } from './record-page.ts'
 import { RecordSlab } from './record-slab.ts'
+import { RemovedEntries } from './removed-entries.ts'
 import { SortedTree } from '../../../logic/structures/sorted-tree.ts'
 
 const PAGE_ENTRIES = 64
@@ -10,6 +14,8 @@ const PAGE_ENTRIES = 64
 const LAST = '\xff\xff'
 /** A new slab takes a quarter of the tree's size, within these limits. Up to `small`, it has room for eight records. */
 const SLAB_BYTES = { min: 1_024, small: 4_096, max: 256 * 1_024 }
+/** Number of pages that can be searched for records in the time that looking up the records of one slab takes. */
+const PAGES_PER_SLAB = 4_096
 
 /**
  * A sorted map whose keys and values are outside the JavaScript heap, so the garbage collector sees no object per entry.
@@ -105,6 +111,60 @@ export class RecordTree<V> implements StampedTree<V> {
     return previous
   }
 
+  /** Deletes the entries of an interval a page at a time, and yields them. Call `compactInSteps` afterwards. */
+  *deleteWithin({ from, to }: KeyInterval): Generator<RecordPage, undefined> {
+    for (const [page, first] of this.clone().#pagesFrom(from)) {
+      const indexes: number[] = []
+      for (let i = first, end = page.lowerBound(to); i < end; i++) indexes.push(i)
+      if (indexes.length > 0) yield this.#extract(page, indexes)
+      if (page.bound >= to) return
+    }
+  }
+
+  /** Like `deleteWithin`, for keys in ascending order. */
+  *deleteKeys(keys: Iterator<string, undefined>): Generator<RecordPage, undefined> {
+    for (let key = keys.next().value; key !== undefined;) {
+      const page = this.#pageOf(key)
+      const indexes: number[] = []
+      for (; key !== undefined && key <= page.bound; key = keys.next().value) {
+        const index = page.find(key)
+        if (index >= 0) indexes.push(index)
+      }
+      const removed = this.#extract(page, indexes)
+      const kept = page.size - removed.size
+      if (kept > 0 && kept < PAGE_ENTRIES / 4 && page.bound !== LAST) this.#join(this.#pageOf(page.bound))
+      yield removed
+    }
+  }
+
+  /** Moves the records out of the slabs that deletions have left half unused. */
+  *compactInSteps(): Steps<void> {
+    this.#retireNewest()
+    const slabs = new Set(this.#touched.splice(0).filter((slab) => this.#isWasteful(slab) && slab.live > 0))
+    if (slabs.size * PAGES_PER_SLAB < this.#pages.size)
+      yield* eachInSteps(
+        slabs,
+        (slab) => this.#empty(slab),
+        () => STEP_SIZE,
+      )
+    else
+      yield* eachInSteps(
+        this.#pages.clone().values(),
+        (page) => this.#moveOutOf(slabs, page),
+        (page) => page.size,
+      )
+    this.#compact()
+  }
+
+  /** Returns all entries, for a caller that discards this tree. */
+  asRemoved(): RemovedEntries<V> {
+    return new RemovedEntries(
+      [...this.#pages.leaves()].flatMap(([{ values }]) => values),
+      this.#size,
+      this.#bytes,
+    )
+  }
+
   /** Yields the entries from the first key that is not below `from`. The tree must not be modified meanwhile. */
   *entries(from?: string): Generator<[key: string, value: V], undefined> {
     for (const [page, first] of this.#pagesFrom(from)) {
@@ -190,6 +250,24 @@ export class RecordTree<V> implements StampedTree<V> {
     this.#pages.delete(page.bound)
   }
 
+  /** Deletes the entries at `indexes` from a page, and returns them. */
+  #extract(page: RecordPage, indexes: readonly number[]): RecordPage {
+    const [removed, kept] = page.partition(this.#owner, indexes)
+    for (let i = 0; i < removed.size; i++) {
+      const slab = removed.slabAt(i)
+      const offset = removed.offsetAt(i)
+      const wasSparse = slab.isSparse
+      this.#bytes -= slab.endOf(offset) - offset
+      slab.drop(offset)
+      if (slab.isSparse && !wasSparse) this.#touched.push(slab)
+    }
+    this.#size -= removed.size
+    this.#end = undefined
+    if (kept.size === 0 && kept.bound !== LAST) this.#pages.delete(kept.bound)
+    else this.#put(kept)
+    return removed
+  }
+
   /** Accounts for an entry that is removed or overwritten, and returns its value. */
   #drop(page: RecordPage, index: number): V {
     const slab = page.slabAt(index)
@@ -213,14 +291,36 @@ export class RecordTree<V> implements StampedTree<V> {
   }
 
   #compact(): void {
-    // A database may have thousands of trees that have shrunk.
+    this.#retireNewest()
+    for (let slab = this.#touched.pop(); slab !== undefined; slab = this.#touched.pop()) if (this.#isWasteful(slab)) this.#empty(slab)
+  }
+
+  #isWasteful(slab: RecordSlab): boolean {
+    return slab !== this.#newest && slab.isSparse
+  }
+
+  #empty(slab: RecordSlab): void {
+    for (let at = 0; slab.live > 0; at = slab.endOf(at)) if (!slab.isDropped(at)) this.#move(slab, at)
+  }
+
+  /** Moves those records of a page that are in one of `slabs`. */
+  #moveOutOf(slabs: ReadonlySet<RecordSlab>, found: RecordPage): void {
+    for (let i = 0, page = found; i < page.size; i++) {
+      const slab = page.slabAt(i)
+      const at = page.offsetAt(i)
+      if (!slabs.has(slab) || slab.isDropped(at)) continue
+      page = this.#editable(page)
+      const target = this.#slabFor(slab.endOf(at) - at)
+      page.place(i, target, target.appendFrom(slab, at))
+      slab.drop(at)
+    }
+  }
+
+  /** Gives up a newest slab that is too large for the tree. A database may have thousands of trees that have shrunk. */
+  #retireNewest(): void {
     if (this.#newest !== undefined && this.#newest.bytes.length > Math.max(SLAB_BYTES.small, 2 * this.#bytes)) {
       this.#touched.push(this.#newest)
       this.#newest = undefined
-    }
-    for (let slab = this.#touched.pop(); slab !== undefined; slab = this.#touched.pop()) {
-      if (slab === this.#newest || 2 * slab.live >= slab.bytes.length) continue
-      for (let at = 0; slab.live > 0; at = slab.endOf(at)) if (!slab.isDropped(at)) this.#move(slab, at)
     }
   }
 

@@ -1,3 +1,4 @@
+import { inSteps } from '@mosaik/core/internal'
 import type { KeyInterval } from '../logic/key-range.ts'
 import { keyText } from '../../../logic/keys/key-text.ts'
 import {
@@ -36,7 +37,6 @@ import {
   writesArgument,
 } from './arguments.ts'
 import { type EntryEnding, type MapEntries, NEVER, incremented } from './entries.ts'
-import { within } from './tree-map.ts'
 
 /**
  * The `node` argument of a transaction that writes nothing, and only lists keys that one side had removed before a merge (see
@@ -125,17 +125,13 @@ function removingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMet
   const setting = { ...HOUSEKEEPING, creates: true }
 
   const remove = (k: K): unknown => resultOf(entries.value, entries.remove(text(k)))
-  const removeAll = (texts: readonly string[]): number => {
-    const { size } = entries
-    for (const at of texts) entries.remove(at)
-    return size - entries.size
-  }
-  const removeWithin = (interval: KeyInterval): number => removeAll(Array.from(within(entries.tree, interval), ([at]) => at))
+  const removeMany = (all: readonly K[]): number => entries.removeAll(all.map(text))
+  const removeWithin = (interval: KeyInterval): unknown => entries.removeWithin(interval)
   const expire = (k: K, ttl: number): unknown => entries.setTtl(text(k), ttl)
   return {
     remove: write([key], { role: WRITE, level: 0, key: 'first', grows: 'never', result: 'stored' }, remove),
-    removeMany: write([keys], { role: WRITE, level: 0, key: 'many', grows: 'never', result: 'plain' }, (all) => removeAll(all.map(text))),
-    clear: write([], { role: WRITE, level: 0, key: 'many', grows: 'never', result: 'plain' }, () => entries.clear()),
+    removeMany: write([keys], { role: WRITE, level: 0, key: 'many', grows: 'never', result: 'plain' }, removeMany),
+    clear: write([], { role: WRITE, level: 0, key: 'many', grows: 'never', result: 'plain' }, () => inSteps(entries.clear())),
     removeInterval: write([intervalArgument()], { role: PER_KEY, level: 1, key: 'many', grows: 'never', result: 'plain' }, removeWithin),
     expire: write([key, countArgument('ttl')], { role: PER_KEY, level: 1, key: 'none', grows: 'never', result: 'plain' }, expire),
     limit: write(limits, { role: setting, level: 2, key: 'many', grows: 'never', result: 'plain' }, (...both) => entries.limit(...both)),

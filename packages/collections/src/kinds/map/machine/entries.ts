@@ -1,26 +1,31 @@
+import { finished, inSteps, Unfinished } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
 import { CHARGED_BYTES, chargedBytes, MapBounds, type MapLimits, UNLIMITED } from '../logic/bounds.ts'
-import { type Cause, EntryChange, MapHistory } from '../logic/history.ts'
+import { BulkRemoval, type Cause, EntryChange, MapHistory } from '../logic/history.ts'
+import { isWithin, type KeyInterval } from '../logic/key-range.ts'
 import { LeasedKeys } from '../logic/leased-keys.ts'
 import { Renewals } from '../logic/renewals.ts'
 import { REFUSALS } from '../../../logic/refusals.ts'
 import { type MapCounter, MAX_SHARES, stampsOf } from '../logic/counter.ts'
 import { CONTENT_SESSION, NO_STAMP } from '../../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../../logic/stamps/stamper.ts'
+import { eachInSteps, ofOneStep } from '../../../logic/steps.ts'
 import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 import { RecordSlab } from '../logic/record-slab.ts'
 import { RecordTree } from '../logic/record-tree.ts'
 import { type Element, type ElementType, keyElementOf } from '../../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../../logic/values/lookup.ts'
-import { type Stored, type StoredElement, storedElementOf, storedSizeOf } from '../../../logic/values/stored.ts'
+import { type Stored, type StoredElement, storedElementOf } from '../../../logic/values/stored.ts'
 import type { MapEvent } from '../types.ts'
 import { encodeNote, NO_NOTE } from './notes.ts'
 import { contentNumber } from '../../../machine/merge/records.ts'
-import { CommandScope } from '../../../machine/command-scope.ts'
+import { CHANGES_BACKLOG, CommandScope } from '../../../machine/command-scope.ts'
 import { Timekeeper } from '../../../machine/time/timekeeper.ts'
 import type { SharedState } from '../../../machine/types.ts'
-import { TreeMap } from './tree-map.ts'
+import { deleteEntries, indexesWithout, type KeySelection } from './removal.ts'
+import { TreeMap, within } from './tree-map.ts'
 
 export interface MapTypes<K, V> {
   readonly key?: ElementType<K>
@@ -74,8 +79,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   readonly keyToPut: Element<K>
   readonly keyToFind: Element<K>
   readonly value: StoredElement<V>
-  /** Called on this member for each entry that has expired or was evicted. */
-  onExpired: ((cause: Cause) => void) | undefined
+  /** Called on this member with the number of entries that have expired or were evicted. */
+  onExpired: ((cause: Cause, count: number) => void) | undefined
   /** Called on this member for each transaction in the log. */
   onTransaction: ((contender: Contender, isCommitted: boolean, index: number) => void) | undefined
   /** Called on this member with the keys that a merge has kept, although this member has applied their removal. */
@@ -133,31 +138,45 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     return previous
   }
 
+  /** Removes the entries with these keys, and returns their number. */
+  removeAll(texts: readonly string[]): number {
+    const { size } = this
+    for (const text of texts) this.remove(text)
+    return size - this.size
+  }
+
+  /** Removes the entries of an interval, and returns their number. */
+  removeWithin(interval: KeyInterval): number | Unfinished<number> {
+    const few = ofOneStep(within(this.tree, interval).map(([text]) => text))
+    if (few !== undefined) return this.removeAll(few)
+    return inSteps(
+      this.#removeInSteps('write', { deleteFrom: (tree) => tree.deleteWithin(interval), keeps: (text) => !isWithin(interval, text) }),
+    )
+  }
+
   /** Removes all entries, and returns their number. */
-  clear(): number {
-    const { tree, history } = this
-    this.coverNotes()
-    this.stamper.dropAll(tree.columns())
+  *clear(): Steps<number> {
+    yield* this.coverNotes()
+    yield* this.stamper.dropAll(this.tree.columns())
+    const removal = new BulkRemoval(this.scope.context.index, 'write', this.tree.asRemoved())
+    for (const listener of this.history.listeners) yield* listener.beforeRemoval?.(removal) ?? []
     this.tree = new RecordTree()
     this.counters = createKeyTree()
     this.leased = new LeasedKeys()
     this.time.timers.clearAll()
     this.bounds?.clear()
-    for (const [text, value] of tree.entries()) {
-      if (!history.needs(this.scope.context.index)) break
-      this.#record(text, undefined, value)
-    }
-    return tree.size
+    if (removal.removed.size > 0) this.history.add(removal)
+    return removal.removed.size
   }
 
   /**
    * Called before all entries are removed. Records that in `renewals`, and marks the increments of all counters as seen, so that
    * neither a renewal nor an increment brings an entry back in a merge.
    */
-  coverNotes(): void {
+  *coverNotes(): Steps<void> {
     const { stamper } = this
     this.renewals.removed(undefined, stamper.write)
-    for (const counter of this.counters.values()) for (const stamp of stampsOf(counter)) stamper.dropWrite(stamp)
+    yield* eachInSteps(this.counters.values(), (counter) => stampsOf(counter).forEach((stamp) => stamper.dropWrite(stamp)))
   }
 
   /** Adds to a number, and returns the sum. Only a new entry gets the `ending`. Throws before it changes anything. */
@@ -211,7 +230,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   afterCommand(): void {
     const id = this.#endedLease
     this.#endedLease = undefined
-    if (id !== undefined) this.#endLease(id)
+    if (id !== undefined) finished(this.#endLease(id))
     if (this.bounds !== undefined) this.perKey('limit', () => this.#evict())
   }
 
@@ -291,28 +310,54 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     if (lease !== undefined && !leases.has(lease)) this.#endedLease = lease
   }
 
-  #endLease(id: string): void {
-    const texts = [...this.leased.keysOf(id)]
-    this.perKey('lease', () => texts.forEach((text) => this.remove(text)))
+  #endLease(id: string): Unfinished<void> | void {
+    const { leased } = this
+    const few = ofOneStep(leased.keysOf(id))
+    if (few !== undefined) return void this.perKey('lease', () => this.removeAll(few))
+    const steps = this.#removeInSteps('lease', {
+      deleteFrom: (tree) => tree.deleteKeys(leased.keysOf(id)),
+      keeps: (text) => leased.leaseOf(text) !== id,
+      lease: id,
+    })
+    return new Unfinished(steps).andThen(() => {})
+  }
+
+  /** Has the effect of `remove` for each selected entry, and returns their number. Only the last step changes the entries. */
+  *#removeInSteps(cause: Cause, selection: KeySelection): Steps<number> {
+    const { counters, leased, bounds, time, history, renewals, scope } = this
+    const { write } = this.stamper
+    const tree = this.tree.clone()
+    const removed = yield* deleteEntries(tree, selection, this, cause === 'write' ? (text) => renewals.removed(text, write) : undefined)
+    const { timers, ...indexes } = yield* indexesWithout({ counters, timers: time.timers, leased, bounds }, removed, selection)
+    const removal = new BulkRemoval(scope.context.index, cause, removed)
+    for (const listener of history.listeners) yield* listener.beforeRemoval?.(removal) ?? []
+    Object.assign(this, { tree }, indexes)
+    time.timers = timers
+    history.add(removal)
+    if (cause !== 'write') this.onExpired?.(cause, removed.size)
+    scope.touch()
+    let skipped = Math.max(0, removed.size - CHANGES_BACKLOG)
+    for (const [text, previous] of scope.hasReaders ? removed.entries(skipped) : []) {
+      this.#publish(text, undefined, previous, skipped)
+      skipped = 0
+    }
+    return removed.size
   }
 
   #record(text: string, value: Stored<V> | undefined, previous: Stored<V> | undefined): void {
     const cause = this.#cause
-    const change = new EntryChange(this.scope.context.index, cause ?? 'write', text, value, previous)
-    // A value that is later overwritten appears in two changes, so a change counts only as the larger of its values.
-    change.bytes += Math.max(storedSizeOf(value), storedSizeOf(previous))
-    this.history.add(change)
+    this.history.add(new EntryChange(this.scope.context.index, cause ?? 'write', text, value, previous))
     if (cause === undefined) return
-    if (cause !== 'write') this.onExpired?.(cause)
+    if (cause !== 'write') this.onExpired?.(cause, 1)
     if (this.scope.hasReaders) this.#publish(text, value, previous)
     else this.scope.touch()
   }
 
-  #publish(text: string, stored: Stored<V> | undefined, replaced: Stored<V> | undefined): void {
+  #publish(text: string, stored: Stored<V> | undefined, replaced: Stored<V> | undefined, skipped?: number): void {
     this.scope.publish(() => {
       const { key, value, previous: result } = this.copyOf(text, stored, replaced)
       return stored === undefined ? { method: 'remove', key, result } : { method: 'insert', key, value, result }
-    })
+    }, skipped)
   }
 }
 

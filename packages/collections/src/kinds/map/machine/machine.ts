@@ -27,9 +27,9 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
     kind: 'map',
     state,
     methods: () => mapMethods(state),
-    dropping: (index) => {
-      state.coverNotes()
-      for (const listener of state.history.listeners) listener.dropping?.(index)
+    *dropping(index) {
+      yield* state.coverNotes()
+      for (const listener of state.history.listeners) yield* listener.dropping?.(index) ?? []
     },
     prepare: (commands, index) => prepareMapPart(state, commands, index),
     // An eviction in the middle of a transaction could take a number that the transaction still increments.

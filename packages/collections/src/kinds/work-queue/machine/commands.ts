@@ -1,4 +1,6 @@
 import { type CanonicalValue, isBytes } from '@mosaik/core'
+import { inSteps } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import type { Clearance } from '../logic/clearance.ts'
 import {
@@ -159,10 +161,11 @@ function operatorCommands(queue: JobQueue): Record<string, Method> {
     })
   const batch = [itemsArgument(queue.elements), flagArgument('isFirst'), WALL] as const
   const hasEntries = (entries: readonly QueueEntry[]): boolean => entries.length > 0
-  const restore = (entries: readonly QueueEntry[], isFirst: boolean): void => {
-    if (isFirst) queue.clear()
+  function* restoring(entries: readonly QueueEntry[], isFirst: boolean): Steps<void> {
+    if (isFirst) yield* queue.clear()
     for (const entry of entries) queue.restore(entry)
   }
+  const restore = (entries: readonly QueueEntry[], isFirst: boolean): unknown => inSteps(restoring(entries, isFirst))
   return {
     retryMany: bulk((id) => queue.retry(id)),
     removeMany: bulk((id) => queue.remove(id)),

@@ -7,7 +7,7 @@ import { treeLoader, treeSource } from '../../../logic/structures/key-tree.ts'
 import { detachingElementOf } from '../../../logic/values/stored.ts'
 import { decodeQueueEntry, entryData, type JobElements, workerData, decodeWorker } from './job-records.ts'
 import type { ElementType } from '../../../logic/values/element.ts'
-import { CommandScope } from '../../../machine/command-scope.ts'
+import { CHANGES_BACKLOG, CommandScope } from '../../../machine/command-scope.ts'
 import { createMachine } from '../../../machine/machine.ts'
 import { type Section, treeSection, valueSection } from '../../../machine/sections.ts'
 import type { KindMachine, MachineOptions } from '../../../machine/types.ts'
@@ -34,6 +34,7 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
   queue.listeners.add((id, _, job) => {
     scope.touch()
     if (scope.hasReaders) changed.set(id, job)
+    if (changed.size > 4 * CHANGES_BACKLOG) publish() // the last step of a restore must not publish a whole queue
   })
   const publish = (): void => {
     for (const [id, job] of changed) {

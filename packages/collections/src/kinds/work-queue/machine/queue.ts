@@ -1,3 +1,4 @@
+import type { Steps } from '@mosaik/raft'
 import { nextAssignment } from '../logic/assignment.ts'
 import type { Clearance } from '../logic/clearance.ts'
 import { type Control, controlKey } from '../logic/controls.ts'
@@ -28,6 +29,7 @@ import { WorkerTable } from '../logic/worker-table.ts'
 import { keyText } from '../../../logic/keys/key-text.ts'
 import { type GivenRetention, mergedRetention, type RetentionLimits } from '../../../logic/retention.ts'
 import { Stamper } from '../../../logic/stamps/stamper.ts'
+import { eachInSteps } from '../../../logic/steps.ts'
 import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 import { completedBytes, type JobElements } from './job-records.ts'
 import { TICK_LIMIT, Timekeeper } from '../../../machine/time/timekeeper.ts'
@@ -273,12 +275,12 @@ export class JobQueue {
     this.#create({ ...job, order, worker: undefined, serial: job.state === 'completed' ? this.counters.completion++ : 0 })
   }
 
-  /** Removes all jobs and schedules. */
-  clear(): void {
-    for (const entry of this.entries.clone().values()) {
+  /** Removes all jobs and schedules for a restore. Readers see each step, as they see each batch of the restore. */
+  *clear(): Steps<void> {
+    yield* eachInSteps(this.entries.clone().values(), (entry) => {
       if (isJob(entry)) this.remove(entry.id)
       else if (!isControl(entry)) this.unschedule(entry.name)
-    }
+    })
   }
 
   /** Assigns jobs to the free places, and applies the retention. Must be called after every command and merge. */
