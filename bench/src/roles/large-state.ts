@@ -12,6 +12,8 @@ export interface LargeStateOptions {
   readonly isLarge: boolean
   readonly dataDir: string | false
   readonly bootstrap: readonly string[]
+  /** Whether a node with `bootstrap` votes, instead of being an observer. */
+  readonly isVoter?: boolean
 }
 
 const keyOf = (n: number): string => `key-${(Math.imul(n, 2_654_435_761) >>> 0).toString(36)}`
@@ -24,14 +26,18 @@ function valueOf(n: number, isLarge: boolean): object {
 }
 
 /** A node with one large Map. It reports what loading the Map has cost, and then answers each request with one figure. */
-export async function run({ isLarge, dataDir, bootstrap }: LargeStateOptions): Promise<void> {
+export async function run({ isLarge, dataDir, bootstrap, isVoter }: LargeStateOptions): Promise<void> {
   const network = await createNetwork('bench', { listen: ['127.0.0.1:0'], bootstrap, dataDir })
   const holdUps = new HoldUps()
-  const map = network.collections.writer(defineMap<string, object>('state'), bootstrap.length > 0 ? { preference: 'observer' } : {})
+  const map = network.collections.writer(
+    defineMap<string, object>('state'),
+    bootstrap.length > 0 && isVoter !== true ? { preference: 'observer' } : {},
+  )
   await map.when.online()
   await delay(10)
   tell({ type: 'online', addresses: network.local.addresses, size: map.size, cpu: cpuSeconds(), stall: holdUps.longest().cpuMs })
   const empty = await settledMemory()
+  const elections = (): number => Number(/^mosaik_raft_elections\S* (\d+)/m.exec(network.metrics.text())?.[1] ?? 0)
   const figures: Record<string, (entries: number) => unknown> = {
     fill: (entries) => fill(map, entries, isLarge),
     heap: async () => ((await settledMemory()).heapUsed - empty.heapUsed) / 2 ** 20,
@@ -48,6 +54,12 @@ export async function run({ isLarge, dataDir, bootstrap }: LargeStateOptions): P
       for (const key of keys) if (map.get(key) === undefined) throw new Error(`the Map has lost ${key}`)
       return (1e6 * (threadCpuSeconds() - before)) / READS
     },
+    elections,
+    reach: async (entries) => {
+      while (map.size !== entries || map.group.members.value.filter(({ standing }) => standing === 'voter').length < 3) await delay(50)
+    },
+    remove: async () => (await map.removeRange({ prefix: 'key-' }, { timeout: '1m' })).result,
+    stall: () => holdUps.longest().cpuMs,
     close: () => network.close({ timeout: '30s' }),
   }
   tell({ type: 'ready' })

@@ -1,5 +1,6 @@
 import { mkdtempDisposable } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { type Build, buildRelease } from '../builds.ts'
 import { measureBuilt } from '../quick/quick.ts'
 import { type Context, PREVIOUS, PREVIOUS_COMMIT, type Row, type Section } from '../quick/section.ts'
@@ -102,10 +103,38 @@ const smallValues: Section = {
     }),
 }
 
+const removal: Section = {
+  title: 'removal',
+  rows: [
+    { name: 'longest stall in `removeRange` of two million keys', ours: 'stall', unit: 'ms', floor: 50 },
+    { name: 'elections during that removal', ours: 'elections', unit: '', floor: 0 },
+  ],
+  async run({ current }) {
+    await using first = await holder(current, { isLarge: false, dataDir: false, bootstrap: [], isVoter: true })
+    await using second = await first.another({ bootstrap: first.online.addresses })
+    await using third = await first.another({ bootstrap: first.online.addresses })
+    const ofAll = (figure: string, entries?: number): Promise<number[]> =>
+      Promise.all([first, second, third].map(({ measure }) => measure(figure, entries)))
+    const elections = async (): Promise<number> => (await ofAll('elections')).reduce((sum, each) => sum + each)
+    await ofAll('reach', 0)
+    await first.measure('fill', 2 * MILLION)
+    await ofAll('reach', 2 * MILLION)
+    const before = await elections()
+    await ofAll('stall')
+    await first.measure('remove')
+    await ofAll('reach', 0)
+    await delay(3_000) // a late election, and the snapshot that follows the removal
+    return new Map([
+      ['stall', [Math.max(...(await ofAll('stall')))]],
+      ['elections', [(await elections()) - before]],
+    ])
+  },
+}
+
 export const largeState: Bench = {
   title: 'Large state',
   isBuilt: true,
   run(settings, nats) {
-    return measureBuilt(this.title, [largeValues, smallValues], { ...settings, only: settings.rows }, nats)
+    return measureBuilt(this.title, [largeValues, smallValues, removal], { ...settings, only: settings.rows }, nats)
   },
 }
