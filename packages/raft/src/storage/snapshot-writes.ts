@@ -18,6 +18,10 @@ export class SnapshotWrites {
     return writes
   }
 
+  get isRunning(): boolean {
+    return this.#running.size > 0
+  }
+
   add(aborter: AbortController, writing: Promise<unknown>): void {
     const end = (): void => {
       this.ended++

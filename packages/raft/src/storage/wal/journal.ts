@@ -20,6 +20,8 @@ import { type LogState, readRange } from './state.ts'
  */
 const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
+/** The limit while a snapshot is being written. On a throttled disk, the zeros would take the bandwidth that it needs. */
+const TINY_FRAME_BYTES = 8 * 1024
 /**
  * Maximum size of the buffer that is reused for encoding frames. A frame exceeds this size only if it holds a single
  * very large write.
@@ -314,12 +316,16 @@ export class Journal {
     const { file } = active
     const at = fileOffset(active.end)
     const after = at + block.length
-    if (after > active.size && block.length < SMALL_FRAME_BYTES && (await this.#preallocate(active, at, after))) {
+    if (after > active.size && this.#isSmall(block) && (await this.#preallocate(active, at, after))) {
       await file.write(at, block)
       return file.datasync()
     }
     await file.writeDurably(at, block)
     active.size = Math.max(active.size, after)
+  }
+
+  #isSmall({ length }: Buffer): boolean {
+    return length < (this.#options.snapshotWrites.isRunning ? TINY_FRAME_BYTES : SMALL_FRAME_BYTES)
   }
 
   /**
