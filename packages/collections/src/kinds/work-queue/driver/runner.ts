@@ -1,6 +1,6 @@
 import { type Counter, MosaikError } from '@mosaik/core'
 import { Alarm, bindContext, renderError, timeSlice } from '@mosaik/core/internal'
-import { memoryOf } from '../logic/job-index.ts'
+import { jobMemoryOf } from '../logic/job-index.ts'
 import { type Job, MAX_ERROR } from '../logic/job.ts'
 import { backoffAfter } from '../logic/settings.ts'
 import type { WorkQueueState } from '../machine/state.ts'
@@ -217,7 +217,7 @@ export class AttemptRunner {
     attempt.progress = undefined
     attempt.cancelTimeout?.()
     this.#counters[outcome].add()
-    if (outcome === 'completed') this.#init.replica.host.memory.jobCredit.earn(memoryOf(attempt.job))
+    if (outcome === 'completed') this.#init.replica.host.memory.jobCredit.earn(jobMemoryOf(attempt.job))
     if (this.isIdle) this.#onIdle()
     return true
   }

@@ -89,7 +89,7 @@ export class JobIndex {
   /** Records that a job was added (no `before`), changed, or removed (no `after`). Its key and order never change. */
   update(before: Job | undefined, after: Job | undefined): void {
     const { spec, order } = (before ?? after) as Job
-    this.memory += memoryOf(after) - memoryOf(before)
+    this.memory += jobMemoryOf(after) - jobMemoryOf(before)
     const line = spec.key === undefined ? undefined : priorityText(spec.key)
     const headBefore = line === undefined ? before : this.#headOf(line)
     if (after === undefined) this.byOrder.delete(order)
@@ -181,7 +181,7 @@ function lineKey(line: string, { state, order }: Job): string {
   return line + numberText(state === 'active' ? -order : order)
 }
 
-export function memoryOf(job: Job | undefined): number {
+export function jobMemoryOf(job: Job | undefined): number {
   if (job === undefined) return 0
   const texts = (job.error?.length ?? 0) + (job.stack?.length ?? 0) + (job.spec.metadata?.length ?? 0)
   return JOB_BYTES + detachedSizeOf(job.spec.data) + detachedSizeOf(job.result) + texts
