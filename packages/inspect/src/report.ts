@@ -202,7 +202,7 @@ export interface GroupReport {
    * back before writes resume.
    */
   readonly mayLose: number
-  /** Set while no leader is known: a text that explains which members are missing, and what happens next. */
+  /** Explains why no leader is known and what happens next, or that this member's store hangs or it is far behind. */
   readonly missing: string | undefined
   /** Whether this node keeps the log on disk. */
   readonly isDurable: boolean

@@ -235,7 +235,7 @@ export interface GroupStatus {
   readonly members: readonly MemberStatus[]
   /**
    * Explains why no leader is known: for how long, which voters are missing, and what happens next. Undefined while
-   * there is a leader, unless its lineage has ended in a merge.
+   * there is a leader, unless its lineage has ended in a merge, or this member's store hangs, or it is far behind.
    */
   readonly missing: string | undefined
 }

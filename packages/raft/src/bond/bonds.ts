@@ -86,6 +86,10 @@ class BondedGroupTransport implements GroupTransport {
     return this.#node.findPeer(peer)?.bond?.roundTrip
   }
 
+  responseTime(peer: PeerId): number | undefined {
+    return this.#node.findPeer(peer)?.bond?.responseTime
+  }
+
   want(peers: Iterable<PeerId>): void {
     if (this.#group.left) return
     const before = this.#group.configured

@@ -126,6 +126,11 @@ export interface GroupTransport {
   /** Returns the shortest recent round trip to a peer, in ms. Of a bond's two ends, only the one that sends heartbeats first knows it. */
   roundTrip(peer: PeerId): number | undefined
   /**
+   * Returns how long a peer currently takes to acknowledge a heartbeat, in ms. Both ends know this time. It includes
+   * queues, and at one end the wait for the peer's next heartbeat.
+   */
+  responseTime(peer: PeerId): number | undefined
+  /**
    * Sets the peers to which this group should connect (bond) even if their catalog entries do not list the group.
    * Replaces the previous set.
    */

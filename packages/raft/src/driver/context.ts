@@ -98,6 +98,8 @@ export interface Incarnation {
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void
   /** Schedules an extra tick in `ms`, replacing any extra tick that is already scheduled. */
   tickIn(ms: number): void
+  /** Returns why this member cannot complete calls even with a leader: its store hangs, or it is far behind. */
+  whyStuck(): string | undefined
   /** Whether the group is idle and its bonds are healthy, so that this member needs only infrequent ticks. */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**

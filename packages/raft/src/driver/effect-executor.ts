@@ -44,8 +44,7 @@ const STATELESS: ReadonlySet<Effect['type']> = new Set([
 const STEP_ENTRIES = 1_024
 /** Number of a long command's steps after which a slice ends, likewise. */
 const COMMAND_STEPS = 8
-const STALLED =
-  'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
+const STALLED = 'the store has not completed a write for %d ms; check the disk. If it stops altogether, this member gives up its leadership'
 const MOVED = 'this node transfers leadership to %s, which is nearer to the other voters'
 const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'

@@ -4,7 +4,9 @@ import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
 import { DISK } from '../logic/disk-use.ts'
+import { decisiveRoundTrip, stretchedTimeout } from '../logic/election-timeout.ts'
 import { lastIndexOf } from '../logic/entry.ts'
+import { advanceLag, explainLag, type Lag } from '../logic/lag.ts'
 import { changedRoundTrips } from '../logic/leader-placement.ts'
 import { explainRefusal, versionOfLevel } from '../logic/level.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
@@ -13,6 +15,7 @@ import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.t
 import type { Preference } from '../logic/options.ts'
 import { LostProposals } from '../logic/proposals.ts'
 import { canQuiesce, knowsOtherLineage } from '../logic/quiescence.ts'
+import { explainStoreHang } from '../logic/store-health.ts'
 import { RESUBMIT_BYTES } from '../options.ts'
 import { allocateSingleUse } from '../wire/frame-pool.ts'
 import { encodeAppend } from '../wire/replication-codec.ts'
@@ -57,6 +60,7 @@ const GATHER_MS = 200
 const BOOTSTRAP_POLL_MS = 10
 /** Frames larger than this many bytes are sent as bulk traffic, which smaller frames may overtake. */
 const SMALL_BYTES = 32 * 1024
+const HUNG = 'the store has stopped completing writes, so this member is not ready and sends no calls until it continues; check the disk'
 
 interface IncarnationContext extends DriverContext {
   readonly executor: EffectExecutor
@@ -82,6 +86,10 @@ class RunningIncarnation implements Incarnation {
   readonly membership: GroupTransport
   /** The peers whose heartbeats are rarer than this member's. */
   readonly #slowPeers = new Map<PeerId, AnnouncedStatus>()
+  /** The election timeout that the slowest peer's heartbeats require, ms. */
+  #baseTimeout: number
+  #lag: Lag | undefined
+  #wasStoreHung = false
   readonly #context: IncarnationContext
   readonly #slabs = createSlabAllocator()
   readonly #gaps = new LostProposals()
@@ -109,6 +117,7 @@ class RunningIncarnation implements Incarnation {
     const { preference, executor } = context
     this.#context = context
     this.id = id
+    this.#baseTimeout = settings.timing.electionTimeout
     this.#processes = new ProcessWatch(processes)
     this.#isObserver = preference === 'observer'
     this.core = createCore(
@@ -238,6 +247,8 @@ class RunningIncarnation implements Incarnation {
     this.#lastAppend = undefined
     this.#admission.tick(now, heard)
     const { state } = this.core
+    this.#checkHealth(now)
+    if (state.roundTrip > 0 || heard.values().some((ms) => 2 * ms > this.#baseTimeout)) this.#adaptElectionTimeout()
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
     if (state.isQuiescent && !knowsOtherLineage(state)) {
       const { heartbeatInterval } = this.#context.env.settings.timing
@@ -258,7 +269,32 @@ class RunningIncarnation implements Incarnation {
     const all = [...this.#slowPeers.values()]
     const slowest = (peers: readonly AnnouncedStatus[]): number => Math.max(own, ...peers.map(({ interval = 0 }) => interval))
     this.membership.expectInterval(slowest(all))
-    this.runner.submit({ type: 'election-timeout', ms: (electionTimeout * slowest(all.filter(({ quorum }) => quorum > 0))) / own })
+    this.#baseTimeout = (electionTimeout * slowest(all.filter(({ quorum }) => quorum > 0))) / own
+    this.runner.submit({ type: 'election-timeout', ms: this.#baseTimeout })
+  }
+
+  /** Stretches the election timeout while the links are so slow that responses would miss it. */
+  #adaptElectionTimeout(): void {
+    const { state } = this.core
+    const roundTrip = decisiveRoundTrip(state, (peerId) => (state.peers.has(peerId) ? this.membership.responseTime(peerId) : undefined))
+    const ms = stretchedTimeout(this.#baseTimeout, roundTrip)
+    if (ms !== state.options.timing.electionTimeout)
+      this.runner.submit({ type: 'election-timeout', ms, ...(ms > this.#baseTimeout && { roundTrip }) })
+  }
+
+  #checkHealth(now: number): void {
+    const { logger } = this.#context.env
+    const { state } = this.core
+    this.#lag = advanceLag(this.#lag, state, now)
+    if (this.#lag?.warning !== undefined) logger.warn('%s', this.#lag.warning)
+    if (state.isStoreHung === this.#wasStoreHung) return
+    this.#wasStoreHung = state.isStoreHung
+    if (state.isStoreHung) logger.error(HUNG)
+    else logger.warn('the store completes writes again')
+  }
+
+  whyStuck(): string | undefined {
+    return explainStoreHang(this.core.state) ?? explainLag(this.#lag, this.core.state)
   }
 
   #pass(now: number, heard: ReadonlyMap<PeerId, number>): void {

@@ -276,11 +276,11 @@ export class Runner {
 
   #send(effect: SendEffect): void {
     // Hold a message back until the disk write that it depends on (`after`) is durable. Also hold it back if an earlier
-    // message to the same peer is held, so that messages keep their order.
+    // held message `precedes` it.
     //
     // A `departure` message that depends on no write is sent at once, because the member may stop right afterwards.
     if (effect.message.type === 'departure' && effect.after === 0) this.#init.send(effect)
-    else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
+    else if (effect.after > this.#durable || this.#held.some((held) => precedes(held, effect))) this.#held.push(effect)
     else this.#init.send(effect)
   }
 
@@ -288,14 +288,16 @@ export class Runner {
     const held = this.#held
     if (held.length === 0) return
     this.#held = []
-    const blocked = new Set<string>()
-    for (const effect of held) {
-      if (effect.after > this.#durable || blocked.has(effect.to)) {
-        blocked.add(effect.to)
-        this.#held.push(effect)
-      } else this.#init.send(effect)
-    }
+    for (const effect of held) this.#send(effect)
   }
+}
+
+/**
+ * Whether `later` must wait for the held message `earlier`. Messages to one peer keep their order, except that other kinds
+ * pass the acknowledgements of appends. Otherwise a slow disk would delay proposals, and make its member seem dead.
+ */
+function precedes(earlier: SendEffect, later: SendEffect): boolean {
+  return earlier.to === later.to && (earlier.message.type !== 'append-answer' || later.message.type === 'append-answer')
 }
 
 function isApply(effect: Effect): boolean {

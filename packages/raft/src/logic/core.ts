@@ -24,7 +24,7 @@ import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
 import { onSnapshotTaken, proposeMark } from './snapshot.ts'
-import { initialReadState, standingOf, type State } from './state.ts'
+import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
 
@@ -106,7 +106,7 @@ function dispatch(s: State, event: Event): void {
       s.refused.add(event.peerId)
       return
     case 'snapshot-taken':
-      return onSnapshotTaken(s, event.index, event.root, event.chunks)
+      return onSnapshotTaken(s, event.index, event.root, event.chunks, event.bytes)
     case 'snapshot-due':
       return proposeMark(s, true)
     case 'snapshot-installed':
@@ -136,7 +136,7 @@ function dispatch(s: State, event: Event): void {
     case 'loop-stalling':
       return onLoopStalling(s)
     case 'election-timeout':
-      return setElectionTimeout(s, event.ms)
+      return setElectionTimeout(s, event.ms, event.roundTrip)
     case 'preference':
       return prefer(s, event.preference)
     case 'all-met':
@@ -182,8 +182,12 @@ function finishStep(s: State): void {
 
 function onStored(s: State, write: number): void {
   while (s.writes.length > 0 && (s.writes[0] as { write: number }).write <= write) {
-    s.stored = Math.max(s.stored, (s.writes.shift() as { last: number }).last)
+    const { last, at } = s.writes.shift() as PendingWrite
+    s.stored = Math.max(s.stored, last)
+    s.writeMs = s.now - at
   }
+  s.storedAt = s.now
+  s.isStoreHung = false
   advanceCommit(s)
 }
 
@@ -223,12 +227,18 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     stored: 0,
     writes: [],
     isStoreStalled: false,
+    isStoreHung: false,
+    storedAt: 0,
+    writeMs: 0,
     lastWrite: 0,
     commit: 0,
+    leaderCommit: 0,
     applying: 0,
     applied: 0,
     leading: undefined,
     votes: new Map(),
+    overdueElection: undefined,
+    roundTrip: 0,
     isTransferTarget: false,
     peers: new Map(),
     refused: new Set(),
@@ -247,6 +257,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     installing: undefined,
     lastMark: 0,
     chunks: 0,
+    snapshotBytes: 0,
     divergenceCheck: undefined,
     bootstrap: initialBootstrapState(),
     recovery: initialRecoveryState(),

@@ -45,6 +45,11 @@ export class EffectCollector {
     return this.#isDirty ? this.#write + 1 : this.#write
   }
 
+  /** Sequence number of the latest store write that changes the term, the vote or the lineage. */
+  get voteWrite(): number {
+    return this.#voteWrite
+  }
+
   get #isDirty(): boolean {
     return this.#isHardStateDirty || this.#dirtyFrom !== undefined || this.#truncateFrom !== undefined
   }

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { majorityOf } from './configuration.ts'
 import { electionDelayFactor } from './options.ts'
 import { standingOf } from './state.ts'
 import type { State } from './state.ts'
@@ -15,6 +16,8 @@ const SLOT_MS = 8
  * to the leader breaks.
  */
 export const FAST_ELECTIONS = 6
+/** Longest election timeout that slow links cause, ms. Locks rely on a leader without a majority stepping down within 15 s. */
+const MAX_STRETCHED_MS = 10_000
 
 /** Restarts the election timer with a new random timeout, so that voters do not all campaign at once. */
 export function resetElectionTimer(s: State): void {
@@ -22,10 +25,28 @@ export function resetElectionTimer(s: State): void {
   randomizeElectionTimeout(s)
 }
 
-export function setElectionTimeout(s: State, electionTimeout: number): void {
+/**
+ * Returns the round trip that this member's election timeout must allow for: that to its leader or to a majority of the
+ * voters, whichever is longer. `measured` has each peer's in ms. A slow link to a minority thus delays no failover.
+ */
+export function decisiveRoundTrip(s: Readonly<State>, measured: (peerId: PeerId) => number | undefined): number {
+  const { configuration } = s.log
+  const trips = configuration.voters.flatMap(({ peerId }) => (peerId === s.options.me.peerId ? 0 : (measured(peerId) ?? [])))
+  const toMajority = trips.sort((a, b) => a - b)[majorityOf(configuration) - 1] ?? 0
+  return Math.max(toMajority, (s.leader === undefined ? undefined : measured(s.leader)) ?? 0)
+}
+
+/** Returns the lowest multiple of the `configured` election timeout that lasts two round trips, up to `MAX_STRETCHED_MS`. */
+export function stretchedTimeout(configured: number, roundTrip: number): number {
+  return Math.max(configured, Math.min(MAX_STRETCHED_MS, configured * Math.ceil((2 * roundTrip) / configured)))
+}
+
+export function setElectionTimeout(s: State, electionTimeout: number, roundTrip = 0): void {
+  s.roundTrip = roundTrip
   if (electionTimeout === s.options.timing.electionTimeout) return
   s.options = { ...s.options, timing: { ...s.options.timing, electionTimeout } }
-  if (s.fastElectionsLeft === 0) randomizeElectionTimeout(s)
+  // Slow links do not postpone a campaign that is already due, since no leader can still be heard.
+  if (s.fastElectionsLeft === 0 && (roundTrip === 0 || s.leader !== undefined)) randomizeElectionTimeout(s)
 }
 
 export function randomizeElectionTimeout(s: State): void {

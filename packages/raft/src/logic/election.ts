@@ -5,7 +5,7 @@ import { isVoter, sameMember } from './configuration.ts'
 import { reachesEnoughMembers } from './membership/reachability.ts'
 import type { VoteVerdict, VoteResponse, VoteRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { tallyVotes } from './quorum.ts'
+import { tallyVotes, type VoteResult } from './quorum.ts'
 import { startReplication } from './replication.ts'
 import { campaignsBefore, resetElectionTimer } from './election-timeout.ts'
 import { becomeFollower, hasLiveLeader, setLeader, setRole, setTerm } from './role.ts'
@@ -17,7 +17,7 @@ import type { Cursor } from './types.ts'
  * own lineage. A configuration inherited from the parent lineage does not count.
  */
 export function canCampaign(s: State): boolean {
-  if (s.lineage === undefined || s.installing !== undefined) return false
+  if (s.lineage === undefined || s.installing !== undefined || s.isStoreHung) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
   // A voter may still start an election while its removal is not committed (Raft thesis, 4.2.2). The group may depend
@@ -28,9 +28,10 @@ export function canCampaign(s: State): boolean {
 
 /**
  * Starts a pre-vote, which checks whether this member could win an election without changing any term (Raft thesis,
- * 9.6).
+ * 9.6). A candidate keeps the votes of its current term, because the missing ones may only be waiting for a slow disk.
  */
 export function preCampaign(s: State): void {
+  if (s.role === 'candidate') s.overdueElection = { term: s.term, votes: new Map(s.votes) }
   s.votes.clear()
   setRole(s, 'pre-candidate')
   setLeader(s, undefined)
@@ -65,24 +66,25 @@ export function requestVote(s: State, peer: Peer): void {
     s.out.send(peer.id.peerId, { type: 'vote', pre, campaign: pre ? s.term + 1 : s.term, last: s.log.last, transfer })
 }
 
-/**
- * Records a vote and acts on the result. The majority is counted over all voters of the latest configuration, connected
- * or not.
- */
+/** Records a vote and acts on the result. */
 function recordVote(s: State, from: PeerId, verdict: VoteVerdict): void {
-  s.votes.set(from, verdict)
-  let granted = 0
-  let denied = 0
-  for (const [voter, each] of s.votes) {
-    if (voter === s.options.me.peerId ? !isVoter(s.log.configuration, s.options.me) : !isVoterPeerId(s, voter)) continue
-    if (each === 'granted') granted++
-    else if (each === 'denied') denied++
-  }
-  const outcome = tallyVotes(s.log.configuration.voters.length, granted, denied)
+  const outcome = resultOf(s, s.votes.set(from, verdict))
   if (outcome === 'lost') return becomeFollower(s, s.term, undefined)
   if (outcome === 'open') return
   if (s.role === 'pre-candidate') campaign(s, false)
   else becomeLeader(s)
+}
+
+/** The majority is counted over all voters of the latest configuration, connected or not. */
+function resultOf(s: State, votes: ReadonlyMap<PeerId, VoteVerdict>): VoteResult {
+  let granted = 0
+  let denied = 0
+  for (const [voter, each] of votes) {
+    if (voter === s.options.me.peerId ? !isVoter(s.log.configuration, s.options.me) : !isVoterPeerId(s, voter)) continue
+    if (each === 'granted') granted++
+    else if (each === 'denied') denied++
+  }
+  return tallyVotes(s.log.configuration.voters.length, granted, denied)
 }
 
 function isVoterPeerId(s: State, peerId: PeerId): boolean {
@@ -132,7 +134,7 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
 }
 
 function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
-  if (s.options.preference === 'observer' || s.installing !== undefined) return 'abstained'
+  if (s.options.preference === 'observer' || s.installing !== undefined || s.isStoreHung) return 'abstained'
   if (!m.transfer && hasLiveLeader(s)) return 'denied'
   if (!isUpToDate(m.last, s.log.last)) return 'denied'
   if (m.pre) return m.campaign > s.term && !hasPriorityOver(s, peer, m) ? 'granted' : 'denied'
@@ -151,10 +153,13 @@ function hasPriorityOver(s: State, peer: Peer, m: VoteRequest): boolean {
 
 /** Whether this member requested pre-votes so recently that the responses may still be in flight. */
 function hasJustPreCampaigned(s: State): boolean {
-  return s.role === 'pre-candidate' && s.now - s.lastContactAt < s.options.timing.heartbeatInterval
+  return s.role === 'pre-candidate' && s.now - s.lastContactAt < s.options.timing.heartbeatInterval + s.roundTrip
 }
 
 export function onVoteResponse(s: State, peer: Peer, m: VoteResponse): void {
   const isOpen = m.pre ? s.role === 'pre-candidate' && m.campaign === s.term + 1 : s.role === 'candidate' && m.campaign === s.term
-  if (isOpen) recordVote(s, peer.id.peerId, m.verdict)
+  if (isOpen) return recordVote(s, peer.id.peerId, m.verdict)
+  const overdue = s.overdueElection
+  if (m.pre || overdue?.term !== s.term || m.campaign !== s.term) return
+  if (resultOf(s, overdue.votes.set(peer.id.peerId, m.verdict)) === 'won') becomeLeader(s)
 }

@@ -46,9 +46,9 @@ export type Event =
   | { readonly type: 'peer-refused'; readonly peerId: PeerId }
   /**
    * The driver has finished the snapshot that a `take-snapshot` effect requested. `root` is its root hash, and `chunks`
-   * is its size in chunks. Larger snapshots are taken less often.
+   * and `bytes` are its size. Larger snapshots are taken less often.
    */
-  | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
+  | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number; readonly bytes?: number }
   | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse }
   /** This member's round trips to the voters have changed. */
   | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
@@ -89,7 +89,8 @@ export type Event =
    * and the group would count on a vote that never comes.
    */
   | { readonly type: 'preference'; readonly preference: Preference }
-  | { readonly type: 'election-timeout'; readonly ms: number }
+  /** The election timeout has changed. `roundTrip` is set if slow links are the reason. */
+  | { readonly type: 'election-timeout'; readonly ms: number; readonly roundTrip?: number }
   /**
    * Tells a member that has not found an existing lineage (history) of the group to start one now. The driver sends
    * this event when there is nobody left to wait for: the node has been in the network for `bootstrapDelay`, and is

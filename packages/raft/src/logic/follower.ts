@@ -31,6 +31,7 @@ export function acceptLeader(s: State, peer: Peer): boolean {
 export function onAppend(s: State, peer: Peer, m: AppendRequest): void {
   s.isQuiescent = false
   if (s.installing !== undefined) return
+  s.leaderCommit = m.commit
   // A slow state machine must not let the log grow without bound. The leader resends, as after a lost frame.
   if (s.applied < s.commit && s.log.bytesBetween(s.applied, s.commit) > s.options.limits.uncommittedBytes) return
   const { previous, entries } = m
@@ -96,7 +97,7 @@ function haltOnConflict(s: State, index: Index): void {
 
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
-  if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
+  if (m.answer && !s.isStoreHung) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
   // Report the hash of this member's snapshot to the leader again, in case the first report was lost.
   //
   // Do this only for periodic heartbeats. The others, which confirm reads, can arrive too often to send a report for
@@ -132,6 +133,7 @@ export function hasUpTo({ log }: State, { index, term }: SnapshotMeta): boolean 
  */
 export function requestSnapshot(s: State, snapshot: SnapshotMeta): void {
   s.installing = snapshot
+  s.leaderCommit = Infinity
   s.out.emit({ type: 'need-snapshot', snapshot })
 }
 

@@ -123,32 +123,3 @@ export function offerLeadership(s: State, leading: Leadership, to: PeerId): void
   leading.offeredAt = s.now
   transferLeadership(s, to)
 }
-
-/**
- * Minimum time after which a pending write to the store counts as stalled, in ms. The actual threshold is this value or
- * the election timeout, whichever is longer.
- */
-const MIN_STALL_MS = 2_000
-
-/**
- * Emits `store-stalled` if a write to the store has been pending for too long. It is not emitted again until all
- * pending writes have completed. A leader with a stalled store also transfers leadership, provided that the other
- * voters can commit without it.
- */
-export function checkStoreStall(s: State): void {
-  const [oldest] = s.writes
-  const { electionTimeout } = s.options.timing
-  if (oldest === undefined || s.now - oldest.at < Math.max(electionTimeout, MIN_STALL_MS)) {
-    s.isStoreStalled &&= oldest !== undefined
-    return
-  }
-  if (!s.isStoreStalled) s.out.emit({ type: 'store-stalled', ms: s.now - oldest.at })
-  s.isStoreStalled = true
-  const { leading } = s
-  if (leading === undefined || leading.transfer !== undefined || s.commit <= s.stored) return
-  // Wait two election timeouts before retrying a failed leadership transfer. Proposals are blocked during a transfer,
-  // so constant retries would keep them blocked.
-  if (leading.offeredAt !== undefined && s.now - leading.offeredAt < 2 * electionTimeout) return
-  const [best] = [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && !peer.isLeaving && isCaughtUp(s, peer)).sort(byReadiness)
-  if (best !== undefined) offerLeadership(s, leading, best.id.peerId)
-}

@@ -5,6 +5,13 @@ import type { Index } from './types.ts'
  * response.
  */
 const FIRST_BYTES = 16 * 1024
+/** Smallest size of the send window in bytes. So few bytes cause no queue, even on the slowest supported link. */
+const MIN_BYTES = 4 * 1024
+/**
+ * Number of a follower's latencies that an append may take, besides `promptMs`, before the send window shrinks. On a disk,
+ * an append waits for the write before its own, and a write that extends the log file takes twice as long.
+ */
+const LATENCIES = 4
 
 /** Limits on the appends in flight to one follower. */
 export interface WindowLimits {
@@ -19,13 +26,24 @@ export interface WindowLimits {
  * A ring buffer of the appends in flight to one follower, oldest first.
  *
  * It also limits the bytes in flight, so that a slow link does not queue so much data that heartbeats arrive too late.
- * The limit adapts to the link: it doubles with each timely response, and halves with each late one.
+ * The limit doubles with each timely response. After a later one, it follows the rate at which the follower has
+ * acknowledged bytes. That rate allows for the follower's *latency*: the time that an append takes without a queue. A
+ * distant follower or a slow disk thus gets a large window, and a narrow link a small one.
  */
 export class InFlight {
   readonly #window: WindowLimits
   readonly #lasts: number[]
   readonly #sizes: number[]
   readonly #times: number[]
+  /** For each append, the bytes that were already in flight when it was sent. */
+  readonly #aheads: number[]
+  /** For each append, whether the smallest window would have let it pass. Its round trip then measures the latency. */
+  readonly #areSamples: boolean[]
+  /** Round trip of the last acknowledged append, ms. */
+  lastMs = 0
+  /** The most that the link adds to a round trip, ms, if that is known. The rest is then the latency of a disk. */
+  linkMs: number = Infinity
+  #latency = 0
   #start = 0
   #count = 0
   #bytes = 0
@@ -37,6 +55,8 @@ export class InFlight {
     this.#lasts = new Array<number>(window.frames).fill(0)
     this.#sizes = new Array<number>(window.frames).fill(0)
     this.#times = new Array<number>(window.frames).fill(0)
+    this.#aheads = new Array<number>(window.frames).fill(0)
+    this.#areSamples = new Array<boolean>(window.frames).fill(false)
   }
 
   get count(): number {
@@ -55,35 +75,33 @@ export class InFlight {
     return Math.max(0, this.#allowed - this.#bytes)
   }
 
-  add(last: Index, bytes: number, now: number): void {
+  add(last: Index, entries: number, bytes: number, now: number): void {
     const at = (this.#start + this.#count) % this.#lasts.length
     this.#lasts[at] = last
     this.#sizes[at] = bytes
     this.#times[at] = now
+    this.#aheads[at] = this.#bytes
+    this.#areSamples[at] = this.#bytes + (entries === 1 ? 0 : bytes) <= MIN_BYTES
     this.#count++
     this.#bytes += bytes
   }
 
   /**
    * Handles the follower's acknowledgement of all entries up to `index`. The appends that end at or before that index
-   * are no longer in flight.
-   *
-   * This also adapts the send window, the number of bytes that may be in flight. The window grows for each append that
-   * was acknowledged quickly, and shrinks for each slow one.
+   * are no longer in flight, and their round trips adapt the send window.
    */
   acknowledge(index: Index, now: number): void {
     while (this.#count > 0 && (this.#lasts[this.#start] as number) <= index) {
-      const took = now - (this.#times[this.#start] as number)
-      const { bytes, promptMs } = this.#window
-      if (took <= promptMs) this.#allowed = Math.min(bytes, 2 * this.#allowed)
-      else if (took > 2 * promptMs) this.#allowed = Math.max(1, this.#allowed / 2)
-      this.#drop()
+      this.#adapt(this.#start, now)
+      this.#bytes -= this.#sizes[this.#start] as number
+      this.#start = (this.#start + 1) % this.#lasts.length
+      this.#count--
     }
   }
 
-  /** Treats the oldest unacknowledged append as lost, which makes room for another in the send window. */
-  forgetOldest(): void {
-    if (this.#count > 0) this.#drop()
+  /** Forgets what the send window has learnt about the link. */
+  resetSize(): void {
+    this.#allowed = Math.min(FIRST_BYTES, this.#window.bytes)
   }
 
   clear(): void {
@@ -92,10 +110,15 @@ export class InFlight {
     this.#bytes = 0
   }
 
-  #drop(): void {
-    this.#bytes -= this.#sizes[this.#start] as number
-    this.#start = (this.#start + 1) % this.#lasts.length
-    this.#count--
+  #adapt(at: number, now: number): void {
+    const { bytes, promptMs } = this.#window
+    const took = now - (this.#times[at] as number)
+    this.lastMs = took
+    if (took < this.#latency || this.#areSamples[at] === true) this.#latency = took
+    if (took <= promptMs) return void (this.#allowed = Math.min(bytes, 2 * this.#allowed))
+    const targetMs = promptMs + LATENCIES * Math.max(this.#latency, took - this.linkMs)
+    const fitting = (((this.#aheads[at] as number) + (this.#sizes[at] as number)) * targetMs) / took
+    this.#allowed = Math.min(bytes, Math.max(fitting, took <= targetMs ? this.#allowed : MIN_BYTES))
   }
 }
 
@@ -184,12 +207,22 @@ export class Progress {
     return this.state === 'snapshot' || this.#probed
   }
 
+  /** See {@link InFlight.linkMs}. */
+  noteLink(ms: number): void {
+    this.#inFlight.linkMs = ms
+  }
+
+  /** Round trip of the last append that the follower has acknowledged, ms. */
+  get roundTrip(): number {
+    return this.#inFlight.lastMs
+  }
+
   /**
    * Whether the leader may delay a small append to this follower, in order to send it together with later entries. It
-   * may once `EAGER_FRAMES` appends are waiting for the follower's response.
+   * may once `EAGER_FRAMES` appends are waiting for the follower's response, but for no longer than `promptMs`.
    */
-  get mayGather(): boolean {
-    return this.state === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
+  mayGather(now: number): boolean {
+    return this.state === 'replicate' && this.#inFlight.count >= EAGER_FRAMES && now - this.#sentAt < this.#window.promptMs
   }
 
   /**
@@ -204,7 +237,7 @@ export class Progress {
   sent(last: Index, bytes: number, now: number): void {
     if (this.state === 'replicate') {
       if (last < this.next) return
-      this.#inFlight.add(last, bytes, now)
+      this.#inFlight.add(last, last + 1 - this.next, bytes, now)
       this.next = last + 1
       this.#sentAt = now
     } else {
@@ -253,25 +286,19 @@ export class Progress {
   }
 
   /**
-   * Lets the leader send one more append to a follower that responds to heartbeats but acknowledges no new entries. The
-   * earlier appends may have been lost. Without this method, the leader would keep waiting for their acknowledgement,
-   * and send nothing more.
-   *
-   * In the `probe` state, these retries back off: the delay between them doubles each time, up to a limit. In that
-   * state, the leader is still looking for the point where the two logs match.
+   * Lets the leader resend an unanswered probe, which may have been lost. The delay between these retries doubles each
+   * time, up to a limit.
    */
   resume(now: number): void {
-    if (this.state === 'replicate') {
-      if (this.isPaused || this.mayGather) this.#inFlight.forgetOldest()
-    } else if (this.#probed && now - this.#probedAt >= this.#probeBackoff * this.#window.promptMs) {
-      this.#probed = false
-      this.#probeBackoff = Math.min(2 * this.#probeBackoff, MAX_PROBE_BACKOFF)
-    }
+    if (!this.#probed || now - this.#probedAt < this.#probeBackoff * this.#window.promptMs) return
+    this.#probed = false
+    this.#probeBackoff = Math.min(2 * this.#probeBackoff, MAX_PROBE_BACKOFF)
   }
 
   offered(index: Index): void {
     if (this.state !== 'snapshot') this.firstOffered = index
     this.#become('snapshot')
+    this.#inFlight.resetSize() // the follower may have fallen behind because its link has become narrow
     this.snapshotIndex = index
   }
 

@@ -168,6 +168,11 @@ export function retryReads(s: State): void {
   const { reads } = s
   settleRound(s)
   if (reads.asked === undefined || s.now < reads.asked.until) return
+  // An unanswered request is repeated with its ticket, so that a response that takes longer than the timeout still counts.
+  if (reads.asked.ticket !== 0 && s.leader !== undefined && s.peers.has(s.leader)) {
+    reads.asked = { ...reads.asked, until: s.now + s.options.timing.queryTimeout }
+    return s.out.send(s.leader, { type: 'read', ticket: reads.asked.ticket }, 'nothing')
+  }
   reads.waiting.push(...reads.asked.ids)
   reads.asked = undefined
 }

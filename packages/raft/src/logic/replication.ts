@@ -10,6 +10,8 @@ import type { Cursor } from './types.ts'
 
 /** Most entries that a follower commits on receipt. Applying more would delay its response, and with that the leader. */
 const MAX_EARLY = 16
+/** Longest silence of a bond without a queue, in heartbeat intervals. A response to a heartbeat may take two intervals. */
+const CLEAR_INTERVALS = 2.5
 
 /**
  * Starts replicating to a peer, unless it belongs to another lineage. `last` is the position at which the search for
@@ -26,6 +28,16 @@ export function startReplication(s: State, peer: Peer, last: Cursor = s.log.last
   s.mustReplicate = true
 }
 
+/** Notes which links are free of queues, and sends the entries that have been gathered for too long. */
+export function tickReplication(s: State): void {
+  const clearMs = CLEAR_INTERVALS * s.options.timing.heartbeatInterval
+  for (const [peerId, { progress }] of s.peers) {
+    if (progress === undefined) continue
+    progress.noteLink((s.heard?.get(peerId) ?? Infinity) < clearMs ? clearMs : Infinity)
+    if (progress.state === 'replicate' && progress.next <= s.log.lastIndex) s.mustReplicate = true
+  }
+}
+
 /** Sends each follower the entries that fit into its window, and the latest commit index. */
 export function broadcastAppend(s: State): void {
   s.mustReplicate = false
@@ -37,7 +49,7 @@ export function broadcastAppend(s: State): void {
 function sendAppends(s: State, peer: Peer, progress: Progress): void {
   while (!progress.isPaused && (progress.next <= s.log.lastIndex || progress.state === 'probe')) {
     if (progress.next < s.log.first) return offerSnapshot(s, peer, progress)
-    if (progress.mayGather && s.log.bytesBetween(progress.next - 1, s.log.lastIndex) < s.options.limits.gatherBytes) break
+    if (progress.mayGather(s.now) && s.log.bytesBetween(progress.next - 1, s.log.lastIndex) < s.options.limits.gatherBytes) break
     sendAppend(s, peer, progress)
   }
   const news = Math.min(s.commit, progress.match)
@@ -72,12 +84,13 @@ function commitsOnReceipt(s: State, { start, controlIndex = 0 }: Leadership, pee
 
 /**
  * Sends an empty append to find out whether earlier appends were lost. It is used when the follower has acknowledged
- * nothing for a heartbeat interval.
+ * nothing for a heartbeat interval. The earlier appends stay in flight, since they may only be waiting for a disk.
  */
 function sendProbe(s: State, peer: Peer, progress: Progress): void {
   const index = progress.next - 1
   const term = s.log.termAt(index)
-  if (term !== undefined) s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: [], commit: s.commit })
+  if (term === undefined) progress.restart()
+  else s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: [], commit: s.commit })
 }
 
 /** Offers the snapshot to a follower whose next entry has been pruned. */
@@ -96,10 +109,9 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
     if (progress.matched(m.index, s.now)) advanceCommit(s)
-    // Go back from sending a snapshot to sending entries, if the leader's log still has the entries that the follower
-    // needs next. This can happen when the follower has installed an older snapshot than the one that the leader last
-    // offered. It then no longer needs the newer one.
-    if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
+    // The follower may have installed an older snapshot than the one that the leader last offered. It then continues
+    // with entries if the leader still has them. Otherwise it gets a new offer, for which the leader keeps the log again.
+    if (progress.state === 'snapshot' && progress.match >= Math.min(s.log.base.index, progress.firstOffered)) progress.restart()
     s.mustReplicate = true
     return
   }
@@ -124,8 +136,8 @@ export function onHeartbeatResponse(s: State, peer: Peer, m: HeartbeatResponse):
   // Do not resend if the follower's match index has advanced since the last check. Such a follower is merely slow, and
   // has lost no appends.
   if (progress.state === 'replicate' && !isStalled) return
-  if (progress.state === 'replicate' && progress.next > s.log.lastIndex) sendProbe(s, peer, progress)
-  progress.resume(s.now)
+  if (progress.state === 'replicate') sendProbe(s, peer, progress)
+  else progress.resume(s.now)
   s.mustReplicate = true
 }
 

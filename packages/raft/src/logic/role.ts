@@ -19,6 +19,7 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   // members need to know whether this lineage has a leader.
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
+  s.leaderCommit = 0
   s.remindAt = 0
   if (leader !== undefined) s.fastElectionsLeft = 0
   // Once there is a leader, cancel any fetch of log entries from another member. Such a fetch is part of recovering
@@ -37,6 +38,7 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
 export function setRole(s: State, role: Role): void {
   if (role === s.role) return
   s.role = role
+  if (role !== 'pre-candidate') s.overdueElection = undefined
   s.out.emit({ type: 'role', role, term: s.term })
 }
 

@@ -48,10 +48,12 @@ const CHUNKS_PER_INTERVAL = 4
  */
 const CACHED_CHUNKS = 16
 /**
- * Factor by which the leader's retained log may exceed the `tailEntries` and `tailBytes` limits. The extra entries are
- * for followers that are still fetching an older snapshot.
+ * Limit on the log that the leader keeps for a follower that is catching up: `retentions` times the `tailEntries` and
+ * `tailBytes` limits, plus `states` times the size of the state. While a link carries the state, the writes add less than
+ * the state's size, or else the follower could never catch up. The second state covers the annex, and the entries that
+ * had followed the snapshot before the fetch began.
  */
-const FETCHER_FACTOR = 8
+const CATCH_UP = { retentions: 8, states: 2 }
 
 interface LastSnapshot {
   readonly chunks: number
@@ -108,8 +110,9 @@ export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: 
   return entries >= Math.max(times, work / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
 }
 
-export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0): void {
+export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0, bytes = 0): void {
   s.chunks = chunks
+  s.snapshotBytes = bytes
   if (s.lineage === undefined || s.log.termAt(index) === undefined) return
   s.taken.push(metaOf(s, index, root))
   if (s.taken.length > MAX_TAKEN) s.taken.shift()
@@ -180,36 +183,35 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
 /**
  * Prunes the log up to the latest snapshot whose hash the group has agreed on. Two kinds of entry are kept anyway:
  * - a tail of recent entries;
- * - the entries after an older snapshot that a follower is fetching, so that the follower need not fetch another.
+ * - the entries that a follower needs to catch up. The leader sends those from memory, so the store drops them.
  */
 export function pruneLog(s: State): void {
   const { tailEntries, tailBytes } = s.options.limits
   const limit = Math.min(s.snapshot?.index ?? 0, s.applied, s.stored)
   let upTo = Math.min(limit, s.commit - tailEntries)
   while (upTo < limit && s.log.bytesBetween(upTo, s.commit) > tailBytes) upTo++
-  upTo = Math.min(upTo, neededByFetchers(s))
   if (upTo <= s.log.base.index) return
-  s.log.prune(upTo)
+  const unneeded = Math.min(upTo, neededByFollowers(s))
+  if (unneeded > s.log.base.index) s.log.prune(unneeded)
   s.out.emit({ type: 'prune', upTo })
 }
 
 /**
- * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. The leader
- * keeps the log entries after this index, because the follower will need them once it has the snapshot.
- *
- * The function ignores a follower that is too far behind, because keeping entries for it would let the log grow without
- * bound. Normally `tailEntries` and `tailBytes` limit how much of the log is kept. A follower is too far behind if the
- * committed entries after its snapshot exceed either limit by more than the factor `FETCHER_FACTOR`.
+ * Returns the lowest index after which a follower needs the log, or `Infinity`. That is the index of the snapshot that it
+ * is fetching, or else its match index. A follower that is further behind than `CATCH_UP` allows does not count.
  */
-function neededByFetchers({ peers, log, commit, options }: State): Index {
+function neededByFollowers({ peers, log, commit, options, snapshotBytes }: State): Index {
   const { tailEntries, tailBytes } = options.limits
+  const extraBytes = CATCH_UP.states * snapshotBytes
   let needed = Number.POSITIVE_INFINITY
   for (const { progress } of peers.values()) {
-    if (progress?.state !== 'snapshot' || progress.firstOffered < log.base.index) continue
-    const { firstOffered } = progress
+    if (progress === undefined) continue
+    const from = progress.state === 'snapshot' ? progress.firstOffered : progress.match
+    if (from < log.base.index) continue
     const isNear =
-      commit - firstOffered <= FETCHER_FACTOR * tailEntries && log.bytesBetween(firstOffered, commit) <= FETCHER_FACTOR * tailBytes
-    if (isNear) needed = Math.min(needed, firstOffered)
+      log.bytesBetween(from, Math.max(from, commit - CATCH_UP.retentions * tailEntries)) <= extraBytes &&
+      log.bytesBetween(from, commit) <= CATCH_UP.retentions * tailBytes + extraBytes
+    if (isNear) needed = Math.min(needed, from)
   }
   return needed
 }

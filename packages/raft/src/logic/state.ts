@@ -103,14 +103,25 @@ export interface State {
   readonly writes: PendingWrite[]
   /** Whether a stalled write has been reported. */
   isStoreStalled: boolean
+  /** Whether the store has stopped completing writes. See `store-health.ts`. */
+  isStoreHung: boolean
+  /** When the store last completed a write, and how many ms that write took. */
+  storedAt: number
+  writeMs: number
   /** Sequence number of the latest write that the Raft core has asked the store to perform. */
   lastWrite: number
   commit: Index
+  /** The commit index in the leader's last append. It is `Infinity` from a snapshot offer until the next append. */
+  leaderCommit: Index
   /** Highest log index that has been passed to the state machine. */
   applying: Index
   applied: Index
   leading: Leadership | undefined
   readonly votes: Map<PeerId, VoteVerdict>
+  /** The election that this pre-candidate has neither won nor lost within its timeout. Late votes can still decide it. */
+  overdueElection: { readonly term: Term; readonly votes: Map<PeerId, VoteVerdict> } | undefined
+  /** The round trip for which the election timeout is stretched, ms. It is 0 unless the links are slow. */
+  roundTrip: number
   /** Whether a leader requested this member's latest election. */
   isTransferTarget: boolean
   readonly peers: Map<PeerId, Peer>
@@ -147,6 +158,8 @@ export interface State {
   lastMark: Index
   /** Number of chunks in the latest local snapshot. */
   chunks: number
+  /** Size of the latest local snapshot in bytes. */
+  snapshotBytes: number
   divergenceCheck: DivergenceCheck | undefined
   bootstrap: BootstrapState
   recovery: RecoveryState

@@ -3,7 +3,7 @@ import { isVoter, majorityOf } from './configuration.ts'
 import { expireDivergenceCheck } from './divergence.ts'
 import { canCampaign, preCampaign } from './election.ts'
 import { tickPlacement } from './leader-placement.ts'
-import { tickBridgeTransfer, checkStoreStall } from './leader-transfer.ts'
+import { tickBridgeTransfer } from './leader-transfer.ts'
 import { tickBootstrap } from './lineage/bootstrap.ts'
 import { tickHandoff } from './lineage/merge-handoff.ts'
 import { tickMerge } from './lineage/merge.ts'
@@ -16,10 +16,11 @@ import { isSettled, reviewMembership } from './membership/reconfiguration.ts'
 import { ageVacancy } from './membership/vacancy.ts'
 import { noteBondActivity, isFullyReplicated, unquiesce } from './quiescence.ts'
 import { retryReads } from './read-index.ts'
-import { sendHeartbeats } from './replication.ts'
+import { sendHeartbeats, tickReplication } from './replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
 import { proposeMark } from './snapshot.ts'
 import { hasQuorumOf, isVoterPeer, type Leadership, type State } from './state.ts'
+import { checkStore } from './store-health.ts'
 
 /**
  * Maximum number of heartbeat intervals for which appends may replace heartbeats. The leader cannot omit heartbeats
@@ -45,7 +46,7 @@ export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, num
   tickRecovery(s)
   retryReads(s)
   expireDivergenceCheck(s)
-  checkStoreStall(s)
+  checkStore(s)
   tickPlacement(s, elapsed)
   remindLeader(s)
 }
@@ -54,6 +55,7 @@ function tickLeader(s: State, leading: Leadership): void {
   if (!hasQuorum(s, leading)) return becomeFollower(s, s.term, undefined)
   if (s.isQuiescent && !isFullyReplicated(s)) unquiesce(s)
   if (!s.isQuiescent && isHeartbeatDue(s, leading)) sendHeartbeats(s)
+  tickReplication(s)
   noteAbsences(s)
   proposeMark(s)
   reviewMembership(s)
@@ -73,6 +75,8 @@ function isHeartbeatDue(s: State, leading: Leadership): boolean {
 }
 
 function tickFollower(s: State): void {
+  // A vote reaches nobody until it is durable, so the election timer starts only then.
+  if (s.leader === undefined && (s.writes[0]?.write ?? Infinity) <= s.out.voteWrite) s.lastContactAt = s.now
   const silence = s.now - s.lastContactAt
   noteAbsences(s)
   tickBridgeTransfer(s)

@@ -165,9 +165,12 @@ const envelopeShape: Shape<Envelope & { type: string; content: unknown }> = stru
   content: (value) => value,
 })
 
-/** Whether a message carries entries. Such messages may be large, so they are sent at a lower priority. */
+/**
+ * Whether a message may carry entries. Such messages may be large, so they are sent at a lower priority. An empty append
+ * counts too: if it overtook the earlier ones, the follower would report those as lost.
+ */
 export function isBulk(message: Message): boolean {
-  return (message.type === 'append' && message.entries.length > 0) || message.type === 'fetched' || message.type === 'forward'
+  return message.type === 'append' || message.type === 'fetched' || message.type === 'forward'
 }
 
 export function encodeMessage(message: Message): Uint8Array {

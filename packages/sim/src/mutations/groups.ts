@@ -22,7 +22,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'acknowledges-before-durable',
     file: 'raft/src/driver/runner.ts',
-    find: 'effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)',
+    find: 'effect.after > this.#durable || this.#held.some((held) => precedes(held, effect))',
     replacement: 'false',
     invariant: 'committed-by-a-majority',
     seed: 2,

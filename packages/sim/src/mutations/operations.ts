@@ -155,8 +155,8 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'leader-with-hanging-disk-stays',
-    file: 'raft/src/logic/leader-transfer.ts',
-    find: 'if (best !== undefined) offerLeadership(s, leading, best.id.peerId)',
+    file: 'raft/src/logic/store-health.ts',
+    find: 'if (s.leading !== undefined && isOverdue) giveWay(s, s.leading, ms)',
     replacement: '',
     invariant: 'roles-follow-health',
     seed: 41,

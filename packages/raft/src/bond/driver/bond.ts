@@ -181,6 +181,10 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     return this.#heartbeat.roundTrip
   }
 
+  get responseTime(): number {
+    return this.#heartbeat.responseTime
+  }
+
   #onMessage(message: Uint8Array): void {
     this.#context.metrics.receivedBytes.add(message.length)
     if (this.#isOver) return

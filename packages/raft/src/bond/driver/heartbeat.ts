@@ -38,6 +38,8 @@ export class Heartbeat {
   #hasNewChannel = false
   /** The shortest round trips of the current window and of the one before. */
   #trips = { since: -Infinity, shortest: Infinity, before: Infinity }
+  /** The times within which the last two acknowledgements came, ms. */
+  #responses = { last: 0, before: 0 }
 
   constructor(context: BondContext, host: HeartbeatHost) {
     this.#context = context
@@ -88,6 +90,7 @@ export class Heartbeat {
       if (!channel.isUp) throw bondViolation('received a heartbeat with the status of a group whose handshake is not complete')
       this.#host.onStatus(channel, status)
     }
+    if (sentAt !== undefined) this.#responses = { last: this.#context.clock.monotonic() - sentAt, before: this.#responses.last }
     if (!this.#host.isPacer) this.#due()
     else if (sentAt !== undefined) this.#noteRoundTrip(sentAt)
     return sentAt
@@ -97,6 +100,11 @@ export class Heartbeat {
   get roundTrip(): number | undefined {
     const ms = Math.min(this.#trips.shortest, this.#trips.before)
     return ms === Infinity ? undefined : ms
+  }
+
+  /** The time that a heartbeat currently waits for its acknowledgement, ms. The shorter of two leaves out a single stall. */
+  get responseTime(): number {
+    return Math.min(this.#responses.last, this.#responses.before)
   }
 
   #noteRoundTrip(sentAt: number): void {

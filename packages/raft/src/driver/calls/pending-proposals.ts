@@ -449,9 +449,10 @@ export class PendingProposals {
     for (const [number, { triedAt = 0 }] of this.#abandoned) if (triedAt <= limit) this.#release(number)
   }
 
-  /** Time after which a proposal counts as lost, ms. */
+  /** Time after which a proposal counts as lost, ms. A follower's proposal takes two round trips, which slow links add. */
   get #patience(): number {
-    return this.#context.env.settings.forwardTimeout * (this.#isFlooded ? WINDOW_TIMEOUTS : 1)
+    const { env, state } = this.#context
+    return env.settings.forwardTimeout * (this.#isFlooded ? WINDOW_TIMEOUTS : 1) + 2 * (state?.roundTrip ?? 0)
   }
 
   get #isFlooded(): boolean {
@@ -530,7 +531,7 @@ export class PendingProposals {
     // A member that is behind may install a snapshot, which can hide whether its session was opened.
     const isTooEarly = !this.#session.isOpen && this.#context.readiness.phase === 'behind'
     const state = isTooEarly || this.#context.isHandingOver ? undefined : this.#context.state
-    const admission = state === undefined ? 'later' : this.#session.admits(applyPositionOf(state))
+    const admission = state === undefined || state.isStoreHung ? 'later' : this.#session.admits(applyPositionOf(state))
     if (admission === 'never') this.expired(this.#session.name)
     if (admission === 'later') this.#mustRetry = true
     return admission === 'now'

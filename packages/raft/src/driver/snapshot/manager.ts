@@ -88,6 +88,7 @@ export interface TakenSnapshot {
   readonly root: string
   /** Number of chunks, as a measure of the work that the snapshot took. */
   readonly chunks: number
+  readonly bytes: number
 }
 
 /**
@@ -398,7 +399,7 @@ export class SnapshotManager {
       this.#held.set(index, { state, ...rest })
       for (const oldest of this.#held.keys()) if (this.#held.size > MAX_HELD) this.#held.delete(oldest)
       this.counts.taken++
-      return { root: state.root, chunks: state.count }
+      return { root: state.root, chunks: state.count, bytes: state.bytes }
     } catch (error) {
       if (signal.aborted) return undefined
       throw error
