@@ -30,6 +30,16 @@ interface Situation {
   readonly existing: boolean
 }
 
+/** What a member knows of a peer's process from their present or last bond. */
+interface Contact {
+  /** Time since the peer last acknowledged a heartbeat, ms. `Infinity` if it never has. A hanging disk does not delay that. */
+  readonly silence: number
+  /** Whether the peer has ended the bond itself, because it has left the group or its store has failed. */
+  readonly hasDeparted: boolean
+  /** The last log index that the peer had acknowledged when the bond ended, if it had acknowledged any to this member as its leader. */
+  readonly match?: number | undefined
+}
+
 /**
  * The hooks that a collection needs from its group besides the log, mostly to keep time.
  *
@@ -69,6 +79,10 @@ export interface GroupLeadership<Command> {
    * that does not vote adds the time that the leader may need to notice a lost majority.
    */
   quorumSilence(): number
+  /** @internal This member's option `memberGrace`, ms. */
+  readonly memberGrace: number
+  /** @internal Describes this member's contact with a peer. */
+  contactWith(peer: PeerId): Contact
   /** @internal Describes this member and its lineage. */
   situation(): Situation
   /** Another voter that is connected and whose memory or disk is full, or this member if its disk is full. */

@@ -22,7 +22,7 @@ export interface UsedSlot {
   /**
    * Metrics that can be switched on and off while the replica runs. Set for a kind whose replica may outlive its handles (see
    * `Kind.need`), which is the WorkQueue. Such a replica cannot be restarted with other metrics, since its `VoterGuard` would
-   * forget the blocked voters.
+   * forget the absent voters.
    */
   readonly queueMetrics: SwitchedMetrics | undefined
   /** The definition of the first open handle. */

@@ -6,7 +6,7 @@ import type { CollectionGroup } from '../types/collection.ts'
 import type { CollectionLog, Execution, MemberGroup } from './log.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { isOnMember, type MemberReplica, Replica, type Subject } from './replica.ts'
-import type { HostedSlots, RenewalBatch, ReplicaHost } from './replica-host.ts'
+import type { HostedSlots, LeaseDuties, RenewalBatch, ReplicaHost } from './replica-host.ts'
 import { driveGate } from './time/lock-gate.ts'
 import { TickDriver } from './time/tick-driver.ts'
 
@@ -37,6 +37,7 @@ export class Host<State> implements ReplicaHost {
   readonly root: Replica<State>
   /** Undefined if the state machine has no timers, or this node is not a member. */
   readonly ticks: TickDriver | undefined
+  readonly leaseDuties: Map<string | undefined, LeaseDuties> = new Map()
   isReplaying: boolean
   hasMoved = false
   isRewound = false

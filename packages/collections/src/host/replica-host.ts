@@ -13,8 +13,27 @@ import type { MemoryBudget } from './memory-budget.ts'
  */
 export type RenewalBatch = Set<{ readonly id: string; prepareRenewal(): (() => void) | undefined }>
 
+/** A lease that the leader is about to end. */
+export interface OverdueLease {
+  readonly renewals: number
+  /** Monotonic time at which this member applied the last renewal. Undefined if it was catching up, so that the renewal may be older. */
+  readonly renewedAt: number | undefined
+}
+
+/** What the leader does for a collection that gives work to the holders of its leases. */
+export interface LeaseDuties {
+  /** Called on a leader that was elected after an outage, while it is closed (see `GroupLeadership`). */
+  afterOutage(): void
+  /**
+   * Called before the leader ends the leases in `overdue`, which wait for the result. It must not reject. `isLate` returns whether
+   * another lease has missed a renewal.
+   */
+  beforeExpiry(overdue: ReadonlyMap<string, OverdueLease>, isLate: (id: string) => boolean): Promise<unknown>
+}
+
 /** A *slot* holds the state machine for one collection of a database, whether or not that collection exists. See `Slot`. */
 export interface ReplicaSlot {
+  readonly address: string
   readonly exists: boolean
   readonly serial: number
   readonly changedAt: number
@@ -51,6 +70,8 @@ export interface ReplicaHost {
   readonly memory: MemoryBudget
   /** Undefined for a standalone collection. */
   readonly slots: HostedSlots | undefined
+  /** The duties of the collections that have any, by `LeaseRecord.owner`. */
+  readonly leaseDuties: Map<string | undefined, LeaseDuties>
   /** See `TickDriver`. */
   readonly ticks: { readonly now: number; saveTime(): Promise<void> | undefined; timersStarted(): Promise<void> | undefined } | undefined
   /** Whether the log's lineage changed at its latest wakeup (`hasMoved`), and whether its applied index fell (`isRewound`). */

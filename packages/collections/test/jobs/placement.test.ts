@@ -22,11 +22,15 @@ describe.each([
   ['leader', 0],
   ['follower', 1],
 ])('the job of a %s', (_, victim) => {
-  it('that was killed starts again within 7 s', async () => {
+  it.each([
+    ['with a replacement', 7_000],
+    ['without one', 19_000],
+  ])('that was killed starts again %s within %i ms', async (how, ms) => {
     await using world = new QueueWorld('killed', { consensus: {} })
     const { node, later } = await running(world, victim, ['a', 'b', 'c'])
     world.crash(node)
-    await world.pass(7_000)
+    if (how === 'with a replacement') world.open(await world.node())
+    await world.pass(ms)
     expect(later.ids.toSorted()).toEqual(['a', 'b', 'c'])
   })
 

@@ -412,6 +412,7 @@ class RunningIncarnation implements Incarnation {
       onUp: (peerId, hello) => {
         const { incarnation } = helloShape(decodeCanonical(hello), 'hello')
         this.#admission.onBondUp(peerId, context.env.clock.monotonic())
+        context.leadership.bondStarted(peerId)
         this.#processes.onBondUp({ peerId, incarnation })
         this.runner.submit({ type: 'bond-up', member: { peerId, incarnation } })
         this.#pollBootstrap(GATHER_MS)
@@ -419,6 +420,7 @@ class RunningIncarnation implements Incarnation {
       },
       onDown: (peerId, reason) => {
         logger.debug('the link (bond) to member %s is closed: %s', peerId, reason.name)
+        context.leadership.bondEnded(peerId, reason)
         if (peerId === this.core.state.leader) {
           this.#onForwardLost()
           this.#passNow()

@@ -1,4 +1,5 @@
-import type { PeerId } from '@mosaik/core'
+import type { CloseReason, PeerId } from '@mosaik/core'
+import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { isOnDisks } from '../logic/configuration.ts'
 import { DISK } from '../logic/disk-use.ts'
 import type { EntryData } from '../logic/entry.ts'
@@ -13,6 +14,8 @@ import type { DiskRoom } from './snapshot/disk-room.ts'
 
 /** First byte of a frame that carries a note. See `GroupLeadership.send`. */
 export const NOTE_FRAME = 16
+/** Number of ended bonds that `contactWith` remembers. The peer of an older one counts as never heard. */
+const MAX_ENDED_BONDS = 256
 
 interface LeadershipContext extends DriverContext {
   readonly calls: CallLanes
@@ -33,6 +36,8 @@ export class MemberLeadership implements GroupLeadership<unknown> {
    * ordinary session waits like all others. `count` is the number of those commands.
    */
   #closed: { readonly term: number; readonly session: string; count: number } | undefined
+  /** The last bond of each peer that has none now, oldest first. `heardAt` is a monotonic time. */
+  readonly #endedBonds = new Map<PeerId, { readonly heardAt: number; readonly hasDeparted: boolean; readonly match: number | undefined }>()
 
   constructor(context: LeadershipContext) {
     this.#context = context
@@ -49,6 +54,29 @@ export class MemberLeadership implements GroupLeadership<unknown> {
   quorumSilence(): number {
     const { state, env } = this.#context
     return state === undefined ? Infinity : quorumSilenceOf(state as State, env.ticker.heard())
+  }
+
+  get memberGrace(): number {
+    return this.#context.env.settings.timing.memberGrace
+  }
+
+  contactWith(peer: PeerId): ReturnType<GroupLeadership<unknown>['contactWith']> {
+    const { bonds, clock } = this.#context.env
+    const ended = this.#endedBonds.get(peer)
+    if (ended === undefined) return { silence: bonds.heard().get(peer) ?? Infinity, hasDeparted: false }
+    return { silence: clock.monotonic() - ended.heardAt, hasDeparted: ended.hasDeparted, match: ended.match }
+  }
+
+  bondStarted(peer: PeerId): void {
+    this.#endedBonds.delete(peer)
+  }
+
+  bondEnded(peer: PeerId, { code }: CloseReason): void {
+    const { state, env } = this.#context
+    const heardAt = env.clock.monotonic() - (env.bonds.heard().get(peer) ?? Infinity)
+    const match = (state?.leading && state.peers.get(peer)?.progress?.match) || undefined
+    this.#endedBonds.set(peer, { heardAt, hasDeparted: code === GroupCloseReasons.Departed.code, match })
+    if (this.#endedBonds.size > MAX_ENDED_BONDS) this.#endedBonds.delete(this.#endedBonds.keys().next().value as PeerId)
   }
 
   situation(): ReturnType<GroupLeadership<unknown>['situation']> {

@@ -4,6 +4,7 @@ import type { Bond, LineageId } from '@mosaik/raft'
 import { MAX_LEASES, type Timekeeper } from '../../machine/time/timekeeper.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { MemberReplica } from '../replica.ts'
+import type { LeaseDuties, OverdueLease } from '../replica-host.ts'
 import { type LeaseReport, otherElectors, sendNote, type TimeNote } from './time-notes.ts'
 
 /** Time that a new leader leaves for renewals before it ends a lease, ms. */
@@ -24,7 +25,7 @@ export class LeaseExpiry {
   readonly #time: Timekeeper
   readonly #alarm: Alarm
   /** For each lease, the monotonic time at which it is overdue, unless it gets more than `renewals` renewals. */
-  readonly #deadlines = new Map<string, { readonly renewals: number; at: number }>()
+  readonly #deadlines = new Map<string, OverdueLease & { at: number }>()
   /** Other members' deadlines for renewals that this member has not applied yet. */
   readonly #reported = new Map<string, { readonly lineage: string; readonly renewals: number; readonly at: number }>()
   #bonds: readonly Bond[] = []
@@ -33,6 +34,8 @@ export class LeaseExpiry {
   #parentHeardAt = -Infinity
   /** Monotonic time before which this leader ends no lease. */
   #graceUntil = 0
+  /** The last term in which this member was elected after an outage, and the monotonic time at which it was still closed. */
+  #outage = { term: -1, endedAt: -Infinity }
   #active: Gauge | undefined
   #lineage: LineageId | undefined
   #hadLeader = false
@@ -95,7 +98,7 @@ export class LeaseExpiry {
     this.#active.set(leases.size)
     if (lease === undefined) return void this.#deadlines.delete(id)
     const at = this.#replica.clock.monotonic() + lease.timeout
-    this.#deadlines.set(id, { renewals: lease.renewals, at })
+    this.#deadlines.set(id, { renewals: lease.renewals, renewedAt: this.#replica.isOnline ? at - lease.timeout : undefined, at })
     this.#adopt(id)
     if (this.#replica.isLeading) this.#alarm.ringBy(at)
   }
@@ -103,6 +106,7 @@ export class LeaseExpiry {
   #follow(): void {
     const { group, clock } = this.#replica
     const { isOnline, lineage } = group
+    if (group.leadership.isClosed) this.#whileClosed()
     if (lineage !== this.#lineage && this.#lineage !== undefined) {
       // The previous lineage may have committed renewals that this member has not seen, up to when it last had a leader there. So each
       // lease gets a full timeout from that moment.
@@ -118,6 +122,14 @@ export class LeaseExpiry {
     this.#hadLeader = isOnline
   }
 
+  #whileClosed(): void {
+    const { group, clock, host } = this.#replica
+    const { term } = group
+    if (group.position.value.term !== term) return
+    if (this.#outage.term !== term) for (const duties of host.leaseDuties.values()) duties.afterOutage()
+    this.#outage = { term, endedAt: clock.monotonic() }
+  }
+
   #startLeading(): void {
     if (this.#deadlines.size === 0) return
     this.#graceUntil = this.#replica.clock.monotonic() + GRACE_MS
@@ -130,14 +142,27 @@ export class LeaseExpiry {
     const now = this.#replica.clock.monotonic()
     if (now < this.#graceUntil) return this.#alarm.ringBy(this.#graceUntil)
     let next = Infinity
+    const byDuties = new Map<LeaseDuties, Map<string, OverdueLease>>()
     for (const [id, due] of this.#deadlines) {
-      if (due.at <= now) {
+      const lease = due.at <= now ? this.#time.leases.get(id) : undefined
+      const duties = lease && this.#replica.host.leaseDuties.get(lease.owner)
+      // After an outage, a holder gets time to reconnect and give its work back, which shows that the work has not harmed it.
+      const spareUntil = lease === undefined || duties === undefined ? -Infinity : this.#outage.endedAt + lease.timeout
+      if (due.at <= now && spareUntil <= now) {
         due.at = now + RETRY_MS
-        // If the command fails, the lease is still overdue at the next attempt.
-        this.#replica.execute('~expire', [id, due.renewals, wallTime(this.#replica.clock)], { timeout: RETRY_MS }).catch(() => {})
+        if (duties === undefined) this.#expire(id, due)
+        else byDuties.set(duties, (byDuties.get(duties) ?? new Map<string, OverdueLease>()).set(id, due))
       }
-      next = Math.min(next, due.at)
+      next = Math.min(next, Math.max(due.at, spareUntil))
     }
+    const isLate = (id: string): boolean => (this.#deadlines.get(id)?.at ?? 0) - now < (this.#time.leases.get(id)?.timeout ?? 0) / 2
+    for (const [duties, overdue] of byDuties)
+      void duties.beforeExpiry(overdue, isLate).then(() => overdue.forEach((lease, id) => this.#expire(id, lease)))
     this.#alarm.ringBy(Math.max(next, now + SCAN_GAP_MS))
+  }
+
+  #expire(id: string, { renewals }: OverdueLease): void {
+    // If the command fails, the lease is still overdue at the next attempt.
+    this.#replica.execute('~expire', [id, renewals, wallTime(this.#replica.clock)], { timeout: RETRY_MS }).catch(() => {})
   }
 }

@@ -2,7 +2,7 @@ import { type Clock, MosaikError } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { MAX_LEASES } from '../../machine/time/timekeeper.ts'
 import { isTransient } from '../log.ts'
-import { type Replica, NO_TIMEOUT_MS } from '../replica.ts'
+import { addListener, type Replica, NO_TIMEOUT_MS } from '../replica.ts'
 import type { RenewalBatch } from '../replica-host.ts'
 
 // Points in a lease's life, as fractions of its timeout. They count from when the last confirmed renewal was sent.
@@ -14,6 +14,8 @@ const FRESH_UNTIL = 3 / 4
 const GIVE_UP_AT = 19 / 20
 /** Share of the timeout after which an unanswered renewal is followed by another one. */
 const REPEAT_AFTER = 1 / 10
+/** Share of the timeout for which the event loop must have been blocked to count as the cause of a lost lease. */
+const STALLED_FOR = 1 / 4
 /** How long `close` waits for the revocation, ms. After that, the lease may run out instead. */
 const REVOKE_MS = 1_000
 /** Pause after a failed attempt to open a lease, ms. */
@@ -34,6 +36,11 @@ export interface Lease {
   readonly isValid: boolean
   /** Resolves when `isValid` has become true. Rejects with the signal's reason if the lease ends first. */
   ready(): Promise<void>
+  /**
+   * Calls `listener` if the lease was valid and is lost, unless a blocked event loop may be the cause. The listener's commands reach
+   * the log ahead of the revocation. `signal` removes the listener.
+   */
+  onInterrupted(listener: () => void, signal: AbortSignal): void
 }
 
 /** Opens, renews and revokes the lease of one handle. */
@@ -87,7 +94,14 @@ class KeptLease implements Lease {
   /** When the latest confirmed opening or renewal was sent. Undefined until the opening is confirmed. */
   #since: Moment | undefined
   #isReady = false
+  /** Set before the listeners of `onInterrupted` run, which may read `signal` and so find the lease lost again. */
+  #isLost = false
   #cancelBeat = (): void => {}
+  /** Monotonic time at which the next beat is due. */
+  #beatAt = Infinity
+  /** Total lateness of the beats since the last confirmation, ms. */
+  #stalledMs = 0
+  readonly #interruptions = new Set<() => void>()
 
   constructor(replica: Replica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
@@ -120,6 +134,10 @@ class KeptLease implements Lease {
   ready(): Promise<void> {
     const { signal } = this
     return signal.aborted ? Promise.reject(signal.reason as Error) : this.#ready.promise
+  }
+
+  onInterrupted(listener: () => void, signal: AbortSignal): void {
+    addListener(this.#interruptions, listener, signal)
   }
 
   /** Aborts the signal and revokes the lease. Returns undefined if it had already ended. Never rejects. */
@@ -192,6 +210,8 @@ class KeptLease implements Lease {
     this.#checkListed()
     if (this.signal.aborted) return
     this.#renewalBatch.add(this)
+    this.#beatAt = Infinity
+    this.#stalledMs = 0
     const age = this.#age()
     this.#beatIn(this.#timeout * RENEW_AT - age)
     if (this.#isReady || age >= this.#timeout * FRESH_UNTIL) return
@@ -205,12 +225,20 @@ class KeptLease implements Lease {
   }
 
   #lose(why: string): void {
-    if (this.#ending.signal.aborted) return
+    if (this.#ending.signal.aborted || this.#isLost) return
+    this.#isLost = true
     if (this.#isNeeded(this.id)) {
       this.#replica.metrics.counter('leases.lost').add()
       this.#replica.warn('this node has lost its lease, and all that it held under the lease, because %s', why)
     }
+    this.#noteStall()
+    if (this.#isReady && this.#stalledMs < this.#timeout * STALLED_FOR) for (const listener of this.#interruptions) withoutContext(listener)
     void this.end(this.#lostError(why))
+  }
+
+  #noteStall(): void {
+    this.#stalledMs += Math.max(0, this.#replica.clock.monotonic() - this.#beatAt)
+    this.#beatAt = Infinity
   }
 
   #lostError(why: string): MosaikError {
@@ -219,7 +247,10 @@ class KeptLease implements Lease {
 
   #beatIn(ms: number): void {
     this.#cancelBeat()
-    this.#cancelBeat = this.#replica.clock.after(Math.max(1, Math.ceil(ms)), () => this.#beat())
+    this.#noteStall()
+    const delay = Math.max(1, Math.ceil(ms))
+    this.#beatAt = this.#replica.clock.monotonic() + delay
+    this.#cancelBeat = this.#replica.clock.after(delay, () => this.#beat())
   }
 
   #now(): Moment {

@@ -45,9 +45,10 @@ export class TickDriver {
     this.#state = initialTickState(clock.monotonic())
     this.#alarm = new Alarm(clock, signal, () => this.#advance())
     this.#clocks = new WallClocks(replica)
+    // Its listener comes first, so that a closed leader does the `LeaseDuties` before it ticks or opens.
+    const leases = new LeaseExpiry(replica, keeper)
     replica.listen(() => this.#advance())
     signal.addEventListener('abort', () => this.#writes?.resolve(), { once: true })
-    const leases = new LeaseExpiry(replica, keeper)
     group.leadership.onElected = () => {
       this.#clocks.clear()
       const { state, mustCatchUp } = afterElection(this.#state, clock.monotonic())

@@ -96,6 +96,11 @@ export class Interruptions {
     return gap === undefined ? 0 : this.#spread(gap.from, now)
   }
 
+  /** Whether a leader may have been elected after an outage since `time`. */
+  hasOutageSince(time: number): boolean {
+    return this.#all.some(({ from, to, isLeaderless }) => isLeaderless && to >= time && Math.min(to, this.#run.now) - from > ABSENCE_MS)
+  }
+
   /** Whether a timer of `ms` that was set at `time` must not have ended yet. */
   isEarly(time: number, ms: number): boolean {
     return this.#run.now + this.clockErrorSince(time) < this.earliest(time, ms)
@@ -164,6 +169,11 @@ export class Interruptions {
   /** Records that all processes have been stopped from `from` until now. */
   wasDown(from: number): void {
     this.#downtime = { from, to: this.#run.now }
+  }
+
+  /** Whether `time` is the moment at which all processes were stopped. */
+  isFullStop(time: number): boolean {
+    return time === this.#downtime.from
   }
 
   /** Returns how much downtime a timer that was running at `time` must have counted. */

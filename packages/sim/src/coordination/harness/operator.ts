@@ -131,9 +131,11 @@ export class CoordinationOperator {
       run.count(`${how}ing handlers`)
       faults.push(how === 'block' ? this.#pause(victim, ms) : this.#restart([victim], 'kill'))
       const seats = victim.handle.group.members.value.flatMap(({ peerId, standing }) => (standing === 'voter' ? [peerId] : []))
-      const blocked = this.#cluster.voters.filter(({ awakeSince }) => awakeSince === Infinity)
-      const awake = seats.filter((seat) => blocked.every(({ endpoint }) => endpoint.id !== seat)).length
-      if (blocked.length > 1 && 2 * awake <= seats.length)
+      const isHit = ({ awakeSince, state, endpoint }: CoordinationMember): boolean =>
+        awakeSince === Infinity || (state === 'killed' && seats.includes(endpoint.id))
+      const hit = this.#cluster.voters.filter(isHit)
+      const awake = seats.filter((seat) => hit.every(({ endpoint }) => endpoint.id !== seat)).length
+      if (hit.length > 1 && 2 * awake <= seats.length)
         run.violate('one-job-one-replica', `one job leaves ${awake} of ${seats.length} voters`)
     }
     const member = this.#victim()

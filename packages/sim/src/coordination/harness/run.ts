@@ -13,7 +13,8 @@ const SHARED_RULES = {
   'holder-gives-up-first': 'the signal of a holder aborts before another node gets what it held (OpenOptions.leaseTimeout)',
   'leases-last': 'an interruption of less than half of `leaseTimeout` costs no lease (OpenOptions.leaseTimeout)',
   'leases-end': 'a lease ends with close(), and at most 1 s after `leaseTimeout` without a renewal (OpenOptions.leaseTimeout)',
-  'one-job-one-replica': 'a handler that blocks its process does not cost the group its majority (docs/reference/coordination.md)',
+  'one-job-one-replica':
+    'a handler that blocks or crashes its process does not cost the group its majority (docs/reference/coordination.md)',
   'calls-succeed': 'a call fails only while the group is interrupted (docs/consistency.md)',
   'work-ends': 'without faults, all work that was begun is finished (docs/consistency.md)',
   'replicas-converge': 'without faults, all replicas come online and have the same state (docs/consistency.md)',

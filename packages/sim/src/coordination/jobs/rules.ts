@@ -7,6 +7,7 @@ export const JOB_RULES = {
     'a job is completed once, with the result of a run that was not aborted, and stays so in a merge (WorkQueueWriter.work)',
   'jobs-stay': 'a job stays until it is removed, also across a merge, and an id is added once (WorkQueueWriter.add)',
   'attempts-count': 'a job fails after `attempts` starts or a fatal error, and not before (RetryOptions.attempts)',
+  'outages-cost-one-attempt': 'a restart of all replicas costs a running job one attempt (docs/reference/coordination.md)',
   'jobs-keep-order': 'higher priorities start first, and equal ones and jobs with one key in the order of adding (JobOptions)',
   'never-early': '`delay`, `backoff` and `every` never end early (WorkQueueWriter)',
   'at-most-1s-late': '`delay`, `backoff` and `every` end at most 1 s late while there is a leader (WorkQueueWriter)',

@@ -140,6 +140,8 @@ export class RunOracle {
     )
     if (attempt < 1 || Math.max(attempt, counted.length + 1) > options.attempts * (1 + job.retries))
       run.violate('attempts-count', `${text} starts after ${counted.length} runs, although it has ${options.attempts} attempts`)
+    if (previous?.outcome === 'running' && interruptions.isFullStop(previous.member.endedAt) && attempt > previous.attempt + 1)
+      run.violate('outages-cost-one-attempt', `${text} follows attempt ${previous.attempt}, during which all processes were killed`)
     if (options.key !== undefined && job.retries === 0 && !member.hasStoodStill) this.#checkKey(start)
   }
 

@@ -74,7 +74,10 @@ export class StateOracle {
     const added = shown.filter(({ info }) => !info.data.isScheduled).length
     if (added > this.#capacity && !run.interruptions.hasForkedSince(0)) run.violate('capacity-holds', `${reader.name} has ${added} jobs`)
     const voters = reader.handle.group.members.value.filter(({ standing }) => standing === 'voter')
-    const isWhole = voters.every(({ peerId }) => members.some(({ endpoint, isServed }) => endpoint.id === peerId && isServed))
+    // A voter that has lost its seat is missing too, until it is replaced.
+    const isWhole =
+      voters.length >= (run.plan.voters === 4 ? 3 : Math.min(run.plan.voters, 5)) &&
+      voters.every(({ peerId }) => members.some(({ endpoint, isServed }) => endpoint.id === peerId && isServed))
     if (!isWhole || shown.some(({ info }) => info.state === 'active' && this.#lost.has(info.id))) this.#riskyAt = run.now
     for (const job of shown) this.#checkProgress(job, members, workers)
     const scheduled = shown.filter(({ info }) => info.data.isScheduled && info.state !== 'failed')
@@ -213,7 +216,9 @@ export class StateOracle {
       // After a fork, the run that ends last may not be the one that started last.
       const since = Math.max(at, ...runs.map(({ endedAt, member }) => Math.min(endedAt, member.endedAt)))
       // A job that was handed back may go to an earlier worker of the same process, whose lost lease has not ended yet.
-      const hasOneLease = interruptions.hasOnlyLiveLeases || last?.member.state === 'killed'
+      // After an outage, a lost worker has a full lease timeout in which to reconnect.
+      const hasOneLease =
+        interruptions.hasOnlyLiveLeases || (last?.member.state === 'killed' && !interruptions.hasOutageSince(last.member.endedAt))
       if (
         (isOrphan && hasOneLease && last.member.isLeaseOverdue) ||
         (interruptions.isLeaseOverdue(since) && interruptions.hasOnlyLiveLeases)

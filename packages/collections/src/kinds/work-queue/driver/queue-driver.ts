@@ -1,13 +1,13 @@
-import { mapWatch } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
 import { stateLabel } from '../logic/job-index.ts'
 import { type Job, JOB_STATES } from '../logic/job.ts'
 import { type JobListener, WORKER_LOST } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { CollectionDetails } from '../../../types/details.ts'
-import { addListener, isOnMember, type MemberReplica, type Replica } from '../../../host/replica.ts'
+import { addListener, isOnMember, type Replica } from '../../../host/replica.ts'
 import { shedCompletedJobs } from './completed-jobs.ts'
 import { CronDriver } from './cron.ts'
+import { superviseWorkers } from './supervision.ts'
 import { VoterGuard } from './voter-guard.ts'
 
 type QueueReplica = Replica<WorkQueueState<unknown, unknown>>
@@ -25,7 +25,7 @@ export function driveQueue(replica: QueueReplica): void {
   reportFailures(replica)
   reportSkippedTimes(replica)
   if (isOnMember(replica)) {
-    pauseUnreachableWorkers(replica)
+    superviseWorkers(replica)
     void new VoterGuard(replica)
     void new CronDriver(replica)
     shedCompletedJobs(replica)
@@ -112,24 +112,4 @@ function reportSkippedTimes(replica: QueueReplica): void {
         : 'its previous job has not finished; check that a worker runs, and give the worker a `timeout` if the job hangs'
     replica.warn('a schedule has skipped a time, because %s\nschedule: %j', why, name)
   }
-}
-
-/**
- * Makes the leader withhold jobs from workers that it cannot reach. A dead worker would otherwise get jobs until its
- * lease ends, and each of them would lose that time and an attempt. A worker that is alive registers again.
- */
-function pauseUnreachableWorkers(replica: MemberReplica<WorkQueueState<unknown, unknown>>): void {
-  const { group, peer } = replica
-  const { workers } = replica.machine.state.queue
-  const pause = (): void => {
-    const reachable = new Set([peer, ...group.bonds.value.map(({ peerId }) => peerId)])
-    for (const worker of workers.byId.values()) {
-      // If the command fails, the end of the worker's lease has the same effect.
-      if (worker.places > 0 && !reachable.has(worker.peer)) replica.execute('pause', [worker.id]).catch(() => {})
-    }
-  }
-  replica.whileLeading((signal) => {
-    const bonds = mapWatch(group.bonds, pause)
-    signal.addEventListener('abort', () => bonds.close())
-  })
 }

@@ -1,7 +1,7 @@
 import { MAX_WORKERS, type AttemptReport, type Job, type ReturnReason } from '../logic/job.ts'
 import { retentionAfter } from '../logic/settings.ts'
 import type { GivenRetention } from '../../../logic/retention.ts'
-import { FULL } from '../machine/queue.ts'
+import { FULL, WORKER_LOST } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { type Lease, wallTime } from '../../../host/time/lease-keeper.ts'
 import { type Replica, isCreationRefused } from '../../../host/replica.ts'
@@ -10,6 +10,20 @@ import { type Replica, isCreationRefused } from '../../../host/replica.ts'
 const BATCH_BYTES = 256 * 1024
 /** Pause before a refused worker tries to register again, ms. */
 const REGISTER_AGAIN_MS = 1_000
+/** Maximum number of lost attempts in one command. */
+const LOST_BATCH = 1_024
+
+/**
+ * Returns the arguments of the `report` commands that end attempts as the loss of their worker does, but that do not count towards
+ * `Job.losses`. An attempt that is only offered is left out.
+ */
+export function lossReports(replica: Replica<WorkQueueState<unknown, unknown>>, worker: string, jobs: readonly Job[]): unknown[][] {
+  const reports = jobs.flatMap(({ id, serial, isOffered }): AttemptReport[] => (isOffered ? [] : [[id, serial, 'fail', WORKER_LOST, 0]]))
+  const retention = retentionAfter(null, replica.machine.state.queue.retention)
+  return Array.from({ length: Math.ceil(reports.length / LOST_BATCH) }, (_, i) => {
+    return [worker, reports.slice(i * LOST_BATCH, (i + 1) * LOST_BATCH), retention, null, wallTime(replica.clock), []]
+  })
+}
 
 /**
  * A worker's entry in the replicated state, under one lease. It sends the worker's commands, and repeats them until
@@ -102,6 +116,21 @@ export class Registration {
     this.#isPaused = true
     this.#flush()
     return this.#send('leave', [this.id, this.#now()])
+  }
+
+  /**
+   * Leaves the queue at the end of a lease that no job has caused. The attempts in `started` fail, and the other jobs are handed back.
+   * These commands outlive the lease, until they are applied or `signal` aborts.
+   */
+  abandon(started: readonly Job[], signal: AbortSignal): void {
+    // If a command fails, the end of the lease frees the jobs.
+    const send = (method: string, args: readonly unknown[]): void =>
+      void this.replica.executeUntilApplied(method, args, signal).catch(() => {})
+    this.#isPaused = true
+    send('pause', [this.id])
+    this.#flush()
+    for (const args of lossReports(this.replica, this.id, started)) send('report', args)
+    send('leave', [this.id, this.#now()])
   }
 
   reportArguments(reports: readonly AttemptReport[], stacks: readonly string[]): readonly unknown[] {

@@ -116,6 +116,7 @@ export class JobWorker implements WorkLoop {
       const lease = leases.take()
       const { signal } = lease
       this.#registration = new Registration(replica, lease, retention, this.#init.registering)
+      lease.onInterrupted(() => this.#registration?.abandon([...this.#known.values()], this.#ending.signal), this.#ending.signal)
       // `{ signal }` removes the listener when the worker ends, since the lease may outlive this worker.
       signal.addEventListener('abort', () => this.#onLeaseEnded(signal.reason as Error), { once: true, signal: this.#ending.signal })
       lease.ready().then(

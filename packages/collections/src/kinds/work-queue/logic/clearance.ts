@@ -10,21 +10,52 @@ export type Clearance = readonly [
   withheld: readonly PeerId[],
 ]
 
+/** Longest time for which a job waits for the voters, ms. */
+export const MAX_HOLD_MS = 300_000
+
+/**
+ * How the process of a present or future voter has fallen silent:
+ * - `blocked`: its connection has outlasted its bond.
+ * - `crashed`: it has died as soon as it had started a job, and had started no other for seconds.
+ * - `died`: it has died at another moment. A job may be the cause, but more often it was killed or cut off.
+ */
+export type Silencing = 'blocked' | 'crashed' | 'died'
+
+/** A voter that has lost its bond, and that neither is back nor has been replaced. */
+export interface AbsentVoter {
+  readonly peer: PeerId
+  readonly cause: Silencing
+  /** Time since the bond ended, ms. */
+  readonly absence: number
+  /** Whether the voter or its replacement has connected, and has yet to catch up and get its seat. */
+  readonly isReturning: boolean
+}
+
 export interface VoterHealth {
   readonly voters: Clearance[0]
   /** Number of voters, without the learners. */
   readonly seats: number
   /** Number of voters that respond to the leader, including the leader. */
   readonly responding: number
-  /** The present and former voters whose processes are silent but have not died. */
-  readonly blocked: readonly PeerId[]
+  /** The voters and learners that have a bond, but do not respond. */
+  readonly silent: readonly PeerId[]
+  readonly absent: readonly AbsentVoter[]
+  /** Time since a worker or a voter was last lost, ms. */
+  readonly calm: number
   readonly quorum: number
+  /** Time for which the group waits for a voter without a bond, ms. */
+  readonly memberGrace: number
 }
 
-export function clearanceFor({ voters, seats, responding, blocked, quorum }: VoterHealth): Clearance {
+export function clearanceFor({ voters, seats, responding, silent, absent, calm, quorum, memberGrace }: VoterHealth): Clearance {
   const spare = responding - Math.max(quorum, Math.floor(seats / 2) + 1)
-  if (spare > 0) return [voters, spare, []]
+  if (calm >= MAX_HOLD_MS) return [voters, Math.max(1, spare), []]
+  // Nothing tells a crash from a kill for sure. A supervisor restarts a crashed process within seconds, so that wait is short.
+  const isAwaited = ({ cause, absence, isReturning }: AbsentVoter): boolean =>
+    cause === 'crashed' || (spare <= 0 && (cause === 'blocked' || isReturning || absence < memberGrace))
+  const withheld = absent.filter(isAwaited).map(({ peer }) => peer)
+  if (spare > 0) return [voters, withheld.length > 0 ? 0 : spare, withheld]
   // A group of one or two can never spare a voter. Its suspect jobs must still run, so they run while all voters respond.
-  const isWhole = responding === seats && blocked.length === 0
-  return [voters, isWhole ? 1 : 0, blocked]
+  const isWhole = responding === seats && silent.length + absent.length === 0
+  return [voters, isWhole ? 1 : 0, [...silent, ...withheld]]
 }
