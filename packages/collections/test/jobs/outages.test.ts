@@ -124,15 +124,16 @@ describe.each([
   ['follower', 1],
 ])('the jobs of a %s', (_, place) => {
   it.each([
-    ['is full', { size: 0 }],
-    ['hangs', HANGING],
-  ])('whose disk %s move with the end of its lease, and are not suspect', async (_, shape) => {
+    ['is full', { size: 0 }, 10_000],
+    // A follower works on for the 5 s after which its disk counts as hanging.
+    ['hangs', HANGING, 15_000],
+  ])('whose disk %s move with the end of its lease, and are not suspect', async (_, shape, ms) => {
     await using world = new Service('one disk', 'disk', { attempts: 2 })
     const victim = (await world.start())[place]
     await world.startJobs()
     victim.disk.shape(shape)
     void world.replicas[1 - place].queue.add('x'.repeat(SEGMENT_BYTES), { delay: '1d' }) // needs a new segment
-    await world.pass(10_000)
+    await world.pass(ms)
     expect(world.running).toEqual(IDS.map((id) => id + (victim.manual.ids.includes(id) ? 2 : 1)))
   })
 })
