@@ -75,8 +75,9 @@ describe('what the tutorials say of several terminals', () => {
     start('examples/tutorials/queue/add.ts', 'sweep')
     const busy = await Promise.any(workers.map(async (worker) => (await worker.first(/ does sweep$/m), worker)))
     busy.kill()
-    const other = workers.find((worker) => worker !== busy)!
-    await other.first(/ does sweep$/m)
+    // The job may have crashed its worker, so it waits until that one is replaced.
+    const others = [...workers.filter((worker) => worker !== busy), start('examples/tutorials/queue/worker.ts')]
+    const other = await Promise.any(others.map(async (worker) => (await worker.first(/ does sweep$/m), worker)))
     other.interrupt()
     expect(await other.ended).toBe(0)
   })
