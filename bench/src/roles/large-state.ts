@@ -37,7 +37,6 @@ export async function run({ isLarge, dataDir, bootstrap, isVoter }: LargeStateOp
   await delay(10)
   tell({ type: 'online', addresses: network.local.addresses, size: map.size, cpu: cpuSeconds(), stall: holdUps.longest().cpuMs })
   const empty = await settledMemory()
-  const elections = (): number => Number(/^mosaik_raft_elections\S* (\d+)/m.exec(network.metrics.text())?.[1] ?? 0)
   const figures: Record<string, (entries: number) => unknown> = {
     fill: (entries) => fill(map, entries, isLarge),
     heap: async () => ((await settledMemory()).heapUsed - empty.heapUsed) / 2 ** 20,
@@ -54,7 +53,7 @@ export async function run({ isLarge, dataDir, bootstrap, isVoter }: LargeStateOp
       for (const key of keys) if (map.get(key) === undefined) throw new Error(`the Map has lost ${key}`)
       return (1e6 * (threadCpuSeconds() - before)) / READS
     },
-    elections,
+    term: () => map.group.term,
     reach: async (entries) => {
       while (map.size !== entries || map.group.members.value.filter(({ standing }) => standing === 'voter').length < 3) await delay(50)
     },

@@ -115,18 +115,18 @@ const removal: Section = {
     await using third = await first.another({ bootstrap: first.online.addresses })
     const ofAll = (figure: string, entries?: number): Promise<number[]> =>
       Promise.all([first, second, third].map(({ measure }) => measure(figure, entries)))
-    const elections = async (): Promise<number> => (await ofAll('elections')).reduce((sum, each) => sum + each)
+    const term = async (): Promise<number> => Math.max(...(await ofAll('term')))
     await ofAll('reach', 0)
     await first.measure('fill', 2 * MILLION)
     await ofAll('reach', 2 * MILLION)
-    const before = await elections()
+    const before = await term()
     await ofAll('stall')
     await first.measure('remove')
     await ofAll('reach', 0)
     await delay(3_000) // a late election, and the snapshot that follows the removal
     return new Map([
       ['stall', [Math.max(...(await ofAll('stall')))]],
-      ['elections', [(await elections()) - before]],
+      ['elections', [(await term()) - before]],
     ])
   },
 }
