@@ -46,6 +46,19 @@ it('waits for the first leader of a node that has just started', async () => {
   expect(await world.run(keyvStore((await world.node('app')).collections).set('a', 1))).toBe(true)
 })
 
+it(
+  'gives a burst of writes more time than a single one',
+  onReplicas(
+    (db) => keyvStore(db),
+    async ([store], { world, nodes }) => {
+      for (const node of nodes.slice(1)) world.shapePath(nodes[0], node, { bandwidth: 400_000 })
+      const began = world.now
+      await Promise.all(Array.from({ length: 8_000 }, (_, n) => store.set(`key ${n}`, 'x'.repeat(10))))
+      expect(world.now - began).toBeGreaterThan(1_750)
+    },
+  ),
+)
+
 describe('sessions', () => {
   const create = (db) => sessionStore(db, { ttl: '1m', touchAfter: '10s' })
 

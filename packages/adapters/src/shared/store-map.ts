@@ -10,7 +10,7 @@ export type StoreSource = Collections | PromiseLike<Collections>
 export interface AdapterOptions {
   /** Name of the store's Map. Stores with the same name share their data and their limits. */
   name?: string
-  /** How long a call waits for a majority of the replicas. Default 1.5 s, and 5 s until they have first met. */
+  /** How long a call waits for a majority of the replicas. Default 1.5 s, more in a burst, and 5 s until they have first met. */
   timeout?: Duration
   /** Number of entries beyond which the oldest writes are evicted. Default: no limit. */
   maxEntries?: number
@@ -40,6 +40,8 @@ export interface StoreKind {
 export const SESSIONS = 'sessions'
 /** A new group waits 3 s for further members. */
 const FIRST_TIMEOUT_MS = 5_000
+/** A call waits for the store's earlier writes, so its default timeout grows by `each` ms per pending write, up to `max`. */
+const BURST_MS = { each: 0.25, max: 10_000 }
 /** The longest `ttl` of a Map. */
 const MAX_TTL_MS = 36_500 * 86_400_000
 
@@ -64,7 +66,9 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
     const { logger } = endpoint
     warnUnknownOptions(logger, optionNames(kind.factory, Object.fromEntries(names), kind.instead), options)
     const map = collections.writer(definition)
-    const call = (): { timeout: number } => ({ timeout: ms ?? (map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) })
+    const call = (pending = 0): { timeout: number } => ({
+      timeout: ms ?? (map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) + Math.min(BURST_MS.max, BURST_MS.each * pending),
+    })
     const isReserved = name === SESSIONS && kind.name !== SESSIONS
     const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, isReserved, logger, call } as const
     return new StoreMap(map, endpoint, call, isBounded ? new StoreLimits(map, bounded) : keeps ? keepEntries(map) : undefined)
@@ -113,10 +117,13 @@ export function lasting(ms: number | undefined): { ttl?: number } {
 export class StoreMap<V> {
   readonly map: MapWriter<string, V>
   readonly endpoint: Endpoint
-  readonly #call: () => { timeout: number }
+  readonly #call: (pending: number) => { timeout: number }
   readonly #size: SizePolicy | undefined
+  /** Number of unfinished calls of `write`. */
+  #pending = 0
+  readonly #finished = (): void => void this.#pending--
 
-  constructor(map: MapWriter<string, V>, endpoint: Endpoint, call: () => { timeout: number }, size: SizePolicy | undefined) {
+  constructor(map: MapWriter<string, V>, endpoint: Endpoint, call: (pending: number) => { timeout: number }, size: SizePolicy | undefined) {
     this.map = map
     this.endpoint = endpoint
     this.#call = call
@@ -125,13 +132,16 @@ export class StoreMap<V> {
 
   /** The options of a call. */
   get call(): { timeout: number } {
-    return this.#call()
+    return this.#call(this.#pending)
   }
 
   /** Every write that may add an entry goes through this method. `send` gets the key as the Map has it. */
   write<R>(key: string, send: (key: string) => Promise<R>): Promise<R> {
     const stored = storedKey(key)
-    return this.#size === undefined ? send(stored) : this.#size.write(stored, () => send(stored))
+    const written = this.#size === undefined ? send(stored) : this.#size.write(stored, () => send(stored))
+    this.#pending++
+    written.then(this.#finished, this.#finished)
+    return written
   }
 
   async current(): Promise<this> {
