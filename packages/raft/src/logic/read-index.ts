@@ -21,6 +21,8 @@ export function cancelRead(s: State, id: number): void {
   reads.waiting = reads.waiting.filter((each) => each !== id)
   reads.positioned = reads.positioned.filter((each) => each.id !== id)
   if (reads.asked?.ids.includes(id) === true) reads.asked = { ...reads.asked, ids: reads.asked.ids.filter((each) => each !== id) }
+  // Later reads must not wait for a response that nobody needs. On a slow link, each would time out in turn.
+  if (reads.asked?.ids.length === 0) reads.asked = undefined
   if (reads.round?.local.includes(id) === true) reads.round = { ...reads.round, local: reads.round.local.filter((each) => each !== id) }
 }
 

@@ -114,7 +114,10 @@ it('with a latency of 2 s on all links, the group keeps its leader, serves stron
   expect(await service.write(members, { seconds: 6 })).toBeLessThan(10_000)
   await service.pass(4_000)
   expect([leader.group.term, leader.group.committed.value - committed]).toEqual([term, 24])
-  await service.run(others[0]!.group.query(undefined, { consistency: 'strong' }))
+  const query = (timeout: number): Promise<string> =>
+    service.run(outcome(others[0]!.group.query(undefined, { consistency: 'strong', timeout })))
+  // The second query does not wait for the response to the first.
+  expect([await query(500), await query(5_000)]).toEqual(['ERR_OFFLINE', 'done'])
   service.crash(leader)
   await service.until(() => others.every((member) => whyNotReady(member) === undefined && member.group.term > term), 'a leader', 30_000)
   expect(others[0]!.group.term).toBe(term + 1)
