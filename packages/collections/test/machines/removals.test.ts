@@ -230,3 +230,20 @@ describe('a Map that removes a range or a lease in steps', () => {
     )
   })
 })
+
+it.each([false, true])('ends a lease with many locks in steps, as it ends a small one (in a database: %s)', (isInDatabase) => {
+  const [member, twin] = [new Member('locks', isInDatabase), new Member('locks', isInDatabase)]
+  const COUNT = 3_000
+  for (const each of [member, twin]) {
+    for (const id of [LEASE, OTHER_LEASE]) each.write('~open', id, 'peer', 6_000, ...(isInDatabase ? [each.to.address] : []))
+    each.write('~gate', 1, 'lineage', true, 0)
+    each.write('acquire', OTHER_LEASE, 0, 'lock 7', 'exclusive', true, 0)
+    for (let n = 1; n <= COUNT; n++) each.write('acquire', LEASE, n, `lock ${n}`, 'exclusive', true, 0)
+    for (const n of [2_000, 5]) each.write('acquire', OTHER_LEASE, n, `lock ${n}`, 'shared', true, 0)
+  }
+  const holders = (each: Member) => [...each.collection.state.snapshot()].map(([name, [{ mode, token }]]) => [name, mode, token])
+  writeInSteps(member, '~revoke', LEASE, 0)
+  for (let n = 1; n <= COUNT; n++) twin.write('release', LEASE, n, 0)
+  expect(holders(member)).toEqual(holders(twin))
+  expect(holders(member).map(([name]) => name)).toEqual(['lock 7', 'lock 2000', 'lock 5'])
+})

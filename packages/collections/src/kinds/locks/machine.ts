@@ -1,12 +1,14 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
-import type { PreparedMerge } from '@mosaik/raft'
+import { Unfinished } from '@mosaik/core/internal'
+import type { PreparedMerge, Steps } from '@mosaik/raft'
+import { eachInSteps, STEP_SIZE } from '../../logic/steps.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree, treeLoader, treeSource } from '../../logic/structures/key-tree.ts'
-import { holderOf, type LockRequest } from './logic/lock-table.ts'
+import { holderOf, type LockRequest, LockTable } from './logic/lock-table.ts'
 import { checkedArgument, countArgument, flagArgument, textArgument } from '../../logic/values/argument.ts'
 import { elementOf } from '../../logic/values/element.ts'
 import type { LockHolder } from './types.ts'
-import { CommandScope } from '../../machine/command-scope.ts'
+import { CHANGES_BACKLOG, CommandScope } from '../../machine/command-scope.ts'
 import { type GateDecision, LocksState } from './state.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
@@ -87,7 +89,7 @@ class Locks {
   readonly #shared: SharedState | undefined
   readonly stamper = new Stamper()
   readonly scope = new CommandScope()
-  readonly time = new Timekeeper({ level: 0, leaseEnded: (id, wall) => this.#remove(this.state.table.ofLease(id), wall) })
+  readonly time = new Timekeeper({ level: 0, leaseEnded: (id, wall) => this.#endLease(id, wall) })
   tokens: KeyTree<number> = createKeyTree()
 
   constructor(shared: SharedState | undefined) {
@@ -179,6 +181,24 @@ class Locks {
     for (const { name } of requests) this.#advance(name, wall)
   }
 
+  #endLease(id: string, wall: number): Unfinished<void> | void {
+    const requests = this.state.table.ofLease(id)
+    return requests.length > STEP_SIZE ? new Unfinished(this.#removeInSteps(id, requests, wall)) : this.#remove(requests, wall)
+  }
+
+  /** Has the effect of `#remove` for all requests of a lease. Only the last step changes the state. */
+  *#removeInSteps(id: string, requests: readonly LockRequest[], wall: number): Steps<void> {
+    const table = new LockTable()
+    const freed = new Set<string>()
+    yield* eachInSteps(this.state.table.requests.values(), (request) => request.lease === id || table.put(request))
+    yield* eachInSteps(requests, ({ name }) => table.next(name) === undefined || freed.add(name))
+    this.state.table = table
+    const released = requests.filter(({ grant }) => grant !== undefined)
+    const skipped = Math.max(0, released.length - CHANGES_BACKLOG)
+    released.slice(skipped).forEach((request, i) => this.#publish('release', request, i === 0 ? skipped : 0))
+    for (const name of freed) this.#advance(name, wall)
+  }
+
   #decide(gate: GateDecision, wall: number): boolean {
     if (gate.term !== this.scope.context.term) return false
     this.state.gate = gate
@@ -203,7 +223,7 @@ class Locks {
     for (const listener of this.state.onGrant) listener(request)
   }
 
-  #publish(method: 'grant' | 'release', request: LockRequest): void {
-    this.scope.publish(() => ({ method, name: request.name, holder: holderOf(request) }))
+  #publish(method: 'grant' | 'release', request: LockRequest, skipped?: number): void {
+    this.scope.publish(() => ({ method, name: request.name, holder: holderOf(request) }), skipped)
   }
 }
