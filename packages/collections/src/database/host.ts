@@ -30,7 +30,7 @@ export function hostDatabase(name: string, options: CollectionOptions, { endpoin
     machines: () => state.slots.existing.values().map((slot) => slot.machine),
     creates: createsData,
     freesRoom,
-    startsWork: ({ method }) => method === 'work' || method === 'complement' || method === 'claim',
+    neverGrows: ({ to, method }: DatabaseCommand) => to?.machine.methods.get(method)?.grows === 'never',
     route: routeLeases,
   }
   const subject = { id: databaseIdOf(name), name, kind: 'database', metricName: 'database', options, machine } as const
@@ -55,13 +55,8 @@ function createsData(command: DatabaseCommand): boolean {
   return !to.exists && to.kind !== 'locks' && to.machine.creates(command)
 }
 
-/**
- * Whether a command is a transaction that completes a job, or that removes at least as much as it adds. A completion counts
- * whatever else the transaction writes: a backlog could not drain otherwise, and the job's data leaves only with the retention.
- */
+/** Whether a command is a transaction that removes at least as much as it adds. */
 function freesRoom(command: DatabaseCommand): boolean {
-  const parts = transactionParts(command) ?? []
-  if (parts.some(({ method }) => method === 'report')) return true
-  const growths = parts.map((part) => part.to?.machine.growthOf(part) ?? 0)
+  const growths = (transactionParts(command) ?? []).map((part) => part.to?.machine.growthOf(part) ?? 0)
   return growths.some((bytes) => bytes < 0) && growths.reduce((sum, bytes) => sum + bytes) <= 0
 }

@@ -62,7 +62,7 @@ export class Host<State> implements ReplicaHost {
     // A write may wait long after its call, and the writes ahead of it may take all the room.
     root.group.leadership.checksSends = () => memory.isFull(log)
     root.group.leadership.onFirstSend = (command) => {
-      if (slots?.startsWork(command) !== true) memory.assertRoom(this, command)
+      if (slots?.neverGrows(command) !== true) memory.assertRoom(this, command)
     }
     this.ticks = machine.time && new TickDriver(root, machine.time, slots?.timers)
     if (init.hasGate) driveGate(root as MemberReplica<LocksState>)

@@ -53,8 +53,8 @@ export interface HostedSlots {
   creates(command: CollectionCommand): boolean
   /** Whether a command must run at the memory limit although a part of it adds data. */
   freesRoom(command: CollectionCommand): boolean
-  /** Whether a command registers a worker or a consumer, which creates its collection even at the memory limit. */
-  startsWork(command: CollectionCommand): boolean
+  /** Whether a command adds nothing to its collection. A driver may send it at the memory limit, although it creates that collection. */
+  neverGrows(command: CollectionCommand): boolean
   /** Converts a replica's command to the form that is appended to the log. Only the commands of leases change. */
   route(command: CollectionCommand): CollectionCommand
 }

@@ -200,7 +200,8 @@ function driverCommands(queue: JobQueue): Record<string, Method> {
     leave: command([worker, WALL], { role, level: 2, older: firstForm(1), grows: 'never', result: 'plain' }, (id) => queue.leave(id)),
     report: command(
       [worker, reportsArgument(queue.elements.result), retentionArgument(), GIVEN, WALL, stacks],
-      { role, level: 2, older: firstForm(3), grows: 'never', result: 'plain' },
+      // A completion outweighs whatever else its transaction writes, because a backlog could not drain otherwise.
+      { role, level: 2, older: firstForm(3), grows: () => -Infinity, removes: () => true, result: 'plain' },
       (id, reports, limits, ...[given, wall, traces]) => {
         queue.retention = wall === undefined ? limits : retentionAfter(given, queue.retention)
         let failures = 0
