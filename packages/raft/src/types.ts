@@ -529,6 +529,6 @@ export interface GroupsOptions extends ReplicaOptions {
   zone?: string
   /** Creates the store of each group and collection that has no `storage` option of its own. Default: `memoryLog()`. */
   storage?: (group: GroupId) => LogStore
-  /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */
+  /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 5 s. */
   handshakeTimeout?: Duration
 }
