@@ -54,7 +54,7 @@ async function fill(world, write, most = 200) {
 }
 
 it.each([true, false])('full volumes refuse growth, survive overwrites and restarts, and drain (Disk.space: %s)', (hasSpace) =>
-  play({ size: 1_000_000, hasSpace }, async ({ world, startThree, kill }) => {
+  play({ size: 1_000_000, segmentBytes: 16_384, hasSpace }, async ({ world, startThree, kill }) => {
     let all = await startThree()
     const open = () => all.map(({ node }) => node.database('shop', SMALL_LOG))[0]
     let db = open()
@@ -64,7 +64,8 @@ it.each([true, false])('full volumes refuse growth, survive overwrites and resta
     if (hasSpace) expect(all[0].warnings[0]).toContain('will soon reject')
     // The overwrites are larger than the volume. They may continue only while snapshots fit.
     expect((await fill(world, (_, value) => db.writer(Files).insert(0, value), 100))?.code).toBe(hasSpace ? undefined : 'ERR_FULL')
-    expect(all.map((each) => [failures(each), failures(each, 'snapshots_failed')])).toEqual(all.map(() => [false, !hasSpace]))
+    expect(all.map((each) => failures(each))).toEqual([false, false, false])
+    expect(all.filter((each) => failures(each, 'snapshots_failed')).length).toBeOneOf(hasSpace ? [0] : [2, 3])
 
     for (const name of 'abc') kill(name)
     all = await startThree()
@@ -105,6 +106,21 @@ it('one voter whose volume is smaller than the usual log keeps up, and stops gro
     all[2].volume.shape({ size: 4_000_000 })
     await world.run('15s')
     expect([await outcome(files.insert('more', 1)), failures(all[2])]).toEqual(['written', false])
+  }))
+
+it('a disk that another program has filled refuses no write until the voters with room are not a majority', () =>
+  play({ size: 4_000_000 }, async ({ world, startThree }) => {
+    const all = await startThree()
+    const files = all.map(({ node }) => node.database('shop').writer(Files))
+    await files[0].insert('first', 1)
+    const outcomesAfter = async ({ volume }) => {
+      volume.put('/other', new Uint8Array(3_900_000 - volume.used))
+      await world.run('3s')
+      return Promise.all(files.map((each, i) => outcome(each.insert(`${world.now} ${i}`, 1))))
+    }
+    expect(await outcomesAfter(all[0])).toEqual(['written', 'written', 'written'])
+    expect(all[0].warnings.join()).toContain('unless a majority')
+    expect(await outcomesAfter(all[1])).toEqual(['ERR_FULL', 'ERR_FULL', 'ERR_FULL'])
   }))
 
 it('a group keeps running while its snapshots fail, and prunes its log when the disk works again', () =>

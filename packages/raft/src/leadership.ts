@@ -85,7 +85,7 @@ export interface GroupLeadership<Command> {
   contactWith(peer: PeerId): Contact
   /** @internal Describes this member and its lineage. */
   situation(): Situation
-  /** Another voter that is connected and whose memory or disk is full, or this member if its disk is full. */
+  /** Another voter that is connected and whose memory or disk is full, or this member if its disk is full. See `logic/full-voters.ts`. */
   readonly fullVoter: PeerId | undefined
   /**
    * @internal Describes the fullest disk among this member and the connected voters, if one is full. It `isExhausted` if the

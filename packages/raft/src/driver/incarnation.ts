@@ -3,7 +3,6 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
-import { DISK } from '../logic/disk-use.ts'
 import { decisiveRoundTrip, stretchedTimeout } from '../logic/election-timeout.ts'
 import { lastIndexOf } from '../logic/entry.ts'
 import { advanceLag, explainLag, type Lag } from '../logic/lag.ts'
@@ -205,7 +204,7 @@ class RunningIncarnation implements Incarnation {
 
   /** A full disk counts as full memory, so that the member gives way as a voter, and release 0.6 refuses writes too. */
   #memoryUse(): MemoryUse {
-    return this.#context.snapshots.room.use >= DISK.full ? 10 : this.#context.env.memory().use
+    return this.#context.snapshots.room.isFullOfStores ? 10 : this.#context.env.memory().use
   }
 
   reportRoundTrips(): void {

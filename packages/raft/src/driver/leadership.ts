@@ -3,6 +3,7 @@ import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { isOnDisks } from '../logic/configuration.ts'
 import { DISK } from '../logic/disk-use.ts'
 import type { EntryData } from '../logic/entry.ts'
+import { findFullDisk, findFullVoter } from '../logic/full-voters.ts'
 import { seesOtherLineage } from '../logic/lineage/disks.ts'
 import { quorumSilenceOf } from '../logic/membership/reachability.ts'
 import type { State } from '../logic/state.ts'
@@ -94,21 +95,15 @@ export class MemberLeadership implements GroupLeadership<unknown> {
 
   get fullVoter(): PeerId | undefined {
     const state = this.#context.incarnation?.core.state
-    if (state === undefined) return undefined
-    for (const { peerId } of state.log.configuration.voters) if (state.peers.get(peerId)?.memoryUse === 10) return peerId
-    return state.diskUse >= DISK.full ? this.#context.env.me : undefined
+    return state && findFullVoter(state)
   }
 
   fullDisk(): ReturnType<GroupLeadership<unknown>['fullDisk']> {
-    const { state, snapshots } = this.#context
-    if (state === undefined) return undefined
-    for (const use of [DISK.exhausted, DISK.full]) {
-      const voter = state.log.configuration.voters.find(({ peerId }) => state.peers.get(peerId)?.diskUse === use)?.peerId
-      const ofVoter = voter && `the disk of the voter ${voter} must keep its room for snapshots; remove data, or enlarge that volume`
-      const cause = state.diskUse === use ? snapshots.room.describe() : ofVoter
-      if (cause !== undefined) return { cause, isExhausted: use === DISK.exhausted }
-    }
-    return undefined
+    const { env, state, snapshots } = this.#context
+    const full = state && findFullDisk(state)
+    if (full === undefined) return undefined
+    const ofVoter = `the disk of the voter ${full.peerId} must keep its room for snapshots; remove data, or enlarge that volume`
+    return { cause: (full.peerId === env.me && snapshots.room.describe()) || ofVoter, isExhausted: full.use === DISK.exhausted }
   }
 
   /** Asks `onElected` whether to close. It must run before the pending calls and reads learn of the new leader. */

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@mosaik/core'
-import { DISK, type DiskUse, diskUseOf, reserveOf } from '../logic/disk-use.ts'
+import { areStoresTheCause, DISK, type DiskUse, diskUseOf, reserveOf } from '../logic/disk-use.ts'
 import type { LogStore, StoreSpace } from '../storage/types.ts'
 
 /** A volume is measured again after this many ms, or when the logs have grown by this share of its reserve. */
@@ -12,9 +12,12 @@ const CONSEQUENCES = [
   'now reject writes that add data',
   'now reject writes that add or overwrite data',
 ] as const
+const UNLESS = ', unless a majority of their voters has room'
 
 /** A member that has its store on a volume. */
 export interface VolumeUser {
+  /** Bytes that its log and its snapshot take. */
+  readonly held: number
   /** Bytes that its next snapshot will take, less those that a running save has written. */
   readonly needed: number
   /** Bytes that a running save has yet to write. */
@@ -27,6 +30,8 @@ export interface VolumeUser {
 /** A file system that holds stores of this node. It must have room for the next snapshots of all of them at once. */
 export class StoreVolume {
   use: DiskUse = 0
+  /** Whether the volume is full, and this node's stores rather than other files are the cause. */
+  isFullOfStores = false
   readonly users: Set<VolumeUser> = new Set()
   readonly #clock: Clock
   readonly #logger: Logger
@@ -76,7 +81,7 @@ export class StoreVolume {
     return `${fact}; remove data, or enlarge the volume`
   }
 
-  #sum(part: 'needed' | 'unwritten'): number {
+  #sum(part: 'held' | 'needed' | 'unwritten'): number {
     let sum = 0
     for (const user of this.users) sum += user[part]
     return sum
@@ -88,11 +93,14 @@ export class StoreVolume {
     const now = this.#clock.monotonic()
     if (use > 0 || this.use > 0) this.#shortAt = now
     else if (now - this.#shortAt >= CALM_MS) this.#warned = 0
+    const isOwn = this.#space !== undefined && areStoresTheCause(this.#space, this.#sum('held'))
     if (use > this.#warned) {
       this.#warned = use
-      this.#logger.warn('collections %s with ERR_FULL: %s', CONSEQUENCES[use], this.describe())
+      this.#logger.warn('collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
     }
-    if (use === this.use) return
+    const isFullOfStores = isOwn && use >= DISK.full
+    if (use === this.use && isFullOfStores === this.isFullOfStores) return
+    this.isFullOfStores = isFullOfStores
     this.use = use
     for (const user of this.users) user.onUseChanged()
   }

@@ -33,6 +33,11 @@ export function diskUseOf(space: DiskSpace, needed: number, before: DiskUse): Di
   )
 }
 
+/** Whether stores of `held` bytes take at least a third of what is used on a volume. Otherwise other programs fill it. */
+export function areStoresTheCause({ size, free }: DiskSpace, held: number): boolean {
+  return 3 * held >= size - free
+}
+
 /**
  * Estimates the size of a collection's next snapshot. The last one took `stored` bytes, when the collection took `then`
  * bytes of memory. Data is smaller on disk than in memory, so growth counts in full and shrinkage only where it must.

@@ -29,6 +29,15 @@ export class DiskRoom implements VolumeUser {
     return this.#volume?.use ?? 0
   }
 
+  get isFullOfStores(): boolean {
+    return this.#volume?.isFullOfStores === true
+  }
+
+  get held(): number {
+    const { store } = this.#context.env
+    return store.bytes + (store.snapshot?.bytes ?? 0)
+  }
+
   get needed(): number {
     const { env, state } = this.#context
     const stored = env.store.snapshot?.bytes ?? 0

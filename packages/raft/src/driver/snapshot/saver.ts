@@ -154,11 +154,10 @@ export class SnapshotSaver {
    * passing one.
    */
   async #onFetchedTooLarge(bytes: number): Promise<void> {
-    const { store } = this.#context.env
     const free = (await this.#room.measure()) ?? Infinity
     const state = this.#context.state as State | undefined
     const voters = state === undefined ? 0 : [...state.peers.values()].filter((peer) => isVoterPeer(state, peer)).length
-    const held = store.bytes + (store.snapshot?.bytes ?? 0)
+    const { held } = this.#room
     const isDispensable = state !== undefined && voters >= majorityOf(state.log.configuration)
     this.#mustDiscard = this.#hasFetchFailed && isDispensable && held > 0 && bytes <= free + held
     this.#hasFetchFailed = true
