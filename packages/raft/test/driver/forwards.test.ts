@@ -66,6 +66,7 @@ async function follower() {
     executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },
     calls: { markRetry: () => void rig.lost++ },
     snapshots: { room: { use: 0 } },
+    leadership: { bondStarted: () => {} },
     contributor: { lost: () => {} },
     fail: (error: Error) => expect(error).toBeUndefined(),
   }
