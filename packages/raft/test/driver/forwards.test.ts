@@ -65,7 +65,7 @@ async function follower() {
     preference: 'normal',
     executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },
     calls: { markRetry: () => void rig.lost++ },
-    snapshots: { room: { use: 0 } },
+    snapshots: { room: { use: 0, onWritten: () => {} } },
     leadership: { bondStarted: () => {} },
     contributor: { lost: () => {} },
     fail: (error: Error) => expect(error).toBeUndefined(),
