@@ -159,6 +159,25 @@ describe('a job that crashes its process', () => {
     await world.wait(() => crashes.length === 3, 2 * awayMs + 40_000)
     expect(crashes).toEqual([1, 1, 1])
   })
+
+  it('waits for a leader that it has crashed before the others learnt of its start', async () => {
+    await using world = new Service('poisoned leader', 'disk')
+    const [leader, ...followers] = await world.start()
+    for (const { node } of followers) world.sim.shapePath(leader.node.endpoint, node.endpoint, { latency: 20 })
+    // Only the followers keep a job, so that the leader has the most free places.
+    for (let n = 0; n < 3; n++) await world.run(leader.queue.add(0, { id: `${n}` }))
+    await world.pass(6_000)
+    await world.run(leader.queue.remove(leader.manual.started[0].job.id))
+    const victims = []
+    world.onPoison = (replica) => {
+      victims.push(replica)
+      world.sim.partition(replica.node.endpoint) // the commit index does not leave the process
+      world.sim.clock.after(0, () => world.kill(replica))
+    }
+    leader.queue.add(0, { id: 'poison' }).catch(() => {})
+    await world.pass(30_000)
+    expect(victims.map((replica) => replica === leader)).toEqual([true])
+  })
 })
 
 describe('an innocent job whose voter is gone for good runs again', () => {

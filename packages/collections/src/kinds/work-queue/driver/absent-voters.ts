@@ -24,6 +24,8 @@ interface Start {
   at: number
   /** Set if the job has started alone: a log index below that of its assignment. */
   aloneAfter: number | undefined
+  /** Whether an earlier leader has assigned the job, so that it may have started there long before `at`. */
+  isInherited: boolean
 }
 
 interface Absence {
@@ -34,7 +36,7 @@ interface Absence {
   readonly electors: number
   readonly hadSeat: boolean
   /** Whether the process fell silent as soon as it had started a job alone. */
-  readonly followsStart: boolean
+  followsStart: boolean
   hasDied: boolean
 }
 
@@ -69,15 +71,20 @@ export class AbsentVoters {
 
   readonly #onJob: JobListener = (_, before, job) => {
     if (job?.worker === undefined || job.worker === before?.worker) return
-    const { clock, log, machine } = this.#replica
+    const { clock, group, log, machine } = this.#replica
     const now = clock.monotonic()
     let start = this.#starts.get(job.worker)
     if (start === undefined) {
       for (const id of this.#starts.keys()) if (!machine.state.queue.workers.byId.has(id)) this.#starts.delete(id)
-      this.#starts.set(job.worker, (start = { at: -Infinity, aloneAfter: undefined }))
+      this.#starts.set(job.worker, (start = { at: -Infinity, aloneAfter: undefined, isInherited: false }))
     }
     start.aloneAfter = now - start.at >= ALONE_MS ? log.applied : undefined
     start.at = now
+    start.isInherited = group.position.value.term < group.term
+    if (!start.isInherited || start.aloneAfter === undefined) return
+    // A leader that the job has crashed may have lost its bond before the others learn of the start.
+    const absence = this.#absences.get(machine.state.queue.workers.byId.get(job.worker)?.peer as PeerId)
+    if (absence !== undefined) absence.followsStart = true
   }
 
   #observe(): void {
@@ -107,8 +114,8 @@ export class AbsentVoters {
     const { group, clock, machine } = this.#replica
     const { silence, match = Infinity } = group.leadership.contactWith(peer)
     const heardAt = clock.monotonic() - silence
-    return this.#starts.entries().some(([id, { at, aloneAfter = Infinity }]) => {
-      const wasDeadBefore = match <= aloneAfter || at - heardAt > SILENT_INTERVALS * group.leadership.heartbeatInterval
+    return this.#starts.entries().some(([id, { at, aloneAfter = Infinity, isInherited }]) => {
+      const wasDeadBefore = match <= aloneAfter || (!isInherited && at - heardAt > SILENT_INTERVALS * group.leadership.heartbeatInterval)
       return !wasDeadBefore && heardAt < at + SURVIVED_MS && machine.state.queue.workers.byId.get(id)?.peer === peer
     })
   }
