@@ -58,6 +58,7 @@ export const PARTS: readonly Part[] = [
   world('jobs', 2),
   world('topic', 2),
   world('database', 3),
+  world('pressure', 3),
   {
     name: 'explorer',
     least: 20,

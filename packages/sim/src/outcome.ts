@@ -8,6 +8,7 @@ export type WorldName =
   | 'map'
   | 'network'
   | 'operations'
+  | 'pressure'
   | 'releases'
   | 'topic'
 

@@ -10,6 +10,7 @@ import { runGroupsSeed } from './groups/run-seed.ts'
 import { runNetworkSeed } from './network/run-seed.ts'
 import { runOperationsSeed } from './operations/run-seed.ts'
 import type { SeedOutcome, RunOptions, WorldName } from './outcome.ts'
+import { runPressureSeed } from './pressure/run-seed.ts'
 import { runReleasesSeed } from './releases/run-seed.ts'
 
 /** For each kind of simulation (world), the function that runs it for one seed. */
@@ -23,6 +24,7 @@ export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOpti
   map: seedRunnerOf(MAP_WORLD),
   network: runNetworkSeed,
   operations: runOperationsSeed,
+  pressure: runPressureSeed,
   releases: runReleasesSeed,
   topic: seedRunnerOf(TOPIC_WORLD),
 }

@@ -4,6 +4,7 @@ import { usesDatabase } from '../src/form.ts'
 import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
 import { MUTATIONS } from '../src/mutations/list.ts'
 import type { WorldName } from '../src/outcome.ts'
+import { PRESSURE_COUNTS } from '../src/pressure/run.ts'
 import { drawFleetPlan, FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
 import { FLEET_COUNTS } from '../src/releases/fleets/run.ts'
 import { failureReport } from '../src/report.ts'
@@ -116,6 +117,7 @@ it.each([
   ['operations', sized([], OPERATIONS)],
   ['releases', sized([], RELEASES)],
   ['functions', sized([], FUNCTION_COUNTS)],
+  ['pressure', sized([], PRESSURE_COUNTS)],
 ])('%s: the seeds pass, and reach their situations', async (world, situations) => {
   const totals = await play(world)
   expect(situations.filter((name) => !totals.get(name))).toEqual([])

@@ -7,6 +7,7 @@ import { GROUPS_FAULTS } from './groups.ts'
 import type { Mutation } from './mutation.ts'
 import { NETWORK_FAULTS } from './network.ts'
 import { OPERATIONS_FAULTS } from './operations.ts'
+import { PRESSURE_FAULTS } from './pressure.ts'
 import { FLEET_FAULTS, RELEASES_FAULTS } from './releases.ts'
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -22,4 +23,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...LOCKS_FAULTS.map((fault) => ({ ...fault, world: 'locks' as const })),
   ...JOBS_FAULTS.map((fault) => ({ ...fault, world: 'jobs' as const })),
   ...TOPIC_FAULTS.map((fault) => ({ ...fault, world: 'topic' as const })),
+  ...PRESSURE_FAULTS.map((fault) => ({ ...fault, world: 'pressure' as const, from: 1_001 })),
 ]

@@ -21,6 +21,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   collections: 130,
   network: 30,
   operations: 53,
+  pressure: 100,
   releases: 100,
   functions: 20,
   database: 60,
