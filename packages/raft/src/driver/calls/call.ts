@@ -1,5 +1,5 @@
 import type { CallSite } from '@mosaik/core'
-import type { Index } from '../../logic/types.ts'
+import type { Index, Term } from '../../logic/types.ts'
 import type { SealedCommands } from '../../wire/run-codec.ts'
 
 export interface CallOutcome {
@@ -58,6 +58,9 @@ export class PendingCall<Result> {
   isOver = false
   earlier: PendingCall<unknown> | undefined
   later: PendingCall<unknown> | undefined
+  /** The position of the entry, if the call is `accepted`. */
+  #term = -1
+  #index: Index = 0
   readonly #settle: (result: never) => void
 
   constructor(method: CallMethod<Result>, commands: readonly unknown[], deadline: number, signal?: AbortSignal, site?: CallSite) {
@@ -69,6 +72,17 @@ export class PendingCall<Result> {
     this.deadline = deadline
     this.promise = promise
     this.#settle = resolve
+  }
+
+  acceptedAs(term: Term, index: Index): void {
+    this.accepted = true
+    this.#term = term
+    this.#index = index
+  }
+
+  /** False while this member has yet to apply the entry that the current leader has appended. A copy would only add to the log's load. */
+  mayBeLost(state: { readonly term: Term; readonly applied: Index } | undefined): boolean {
+    return !this.accepted || state?.term !== this.#term || state.applied >= this.#index
   }
 
   resolve(outcome: CallOutcome): void {

@@ -235,7 +235,7 @@ export class PendingProposals {
     const call = this.#calls.get(number)
     if (call === undefined) return
     if (!this.#holdsUntilApplied) this.#arrived(call)
-    call.accepted = true
+    call.acceptedAs(this.#context.state?.term ?? -1, index)
     call.triedAt ??= this.#clock.monotonic()
     if (call.method.kind === 'feed') {
       this.#forget(number)
@@ -367,7 +367,8 @@ export class PendingProposals {
     const mustResend = this.#mustRetry
     this.#mustRetry = false
     if (mustResend) this.#requeue()
-    else this.#propose(again)
+    else this.#propose(again.filter((call) => call.mayBeLost(this.#context.state)))
+    if (!mustResend) for (const call of again) call.triedAt = now
     if (again[0]?.accepted === true) this.#backoff = { factor: Math.min(MAX_BACKOFF, 2 * factor), at: this.#clock.monotonic() }
     if (mustResend || !this.#isFlushDue) this.#proposeNext(mustResend)
   }
