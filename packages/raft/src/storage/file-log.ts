@@ -75,6 +75,7 @@ class FileLog implements LogStore {
   readonly #given: FileLogOptions
   readonly #slabs = createSlabAllocator()
   #store: OpenStore | undefined
+  #clock: OpenOptions['clock']
   #opening = false
   #closing: Promise<void> | undefined
   #saving = false
@@ -103,6 +104,7 @@ class FileLog implements LogStore {
       const pause = clock && (() => new Promise<void>((resolve) => clock.after(0, resolve)))
       const { store, opened } = await openDirectoryStore({ ...this.#options, disk, pause }, { owner, group })
       this.#store = store
+      this.#clock = clock
       this.#plan(store)
       return opened
     } finally {
@@ -262,7 +264,7 @@ class FileLog implements LogStore {
     try {
       const { at, meta = [], chunks, annexChunks = 0 } = snapshot
       const copy = { at: { ...at }, meta: new Uint8Array(meta), chunks, annexChunks }
-      return await use(store, await store.snapshots.write(copy, canWait ? this.#options.snapshotWrites : undefined))
+      return await use(store, await store.snapshots.write(copy, canWait ? this.#options.snapshotWrites : undefined, this.#clock))
     } finally {
       this.#saving = false
     }

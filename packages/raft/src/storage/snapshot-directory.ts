@@ -1,4 +1,4 @@
-import { type Disk, type DiskLock, MosaikError } from '@mosaik/core'
+import { type Clock, type Disk, type DiskLock, MosaikError } from '@mosaik/core'
 import { notOpen, thrownText, storageError } from './errors.ts'
 import { countChunks, openSnapshot, readChunk, type SnapshotFile, TEMPORARY, writeSnapshot } from './snapshot-file.ts'
 import type { SnapshotWrites } from './snapshot-writes.ts'
@@ -58,9 +58,11 @@ export class SnapshotDirectory {
   }
 
   /** Writes a new snapshot, without making it current. As one of `writes`, it gives way to a log. */
-  async write(snapshot: NewSnapshot, writes: SnapshotWrites | undefined): Promise<SnapshotFile> {
+  async write(snapshot: NewSnapshot, writes: SnapshotWrites | undefined, clock: Clock | undefined): Promise<SnapshotFile> {
     this.#aborter = new AbortController()
-    const work = { snapshot, signal: this.#aborter.signal, verify: async () => this.#lock.verify?.([]) }
+    const { signal } = this.#aborter
+    const pace = (write: Promise<void>): Promise<void> => (clock && writes?.pace(write, clock, signal)) ?? write
+    const work = { snapshot, signal, pace, verify: async () => this.#lock.verify?.([]) }
     const writing = writeSnapshot(this.#disk, this.#directory, ++this.#number, work)
     this.#writing = writing
     writes?.add(this.#aborter, writing)

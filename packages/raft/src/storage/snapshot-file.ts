@@ -43,7 +43,11 @@ interface Work {
    * overwriting a different store's snapshot.
    */
   readonly verify: () => Promise<void>
+  readonly pace: Pace
 }
+
+/** Waits for a write, and then for as long as the next one should be delayed. */
+type Pace = (write: Promise<void>) => Promise<void>
 
 /**
  * Writes a snapshot. When the promise resolves, its files are durable under their final names. After a rejection, the
@@ -53,10 +57,10 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
   const { at, meta = new Uint8Array(), chunks, annexChunks = 0 } = work.snapshot
   const head = canonical({ format: FORMAT, index: at.index, term: at.term, meta })
   await work.verify().catch(failed)
-  const main = await SnapshotWriter.create(disk, `${directory}/${snapshotName(number)}`, head)
+  const main = await SnapshotWriter.create(disk, `${directory}/${snapshotName(number)}`, head, work.pace)
   const parts = [main]
   try {
-    const annex = annexChunks > 0 ? await SnapshotWriter.create(disk, `${directory}/${annexName(number)}`, head) : undefined
+    const annex = annexChunks > 0 ? await SnapshotWriter.create(disk, `${directory}/${annexName(number)}`, head, work.pace) : undefined
     if (annex !== undefined) parts.unshift(annex)
     let count = 0
     for await (const chunk of chunksUntilAborted(chunks, work.signal)) {
@@ -176,7 +180,7 @@ export async function readChunk({ path, file, offsets }: ChunkFile, number: numb
 }
 
 export const TEMPORARY = '.tmp'
-/** Buffered bytes from which a snapshot is written. On a throttled disk, the log's next write waits behind them. */
+/** Buffered bytes from which a snapshot is written, and the largest write. On a throttled disk, the log waits behind one write. */
 const WRITE_BYTES = 128 * 1024
 
 /**
@@ -202,19 +206,21 @@ class SnapshotWriter implements ChunkFile {
   bytes = 0
   checksum = 0
   readonly #disk: Disk
+  readonly #pace: Pace
   #waiting: Buffer[] = []
   #written = 0
   #size = 0
   #isRenamed = false
 
-  static async create(disk: Disk, path: string, head: Uint8Array): Promise<SnapshotWriter> {
-    const writer = new SnapshotWriter(disk, path, await disk.open(path + TEMPORARY, 'create').catch(failed))
+  static async create(disk: Disk, path: string, head: Uint8Array, pace: Pace): Promise<SnapshotWriter> {
+    const writer = new SnapshotWriter(disk, path, await disk.open(path + TEMPORARY, 'create').catch(failed), pace)
     writer.offsets.push(writer.#push(TAG.snapshotHead, head))
     return writer
   }
 
-  private constructor(disk: Disk, path: string, file: DiskFile) {
+  private constructor(disk: Disk, path: string, file: DiskFile, pace: Pace) {
     this.#disk = disk
+    this.#pace = pace
     this.path = path
     this.file = file
   }
@@ -253,7 +259,10 @@ class SnapshotWriter implements ChunkFile {
   }
 
   async #flush(): Promise<void> {
-    await this.file.write(this.#written, Buffer.concat(this.#waiting)).catch(failed)
+    const bytes = Buffer.concat(this.#waiting)
+    const step = Math.ceil(bytes.length / Math.ceil(bytes.length / WRITE_BYTES))
+    for (let at = 0; at < bytes.length; at += step)
+      await this.#pace(this.file.write(this.#written + at, bytes.subarray(at, at + step)).catch(failed))
     this.#written = this.#size
     this.#waiting = []
   }

@@ -225,9 +225,11 @@ export class Journal {
   }
 
   async #run(): Promise<void> {
+    const { logBatches } = this.#options.snapshotWrites
     await Promise.resolve() // Yield once, so that writes submitted in the same synchronous run share a frame.
     for (let batch = this.#waiting.shift(); batch !== undefined; batch = this.#waiting.shift()) {
       this.#current = batch
+      logBatches.add(batch.done.promise)
       try {
         await (batch.isCompaction ? this.#compact() : this.#commit(batch.parts))
         this.#current = undefined
@@ -237,6 +239,7 @@ export class Journal {
       } catch (cause) {
         batch.done.reject(this.fail(cause))
       }
+      logBatches.delete(batch.done.promise)
     }
     this.#current = undefined
     this.#running = undefined
