@@ -35,6 +35,7 @@ const KEPT = {
   functions: [456], // a process stands still past the timeout of its close
   operations: [
     ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
+    1034, // like 1318, shortly after a voter has left
     1318, // a voter and a learner die just before that learner's promotion
     2783, // four members on disk are split over two leaderless lineages, and the quorum is 3
     2893, // a lineage has promised to absorb one that a third has absorbed, and its last member closes

@@ -30,7 +30,11 @@ export function mayReconfigure({ leading, commit, log }: State): boolean {
  * event whether to change the voters, instead of only on ticks.
  */
 export function isInTransition(s: State): boolean {
-  if (s.closing !== undefined || s.vacancy !== undefined || hasRecentAbsence(s)) return true
+  return s.vacancy !== undefined || hasRecentAbsence(s) || isAnyoneLeaving(s)
+}
+
+function isAnyoneLeaving(s: State): boolean {
+  if (s.closing !== undefined) return true
   for (const peer of s.peers.values()) if (peer.isLeaving) return true
   return false
 }
@@ -75,7 +79,7 @@ export function areAllVoters(s: State): boolean {
  */
 function learnerToProbe(s: State, next: Configuration): Peer | undefined {
   const { configuration } = s.log
-  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isInTransition(s)) return undefined
+  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isAnyoneLeaving(s)) return undefined
   return s.peers.values().find(({ id }) => isVoter(next, id) && !isVoter(configuration, id))
 }
 
