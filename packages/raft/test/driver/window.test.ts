@@ -25,6 +25,7 @@ function member() {
   return {
     calls,
     sent,
+    state,
     pass: (ms) => (now += ms),
     write: (size, timeout) => calls.call(method, [null], [new Uint8Array(size)], { timeout }).catch(({ code }) => code),
     apply: (number) => calls.applied(session, number, { index: number, replies: [null] }),
@@ -45,11 +46,27 @@ test('a call that has timed out holds the window for a while, and the retry is m
   expect(sent.slice(1)).toEqual([[3, true]])
 })
 
+test('an appended call is resent only once its index has been applied without it, or its term has ended', () => {
+  for (const loss of [{ applied: 5 }, { term: 2 }]) {
+    const { calls, sent, state, pass, write } = member()
+    void write(1, 600_000)
+    calls.accepted(1, 5)
+    pass(20_000)
+    calls.tick()
+    expect(sent).toHaveLength(1)
+    Object.assign(state, loss)
+    calls.opened(`me.1`)
+    pass(20_000)
+    calls.tick()
+    expect(sent).toHaveLength(2)
+  }
+})
+
 test('retries of appended calls back off until a call commits in time', () => {
   const { calls, sent, pass, write, apply } = member()
   const append = (number) => {
     void write(1, 600_000)
-    calls.accepted(number, number)
+    calls.accepted(number, 1) // the member has applied that index, so the entry is lost
   }
   const secondsToRetry = () => {
     let seconds = 0

@@ -79,7 +79,8 @@ export function areAllVoters(s: State): boolean {
  */
 function learnerToProbe(s: State, next: Configuration): Peer | undefined {
   const { configuration } = s.log
-  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isAnyoneLeaving(s)) return undefined
+  const isUrgent = configuration.voters.length === 1 ? isInTransition(s) : isAnyoneLeaving(s)
+  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isUrgent) return undefined
   return s.peers.values().find(({ id }) => isVoter(next, id) && !isVoter(configuration, id))
 }
 
