@@ -16,7 +16,7 @@ export type RenewalBatch = Set<{ readonly id: string; prepareRenewal(): (() => v
 /** A lease that the leader is about to end. */
 export interface OverdueLease {
   readonly renewals: number
-  /** Monotonic time at which this member applied the last renewal. Undefined if it was catching up, so that the renewal may be older. */
+  /** Monotonic time at which this member last applied a renewal while it was online. One that it applied while catching up may be older. */
   readonly renewedAt: number | undefined
 }
 

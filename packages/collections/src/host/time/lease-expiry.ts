@@ -98,7 +98,8 @@ export class LeaseExpiry {
     this.#active.set(leases.size)
     if (lease === undefined) return void this.#deadlines.delete(id)
     const at = this.#replica.clock.monotonic() + lease.timeout
-    this.#deadlines.set(id, { renewals: lease.renewals, renewedAt: this.#replica.isOnline ? at - lease.timeout : undefined, at })
+    const renewedAt = this.#replica.isOnline ? at - lease.timeout : this.#deadlines.get(id)?.renewedAt
+    this.#deadlines.set(id, { renewals: lease.renewals, renewedAt, at })
     this.#adopt(id)
     if (this.#replica.isLeading) this.#alarm.ringBy(at)
   }

@@ -51,12 +51,13 @@ function pause(replica: QueueReplica, { id }: Worker): Promise<boolean> {
 }
 
 /** Whether a worker's process has neither ended nor been blocked since its last renewal, as when only its disk has failed. */
-function hasKeptRunning({ group, clock }: QueueReplica, { peer }: Worker, { renewedAt }: OverdueLease): boolean {
+function hasKeptRunning({ group, clock, machine }: QueueReplica, { peer, lease }: Worker, { renewedAt }: OverdueLease): boolean {
   const { silence, hasDeparted } = group.leadership.contactWith(peer)
   if (hasDeparted || renewedAt === undefined) return hasDeparted
   const overdueAfter = clock.monotonic() - renewedAt
+  const timeout = machine.state.queue.time.leases.get(lease)?.timeout ?? 0
   const bond = group.bonds.value.find(({ peerId }) => peerId === peer)
-  return bond !== undefined && clock.now() - bond.since >= overdueAfter && silence < overdueAfter / 2
+  return bond !== undefined && clock.now() - bond.since >= overdueAfter && silence < timeout / 2
 }
 
 /** Reports the attempts of a worker as failed, which it cannot do itself. The end of its lease would count against its jobs. */
