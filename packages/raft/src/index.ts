@@ -58,3 +58,7 @@ export type {
   /** @deprecated */ Steps,
 } from './merging.ts'
 export type { /** @deprecated */ GroupDescription } from './types.ts'
+
+// For `@mosaik/collections`.
+export type { ClientGroups, GroupClient } from './client/client.ts'
+export type { FeedClient, FeedSink, FeedSource, Subscription } from './client/types.ts'

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import type { FeedSource } from './client/types.ts'
 import type { MemoryUse } from './logic/membership/voter-selection.ts'
 
 /** A node's memory limit and how much of it is used. A leader prefers voters that have free memory. */
@@ -34,6 +35,8 @@ interface Situation {
 interface Contact {
   /** Time since the peer last acknowledged a heartbeat, ms. `Infinity` if it never has. A hanging disk does not delay that. */
   readonly silence: number
+  /** Whether the peer has or has had a bond. */
+  readonly hasBonded: boolean
   /** Whether the peer has ended the bond itself, because it has left the group or its store has failed. */
   readonly hasDeparted: boolean
   /** The last log index that the peer had acknowledged when the bond ended, if it had acknowledged any to this member as its leader. */
@@ -101,6 +104,8 @@ export interface GroupLeadership<Command> {
    * read the state before its first `await`.
    */
   onQuestion?(question: Uint8Array): Promise<Items>
+  /** @internal Serves the group's clients. Without it, the group has none. */
+  feeds?: FeedSource
   /** Sends a *note* to another member: a message that bypasses the log, and may be lost. */
   send(peer: PeerId, note: Uint8Array): void
   /** Receives each note, whose bytes are valid only during the call. It must throw `ERR_PROTOCOL` for a malformed one. */

@@ -212,6 +212,7 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
 })
 
 export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
+  client: true,
   compatibleWith: true,
   zone: true,
   handshakeTimeout: true,

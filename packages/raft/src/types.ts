@@ -449,6 +449,8 @@ export interface Groups extends AsyncDisposable {
   readonly endpoint: Endpoint
   /** The `quorum` of groups that are joined without one. */
   readonly quorum?: number
+  /** @internal The option `client`. */
+  readonly isClient?: boolean
   /** @internal Tells the groups this node's memory limit in bytes, and the share of it that is used. */
   reportMemory?(limit: number, share: number): void
   /**
@@ -527,6 +529,8 @@ export interface GroupsOptions extends ReplicaOptions {
    * the zones. Default: a zone of its own.
    */
   zone?: string
+  /** Makes this node a client of its databases, and an observer in all other groups and collections. Default false. */
+  client?: boolean
   /** Creates the store of each group and collection that has no `storage` option of its own. Default: `memoryLog()`. */
   storage?: (group: GroupId) => LogStore
   /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 5 s. */

@@ -14,6 +14,8 @@ import {
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
+import { ServedClient } from '../client/served-client.ts'
+import { CLIENT_LINK, CLIENT_PROTOCOL, sendInPieces } from '../client/wire.ts'
 import { secretOf } from '../group-key.ts'
 import type { SnapshotSource } from '../types.ts'
 import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
@@ -39,6 +41,8 @@ const OPEN = { total: 16, perPeer: 4 }
  * node's tickets (credentials).
  */
 const SYNC_MS = 5_000
+/** Maximum number of clients that one member serves, and of those that are proving their key. Further ones are refused. */
+const MAX_CLIENTS = 1_000
 
 /**
  * Serves the administrative requests that other nodes make with `steerGroup` and `readGroupState`. A request can
@@ -49,6 +53,7 @@ export class AdminServer {
   readonly #context: PeerContext
   readonly #memberOf: (group: GroupId) => GroupMember | undefined
   readonly #gate = createInboundGate(OPEN)
+  readonly #clientGate = createInboundGate({ total: MAX_CLIENTS, perPeer: 64 })
   readonly #links = new Set<Link>()
 
   constructor(discovery: Discovery, memberOf: (group: GroupId) => GroupMember | undefined) {
@@ -56,10 +61,11 @@ export class AdminServer {
     this.#memberOf = memberOf
     discovery.endpoint.handle(STEER_PROTOCOL, (stream) => void this.#serve(stream, false))
     discovery.endpoint.handle(ASK_PROTOCOL, (stream) => void this.#serve(stream, true))
+    discovery.endpoint.handle(CLIENT_PROTOCOL, (stream) => void this.#admitClient(stream))
   }
 
   close(): void {
-    for (const protocol of [STEER_PROTOCOL, ASK_PROTOCOL]) this.#context.endpoint.unhandle(protocol)
+    for (const protocol of [STEER_PROTOCOL, ASK_PROTOCOL, CLIENT_PROTOCOL]) this.#context.endpoint.unhandle(protocol)
     for (const link of this.#links) link.abort(CloseReasons.GracefulShutdown)
   }
 
@@ -80,6 +86,52 @@ export class AdminServer {
     await link.close(answer)
     this.#links.delete(link)
     leave()
+  }
+
+  async #admitClient(stream: ByteStream): Promise<void> {
+    const link = createLink(stream, { clock: this.#context.clock, ...CLIENT_LINK })
+    const leave = this.#clientGate.enter(link.peerId)
+    if (leave === undefined) return link.abort(CloseReasons.TooManyRequests)
+    this.#links.add(link)
+    const refusal = await this.#welcome(link).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
+    if (refusal !== undefined) link.abort(refusal)
+    this.#links.delete(link)
+    leave()
+  }
+
+  /** Begins to serve a client, or returns the reason for refusing it. */
+  async #welcome(link: Link): Promise<CloseReason | undefined> {
+    const request = decodeSteerRequest(await link.receive())
+    const member = this.#memberOf(request.group)
+    const feeds = member?.leadership.feeds
+    if (member === undefined || feeds === undefined || request.action !== 'use') return GroupCloseReasons.GroupNotFound
+    const refusal = await this.#refusal(link.peerId, request, member)
+    if (refusal !== undefined) return refusal
+    if (member.shutdown.hasBegun || member.refusal !== undefined)
+      return because(GroupCloseReasons.Departed, member.refusal ?? 'it is closing')
+    if (member.calls.forwarded.clients.size >= MAX_CLIENTS)
+      return because(CloseReasons.TooManyRequests, `it already serves ${MAX_CLIENTS} clients; add replicas, or run fewer clients`)
+    const { key, networkId, me } = member.env
+    const proof = steerProof(secretOf(key), { ...request, action: 'serve' }, { networkId, caller: link.peerId, member: me })
+    sendInPieces(link, [proof, member.view.leader.value ?? null])
+    this.#watchTickets(link, member, new ServedClient(link, member, feeds))
+    return undefined
+  }
+
+  /** Ends a client's link when its tickets are no longer valid. */
+  #watchTickets(link: Link, { env }: GroupMember, client: ServedClient): void {
+    let cancel = (): void => {}
+    const review = (): void => {
+      try {
+        const entry = this.#context.entryOf(link.peerId)
+        if (entry === undefined) throw new Error('the client is not in the catalog, so its tickets are unknown')
+        cancel = this.#context.atExpiry(this.#context.ticketsHold(env.settings.validators, entry), review)
+      } catch (error) {
+        client.end(because(GroupCloseReasons.NotAllowed, error))
+      }
+    }
+    if (env.settings.validators.length > 0) review()
+    void link.closed.then(() => cancel())
   }
 
   async #answer(link: Link, isQuestion: boolean): Promise<CloseReason> {

@@ -1,6 +1,6 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import { finished, Unfinished } from '@mosaik/core/internal'
-import { type BatchOutcome, ClientSessions, type StoredSession } from '../logic/client-sessions.ts'
+import { type Admission, type BatchOutcome, ClientSessions, type StoredSession } from '../logic/client-sessions.ts'
 import {
   beginsStamps,
   commandAt,
@@ -140,6 +140,11 @@ export class Applier {
   /** Number of client sessions in the replicated state. */
   get sessions(): number {
     return this.#sessions.size
+  }
+
+  /** Says what applying a batch would do now. */
+  admit(session: string, number: number): Admission {
+    return this.#sessions.admit(session, number)
   }
 
   sessionCaches(): Iterable<SessionCache> {

@@ -31,6 +31,7 @@ export class MemberLeadership implements GroupLeadership<unknown> {
   checksSends?: () => boolean
   onFirstSend?: (command: unknown) => void
   onQuestion?: NonNullable<GroupLeadership<unknown>['onQuestion']>
+  feeds?: NonNullable<GroupLeadership<unknown>['feeds']>
   readonly #context: LeadershipContext
   /**
    * Set while this leader is closed. The commands of `append` have a client `session` of their own, because the member's
@@ -64,8 +65,8 @@ export class MemberLeadership implements GroupLeadership<unknown> {
   contactWith(peer: PeerId): ReturnType<GroupLeadership<unknown>['contactWith']> {
     const { bonds, clock } = this.#context.env
     const ended = this.#endedBonds.get(peer)
-    if (ended === undefined) return { silence: bonds.heard().get(peer) ?? Infinity, hasDeparted: false }
-    return { silence: clock.monotonic() - ended.heardAt, hasDeparted: ended.hasDeparted, match: ended.match }
+    if (ended === undefined) return { silence: bonds.heard().get(peer) ?? Infinity, hasBonded: bonds.heard().has(peer), hasDeparted: false }
+    return { silence: clock.monotonic() - ended.heardAt, hasBonded: true, hasDeparted: ended.hasDeparted, match: ended.match }
   }
 
   bondStarted(peer: PeerId): void {

@@ -84,6 +84,7 @@ export class GracefulShutdown {
   async #leave(): Promise<void> {
     if (this.#isOver) return
     const { signal } = this.#merging
+    this.#context.calls.forwarded.dismiss('it is closing')
     const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
     // Errors are ignored here, because `#warn` reports any unfinished merge later.
     await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})])

@@ -1,3 +1,4 @@
+import type { PeerId } from '@mosaik/core'
 import { appendOwn } from './append.ts'
 import { SessionOpenings } from './client-sessions.ts'
 import { advanceCommit } from './commit.ts'
@@ -45,13 +46,13 @@ const MAX_REFUSING = 4_096
  * Appends as many proposals as the log accepts. Calls `tell` for each id, with its log index or the reason for its
  * refusal.
  */
-function admitAll(s: State, proposals: readonly Proposal[], tell: (id: number, fate: Index | RefusalReason) => void): void {
+function admitAll(s: State, from: PeerId, proposals: readonly Proposal[], tell: (id: number, fate: Index | RefusalReason) => void): void {
   for (const proposal of proposals) {
     const { id, data } = proposal
     const count = entryCountOf(data)
-    if (data.kind === 'run' && !hasRoom(s, count, sizeOf(data))) admitAll(s, split(proposal, data), tell)
+    if (data.kind === 'run' && !hasRoom(s, count, sizeOf(data))) admitAll(s, from, split(proposal, data), tell)
     else {
-      const fate = admit(s, proposal)
+      const fate = admit(s, from, proposal)
       for (let i = 0; i < count; i++) tell(id + i, typeof fate === 'number' ? fate + i : fate)
     }
   }
@@ -62,14 +63,15 @@ function split({ id, again }: Proposal, run: RunData): Proposal[] {
 }
 
 /** Appends one proposal and returns its index, or returns the reason for refusing it. */
-function admit(s: State, { id, data, again }: Proposal): Index | RefusalReason {
+function admit(s: State, from: PeerId, { id, data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
-  if (again === true) leading?.refusing.delete(data.session)
+  const isBlocked = leading !== undefined && leading.refusing.size > 0 && leading.refusing.has(pathOf(from, data.session))
+  if (isBlocked && again === true) leading.refusing.delete(pathOf(from, data.session))
   // Apart from merges, the id 0 marks small entries that must pass a flood of writes, such as the renewals of leases.
   const isUrgent = id === 0 && data.kind !== 'piece' && !hasMergeName(data)
-  const reason = rejectionReason(s, isUrgent) ?? (leading?.refusing.has(data.session) === true ? 'busy' : undefined)
+  const reason = rejectionReason(s, isUrgent) ?? (isBlocked && again !== true ? 'busy' : undefined)
   if (reason === undefined) return appendOnce(s, data)
-  refuseSession(leading, data.session)
+  refuseSession(leading, from, data.session)
   return reason
 }
 
@@ -86,8 +88,13 @@ function appendOnce(s: State, data: Proposal['data']): Index {
   return index
 }
 
-function refuseSession(leading: Leadership | undefined, session: string): void {
-  if (leading !== undefined && leading.refusing.size < MAX_REFUSING) leading.refusing.add(session)
+function refuseSession(leading: Leadership | undefined, from: PeerId, session: string): void {
+  if (leading !== undefined && leading.refusing.size < MAX_REFUSING) leading.refusing.add(pathOf(from, session))
+}
+
+/** A session is blocked for each member that forwards it. A client's new replica must not unblock what its former one still sends. */
+function pathOf(from: PeerId, session: string): string {
+  return `${from} ${session}`
 }
 
 /** Handles this member's own proposals: a leader appends them, and a follower forwards them to the leader. */
@@ -95,7 +102,7 @@ export function propose(s: State, proposals: readonly Proposal[]): void {
   if (s.leading === undefined && s.leader !== undefined && s.peers.has(s.leader)) {
     return s.out.send(s.leader, { type: 'forward', proposals }, 'nothing')
   }
-  admitAll(s, proposals, (id, fate) => {
+  admitAll(s, s.options.me.peerId, proposals, (id, fate) => {
     if (typeof fate === 'number') s.out.emit({ type: 'accepted', id, index: fate, term: s.term })
     else s.out.emit({ type: 'refused', id, reason: fate })
   })
@@ -114,7 +121,7 @@ export function onLeadership(s: State, { term, isClosed, entries }: Event & { ty
 export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   const accepted: { id: number; index: Index }[] = []
   const refused: number[] = []
-  admitAll(s, proposals, (id, fate) => {
+  admitAll(s, peer.id.peerId, proposals, (id, fate) => {
     if (typeof fate === 'number') accepted.push({ id, index: fate })
     else refused.push(id)
   })
@@ -130,7 +137,7 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
  * recognize them as duplicates.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
-  for (const { data } of proposals) refuseSession(s.leading, data.session)
+  for (const { data } of proposals) refuseSession(s.leading, peer.id.peerId, data.session)
   const refused = proposals.flatMap(({ id, data }) => Array.from({ length: entryCountOf(data) }, (_, i) => id + i))
   s.out.send(peer.id.peerId, { type: 'forward-answer', accepted: [], refused })
 }

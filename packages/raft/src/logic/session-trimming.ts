@@ -10,6 +10,8 @@ import type { CommandsData } from './entry.ts'
 
 /** Number of a session's first trim. Each further one takes the next number. No client reaches these numbers. */
 export const FIRST_TRIM: number = 2 ** 52
+/** Number of trims after which a session is replaced. Each trim leaves an empty outcome that no low-water mark discards. */
+export const MAX_TRIMS = 16
 /** The outcomes of a session are trimmed when they take `bytes` and the session has been unused for `ms`. */
 const LARGE = { bytes: 64 * 1024, ms: 30_000 }
 const SMALL = { bytes: 1, ms: 3_600_000 }

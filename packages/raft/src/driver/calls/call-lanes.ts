@@ -3,6 +3,7 @@ import type { Proposal } from '../../logic/messages.ts'
 import type { Index } from '../../logic/types.ts'
 import type { DriverContext } from '../context.ts'
 import type { CallLimits, CallMethod, CallOutcome } from './call.ts'
+import { FIRST_FORWARDED_ID, ForwardedCalls } from './forwarded-calls.ts'
 import { type LeftLineage, PendingProposals } from './pending-proposals.ts'
 
 /**
@@ -13,6 +14,8 @@ import { type LeftLineage, PendingProposals } from './pending-proposals.ts'
  * The leader's responses name a proposal by its id. Only ordinary proposals have ids, so only their lane gets those.
  */
 export class CallLanes {
+  /** The calls of this member's clients. */
+  readonly forwarded: ForwardedCalls
   readonly #context: DriverContext
   readonly #ordinary: PendingProposals
   #urgent: PendingProposals | undefined
@@ -21,10 +24,11 @@ export class CallLanes {
   constructor(context: DriverContext) {
     this.#context = context
     this.#ordinary = new PendingProposals(context)
+    this.forwarded = new ForwardedCalls(context)
   }
 
   get size(): number {
-    return this.#ordinary.size + (this.#urgent?.size ?? 0)
+    return this.#ordinary.size + (this.#urgent?.size ?? 0) + this.forwarded.size
   }
 
   get parked(): number {
@@ -53,7 +57,8 @@ export class CallLanes {
   }
 
   accepted(id: number, index: Index): void {
-    this.#ordinary.accepted(id, index)
+    if (id >= FIRST_FORWARDED_ID) this.forwarded.accepted(id, index)
+    else this.#ordinary.accepted(id, index)
   }
 
   unsupported(level: number, older: PeerId | undefined): void {
@@ -63,23 +68,27 @@ export class CallLanes {
   /** Records that a proposal may have been lost. `id` is that of a refused proposal, or 0 if either lane may have sent it. */
   markRetry(id: number = 0): void {
     if (id === 0) this.#urgent?.markRetry()
-    this.#ordinary.markRetry()
+    if (id === 0 || id >= FIRST_FORWARDED_ID) this.forwarded.markRetry()
+    if (id < FIRST_FORWARDED_ID) this.#ordinary.markRetry()
   }
 
   leaderChanged(hasLeader: boolean): void {
     this.#hasLeader = hasLeader
     this.#urgent?.leaderChanged(hasLeader)
     this.#ordinary.leaderChanged(hasLeader)
+    this.forwarded.leaderChanged(hasLeader)
   }
 
   upgraded(): void {
     this.#urgent?.upgraded()
     this.#ordinary.upgraded()
+    this.forwarded.tick()
   }
 
   opened(session: string): void {
     this.#urgent?.opened(session)
     this.#ordinary.opened(session)
+    this.forwarded.opened(session)
   }
 
   restored(evictedUpTo: Index): void {
@@ -90,21 +99,25 @@ export class CallLanes {
   applied(session: string, number: number, outcome: CallOutcome | undefined): void {
     this.#urgent?.applied(session, number, outcome)
     this.#ordinary.applied(session, number, outcome)
+    this.forwarded.applied(session, number, outcome)
   }
 
   expired(session: string): void {
     this.#urgent?.expired(session)
     this.#ordinary.expired(session)
+    this.forwarded.expired(session)
   }
 
   tick(): void {
     this.#urgent?.tick()
     this.#ordinary.tick()
+    this.forwarded.tick()
   }
 
   fail(error: Error): void {
     this.#urgent?.fail(error)
     this.#ordinary.fail(error)
+    this.forwarded.dismiss(error.message)
   }
 
   supersede(error: Error, left: LeftLineage, keepsStamps: boolean): void {

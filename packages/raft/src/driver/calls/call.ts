@@ -24,6 +24,26 @@ export interface CallLimits {
   readonly signal?: AbortSignal | undefined
 }
 
+/** Where the leader has put a call. */
+export class LogPlace {
+  /** Whether the current leader has appended the call's commands to its log. */
+  accepted = false
+  /** The position of the entry, if the call is `accepted`. */
+  #term = -1
+  #index: Index = 0
+
+  acceptedAs(term: Term, index: Index): void {
+    this.accepted = true
+    this.#term = term
+    this.#index = index
+  }
+
+  /** False while this member has yet to apply the entry that the current leader has appended. A copy would only add to the log's load. */
+  mayBeLost(state: { readonly term: Term; readonly applied: Index } | undefined): boolean {
+    return !this.accepted || state?.term !== this.#term || state.applied >= this.#index
+  }
+}
+
 /**
  * A call to the group whose outcome is not known yet.
  *
@@ -31,7 +51,7 @@ export interface CallLimits {
  * tend to survive a few collections, V8 may allocate all later ones directly in its old generation. They are more
  * expensive to collect there.
  */
-export class PendingCall<Result> {
+export class PendingCall<Result> extends LogPlace {
   readonly method: CallMethod<Result>
   /** The caller's commands, which an error returns in `error.commands`. */
   readonly commands: readonly unknown[]
@@ -45,8 +65,6 @@ export class PendingCall<Result> {
   level: number | undefined
   /** Monotonic time at which the call was last proposed. Undefined while it waits to be proposed. */
   triedAt: number | undefined
-  /** Whether the current leader has appended the call's commands to its log. */
-  accepted = false
   /** Whether any leader may have received the call. */
   sent = false
   /** The lineage to which the call was first sent, or `several`. */
@@ -58,12 +76,10 @@ export class PendingCall<Result> {
   isOver = false
   earlier: PendingCall<unknown> | undefined
   later: PendingCall<unknown> | undefined
-  /** The position of the entry, if the call is `accepted`. */
-  #term = -1
-  #index: Index = 0
   readonly #settle: (result: never) => void
 
   constructor(method: CallMethod<Result>, commands: readonly unknown[], deadline: number, signal?: AbortSignal, site?: CallSite) {
+    super()
     const { promise, resolve } = Promise.withResolvers<Result>()
     this.method = method
     this.commands = commands
@@ -72,17 +88,6 @@ export class PendingCall<Result> {
     this.deadline = deadline
     this.promise = promise
     this.#settle = resolve
-  }
-
-  acceptedAs(term: Term, index: Index): void {
-    this.accepted = true
-    this.#term = term
-    this.#index = index
-  }
-
-  /** False while this member has yet to apply the entry that the current leader has appended. A copy would only add to the log's load. */
-  mayBeLost(state: { readonly term: Term; readonly applied: Index } | undefined): boolean {
-    return !this.accepted || state?.term !== this.#term || state.applied >= this.#index
   }
 
   resolve(outcome: CallOutcome): void {

@@ -3,7 +3,7 @@ import { applyPositionOf } from '../../logic/apply-position.ts'
 import { type CommandsData, entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import { SequenceMap } from '../../logic/sequence-map.ts'
-import { FIRST_TRIM } from '../../logic/session-trimming.ts'
+import { FIRST_TRIM, MAX_TRIMS } from '../../logic/session-trimming.ts'
 import type { Index } from '../../logic/types.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
@@ -36,9 +36,6 @@ const MAX_BACKOFF = 16
  * group must remember the outcomes of all calls from the mark on.
  */
 const MAX_STALE_CALLS = 1_024
-
-/** Number of trims after which a member replaces its session. Each trim leaves an empty outcome that no low-water mark discards. */
-const MAX_TRIMS = 16
 
 type AnyCall = PendingCall<unknown>
 

@@ -1,0 +1,197 @@
+import { AbortTracker, type Clock, createFifo, MosaikError, type Prng } from '@mosaik/core'
+import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/call.ts'
+import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
+import { SequenceMap } from '../logic/sequence-map.ts'
+import { type Lane, type Outcome, type Request, type SentCall, WINDOW } from './wire.ts'
+
+/** Time after which a client tries to open a session under another name, ms. It doubles with each attempt. */
+const REOPEN_MS = { min: 250, max: 4_000 }
+
+/** What a client decides about a command when it is about to send it. */
+export interface CallTerms {
+  /** Whether the command, and all later ones, must wait. */
+  mustWait(): boolean
+  /** Whether the replica may refuse the command for lack of room. */
+  readonly needsRoom: boolean
+}
+
+class ClientCall<Result> extends PendingCall<Result> {
+  declare earlier: AnyCall | undefined
+  declare later: AnyCall | undefined
+  payload!: Uint8Array
+  terms: CallTerms | undefined
+  number = 0
+  /** Whether the call was sent on an earlier link. The client may then have missed that it was applied. */
+  isDoubtful = false
+}
+
+type AnyCall = ClientCall<unknown>
+
+interface CallsContext {
+  readonly clock: Clock
+  readonly prng: Prng
+  /** Schedules a call of `requests`. */
+  wake(): void
+  missing(): string
+}
+
+/**
+ * The calls of one lane of a client. It numbers them within its session, and sends the unanswered ones again on each new link,
+ * under the same numbers, so that each is applied once.
+ */
+export class ClientCalls {
+  readonly #context: CallsContext
+  readonly #lane: Lane
+  readonly #aborts: AbortTracker<AnyCall>
+  /** The calls that have a number, and the calls that have yet to be sent on this link, in order. */
+  readonly #numbered = new SequenceMap<AnyCall>()
+  #waiting = createFifo<AnyCall>()
+  readonly #pending = new Set<AnyCall>()
+  /** The size of each call that was sent on this link and has no outcome yet, even if its caller has given up. */
+  readonly #inFlight = new Map<number, number>()
+  #inFlightBytes = 0
+  #session: string | undefined
+  #next = 1
+  /** Each name is proposed only once, so that no late copy can open a session again after it has expired. */
+  #opening = { at: -Infinity, pause: REOPEN_MS.min }
+
+  constructor(context: CallsContext, lane: Lane) {
+    this.#context = context
+    this.#lane = lane
+    this.#aborts = new AbortTracker(context.clock, (call, reason) => this.#reject(call, reason))
+  }
+
+  get session(): string | undefined {
+    return this.#session
+  }
+
+  call<R>(method: CallMethod<R>, command: unknown, payload: Uint8Array, { timeout, signal }: CallLimits, terms?: CallTerms): Promise<R> {
+    const call = new ClientCall(method, [command], this.#context.clock.monotonic() + timeout, signal)
+    const { commands } = call
+    if (signal?.aborted === true) call.reject(signal.reason)
+    else if (this.#pending.size >= MAX_CALLS)
+      call.reject(
+        new MosaikError('ERR_OFFLINE', `${MAX_CALLS} calls to this group are already pending; await some of them before making more`, {
+          commands,
+        }),
+      )
+    else {
+      call.payload = payload
+      call.terms = terms
+      this.#pending.add(call)
+      this.#waiting.push(call)
+      if (signal !== undefined) this.#aborts.add(signal, call)
+      this.#context.wake()
+    }
+    return call.promise
+  }
+
+  /** Returns what this lane has to send now. */
+  requests(): Request[] {
+    while (this.#waiting.first?.isOver === true) this.#waiting.shift()
+    if (this.#waiting.length === 0) return []
+    if (this.#session === undefined) return this.#open()
+    const calls: SentCall[] = []
+    for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
+      const bytes = call.payload.length + WINDOW.callBytes
+      if (!call.isOver && ((this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > WINDOW.bytes) || call.terms?.mustWait() === true))
+        break
+      this.#waiting.shift()
+      if (call.isOver) continue
+      if (call.number === 0) this.#numbered.set((call.number = this.#next++), call)
+      // An earlier copy may still be applied, so the replica must not report a refusal.
+      calls.push([call.number, !call.isDoubtful && call.terms?.needsRoom !== false, call.payload])
+      call.sent = true
+      this.#inFlight.set(call.number, bytes)
+      this.#inFlightBytes += bytes
+    }
+    return calls.length === 0 ? [] : [['calls', this.#lane, this.#session, this.#numbered.firstKey as number, calls]]
+  }
+
+  receive(outcome: Exclude<Outcome, { 0: 'answer' }>): void {
+    if (outcome[0] === 'opened') this.#session ??= outcome[2]
+    else if (outcome[0] === 'expired') this.#onExpired(outcome[2])
+    else if (outcome[0] === 'reply' || outcome[0] === 'refused') {
+      const call = this.#numbered.get(outcome[2])
+      this.#inFlightBytes -= this.#inFlight.get(outcome[2]) ?? 0
+      this.#inFlight.delete(outcome[2])
+      if (call !== undefined && outcome[0] === 'refused')
+        this.#reject(call, new MosaikError(outcome[3][0] as `ERR_${string}`, outcome[3][1], { commands: call.commands }))
+      else if (call?.signal?.aborted === true) this.#reject(call, call.signal.reason)
+      else if (call !== undefined && outcome[0] === 'reply') this.#end(call).resolve({ index: outcome[3], replies: [outcome[4]] })
+    }
+    if (this.#waiting.length > 0) this.#context.wake()
+  }
+
+  linkEnded(): void {
+    for (const call of this.#numbered.values()) call.isDoubtful = true
+    this.#sendAgain()
+  }
+
+  /** Fails the calls whose deadline has passed. */
+  tick(now: number): void {
+    for (const call of this.#pending) {
+      if (now < call.deadline) continue
+      const { commands, sent } = call
+      const why = this.#context.missing()
+      const message = sent
+        ? `a command may or may not have been applied: its deadline has passed; ${why}`
+        : `the group is unavailable, so nothing was sent: ${why}`
+      this.#reject(call, new MosaikError(sent ? 'ERR_UNKNOWN' : 'ERR_OFFLINE', message, { commands }))
+    }
+    if (this.#waiting.length > 2 * this.#pending.size) this.#refill((call) => !this.#inFlight.has(call.number))
+    if (this.#waiting.length > 0) this.#context.wake()
+  }
+
+  fail(error: Error): void {
+    for (const call of this.#pending) this.#reject(call, error)
+  }
+
+  #open(): Request[] {
+    const now = this.#context.clock.monotonic()
+    const { at, pause } = this.#opening
+    if (now < at) return []
+    this.#opening = { at: now + pause, pause: Math.min(2 * pause, REOPEN_MS.max) }
+    return [['open', this.#lane, Buffer.from(this.#context.prng.bytes(16)).toString('hex')]]
+  }
+
+  /** This link has reported every outcome before the expiry. So a call that was sent only here was not applied, and never will be. */
+  #onExpired(session: string): void {
+    if (session !== this.#session) return
+    for (const call of this.#numbered.values()) {
+      const { commands, isDoubtful } = call
+      if (isDoubtful)
+        this.#reject(
+          call,
+          new MosaikError('ERR_UNKNOWN', "a command may or may not have been applied: this client's session has expired", { commands }),
+        )
+      else Object.assign(call, { number: 0, sent: false })
+    }
+    this.#numbered.clear()
+    this.#session = undefined
+    this.#sendAgain()
+  }
+
+  #sendAgain(): void {
+    this.#inFlight.clear()
+    this.#inFlightBytes = 0
+    this.#opening = { at: -Infinity, pause: REOPEN_MS.min }
+    this.#refill(() => true)
+  }
+
+  #refill(isWaiting: (call: AnyCall) => boolean): void {
+    this.#waiting = createFifo()
+    for (const call of this.#pending) if (isWaiting(call)) this.#waiting.push(call)
+  }
+
+  #end(call: AnyCall): AnyCall {
+    this.#pending.delete(call)
+    if (call.number > 0) this.#numbered.delete(call.number)
+    if (call.signal !== undefined) this.#aborts.release(call.signal, call)
+    return call
+  }
+
+  #reject(call: AnyCall, error: unknown): void {
+    this.#end(call).reject(call.signal?.aborted === true ? call.signal.reason : error)
+  }
+}

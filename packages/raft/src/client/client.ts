@@ -1,0 +1,343 @@
+import { type CanonicalValue, check, type CloseReason, CloseReasons, closedError, createClosing, explained } from '@mosaik/core'
+import { type GroupId, type Logger, MosaikError, type PeerId, warnUnknownOptions, type WaitOptions } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
+import type { CallLimits, CallMethod } from '../driver/calls/call.ts'
+import type { MachineHost } from '../driver/machine-host.ts'
+import { sameMembers } from '../driver/status/members.ts'
+import { MemberView } from '../driver/status/view.ts'
+import { conditionsOf } from '../group.ts'
+import { MAX_LEVEL } from '../logic/level.ts'
+import type { Cursor, Index, LineageId, Term } from '../logic/types.ts'
+import { CALL_OPTION_NAMES } from '../options.ts'
+import { steerGroup } from '../steer.ts'
+import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, JoinOptions } from '../types.ts'
+import { type CallTerms, ClientCalls } from './client-calls.ts'
+import { ClientReads } from './client-reads.ts'
+import { ReplicaChoice } from './replica-choice.ts'
+import { type LinkTarget, ReplicaLink } from './replica-link.ts'
+import type { FeedSink } from './types.ts'
+import { FeedEnded, type Frame, type Outcome, type ReplicaStatus, type Request, URGENT } from './wire.ts'
+
+const TICK_MS = 250
+/** Ticks of silence after which a client leaves its replica. Each further failure in a row doubles them, for slow links. */
+const SILENT_TICKS = { min: 6, max: 48 }
+/** Ticks for which a client stays with a replica that has no leader. A lease must outlast them and the replica's election timeout. */
+const LEADERLESS_TICKS = { min: 4, max: 12 }
+/** Time without a leader after which a client accepts a replica of another lineage, ms. */
+const LINEAGE_MS = 30_000
+/** Time without a leader after which a client warns, ms. */
+const WARN_MS = 10_000
+const CLOSE_MS = 500
+const TIMEOUT = { default: 15_000 }
+const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to a follower' }
+
+/**
+ * What the result of `createGroups` has besides `Groups`.
+ *
+ * @internal
+ */
+export interface ClientGroups {
+  /** Uses a group as a client. The group's timing must not be part of its id. */
+  use(options: JoinOptions & { machine: object }, sink: FeedSink): GroupClient
+}
+
+export interface ClientInit extends LinkTarget {
+  readonly host: MachineHost
+  readonly sink: FeedSink
+  readonly logger: Logger
+  readonly onEnd: () => void
+}
+
+/**
+ * Uses a group through one of its members. See `types.ts`.
+ *
+ * @internal
+ */
+export class GroupClient {
+  readonly id: GroupId
+  readonly view: MemberView
+  readonly when: GroupConditions
+  readonly #init: ClientInit
+  readonly #ending = new AbortController()
+  readonly #closing = createClosing()
+  readonly #choice: ReplicaChoice
+  readonly #lanes: readonly [ClientCalls, ClientCalls]
+  readonly #reads: ClientReads
+  readonly #alarm: Alarm
+  readonly #method: CallMethod<{ index: Index; reply: unknown }>
+  #link: ReplicaLink | undefined
+  /** The last status that any link has brought after its feed had begun, and the last one of this link. */
+  #known: ReplicaStatus | undefined
+  #status: ReplicaStatus | undefined
+  #lastReplica: PeerId | undefined
+  #hasGreeted = false
+  /** The position of this link's last frame. */
+  #position: Cursor = { term: 0, index: 0 }
+  /** The outcomes that wait until the feed is current. */
+  #held: Outcome[] = []
+  #isFlushDue = false
+  /** Number of links in a row that have ended without a leader. */
+  #failures = 0
+  #leaderlessTicks = 0
+  #hasWarned = false
+
+  constructor(init: ClientInit) {
+    const { clock, prng } = init.peers
+    this.id = init.group
+    this.#init = init
+    this.view = new MemberView(clock)
+    const waiting = { view: this.view, logger: init.logger, ended: () => this.ended, missing: () => this.missing() }
+    this.when = conditionsOf(waiting, this.#ending.signal)
+    this.#choice = new ReplicaChoice(init.peers.discovery, init.group)
+    const context = { clock, prng, wake: () => this.wake(), missing: () => this.missing() }
+    this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT)]
+    this.#reads = new ClientReads(clock)
+    this.#method = {
+      kind: 'execute',
+      resultOf: ({ index, replies }) => ({ index, reply: init.host.openReply(init.host.decodeReply(replies[0] as Uint8Array)) }),
+      failureOf: (error, { signal }) =>
+        explained(Promise.reject(error as Error), signal, () => `waited for 1 command to be applied; ${this.missing()}`),
+    }
+    this.#alarm = new Alarm(clock, this.#ending.signal, () => this.#tick())
+    this.#alarm.ringBy(clock.monotonic() + TICK_MS)
+    // The caller opens its collections first, and they decide which member suits the client.
+    clock.turn(() => void this.#stayConnected().catch((error: unknown) => this.fail(error as Error)))
+  }
+
+  /** The member that serves this client now. */
+  get replica(): PeerId | undefined {
+    return this.#isFed ? this.#link?.peerId : undefined
+  }
+  get leader(): PeerId | undefined {
+    return this.ended === undefined ? this.view.leader.value : undefined
+  }
+  get term(): Term {
+    return this.#known?.term ?? 0
+  }
+  get level(): number {
+    return this.#known?.level ?? 0
+  }
+  /** Whether the replica refuses writes that add data. */
+  get isFull(): boolean {
+    return this.#known?.isFull === true
+  }
+  /** The lineage that `view.lineage` continues, and the last index that they share. */
+  get origin(): { readonly parent?: LineageId; readonly fork?: Index } {
+    const { parent = null, fork = null } = this.#known ?? {}
+    return parent === null || fork === null ? {} : { parent, fork }
+  }
+  get ended(): Error | undefined {
+    return this.#ending.signal.reason as Error | undefined
+  }
+  get #isFed(): boolean {
+    return (this.#status?.lineage ?? null) !== null
+  }
+
+  missing(): string {
+    if (this.#status?.missing) return `its replica ${this.#link?.peerId} cannot complete calls: ${this.#status.missing}`
+    if (!this.#isFed) return this.#choice.missing
+    return this.#init.sink.isCurrent ? `the leader ${this.leader} is known` : 'it is receiving its copies again'
+  }
+
+  status(): GroupStatus {
+    const members = this.view.members.value.map((member) => ({ ...member, isReachable: this.leader !== undefined }))
+    return { members, missing: this.leader === undefined ? this.missing() : undefined }
+  }
+
+  events({ signal }: WaitOptions = {}): AsyncIterable<GroupEvent> {
+    return this.view.events.subscribe(signal === undefined ? {} : { signal })
+  }
+
+  /** Like `Group.execute`. It resolves when the feed has brought the command's changes. */
+  execute(command: unknown, options: CallOptions | undefined, terms?: CallTerms): Promise<{ index: Index; reply: unknown }> {
+    try {
+      const { host } = this.#init
+      const limits = this.#check(options)
+      const payload = Buffer.from(host.encodeCommands([command])[0] as Uint8Array)
+      return this.#lanes[host.isUrgent(command) ? URGENT : 0].call(this.#method, command, payload, limits, terms)
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
+  }
+
+  /** A strong read. Resolves with the result of `Subscription.answer`, or with null if `question` is null. */
+  async ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue> {
+    const limits = this.#check(options)
+    const answer = this.#reads.ask(question, limits)
+    this.wake()
+    return await explained(answer, limits.signal, () => `waited for the result of a query; ${this.missing()}`)
+  }
+
+  /** Has the replica call `transferLeadership` or `recover`. */
+  async steer(action: 'transfer' | 'recover', to?: PeerId): Promise<void> {
+    const { peers, group, key } = this.#init
+    const { signal } = this.#ending
+    const member = this.#link?.peerId ?? this.#lastReplica
+    if (member === undefined) throw new MosaikError('ERR_OFFLINE', `the group is unavailable, so nothing was sent: ${this.missing()}`)
+    await steerGroup(peers.endpoint, { member, group, key, action, to, signal })
+  }
+
+  /** Sends what is due at the end of this iteration of the event loop. */
+  wake(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    this.#init.peers.clock.turn(() => this.#flush())
+  }
+
+  close(): Promise<void> {
+    return this.#closing.run(async () => {
+      const link = this.#link
+      this.#flush()
+      const sessions = this.#isFed ? this.#lanes.flatMap(({ session }) => session ?? []) : []
+      link?.send(sessions.map((session) => ['expire', session]))
+      const closed = link?.close(CLOSE_MS)
+      this.fail(closedError('the group'))
+      await closed
+    })
+  }
+
+  /** Ends the client. All calls reject with `error`. */
+  fail(error: Error): void {
+    if (this.ended !== undefined) return
+    this.#ending.abort(error)
+    if (!this.#closing.hasBegun) this.#link?.end(CloseReasons.Cancelled)
+    for (const calls of [...this.#lanes, this.#reads]) calls.fail(error)
+    this.view.close(error)
+    this.#init.onEnd()
+  }
+
+  #check(options: CallOptions | undefined): CallLimits {
+    this.#ending.signal.throwIfAborted()
+    warnUnknownOptions(this.#init.logger, CALL_OPTION_NAMES, options)
+    return { timeout: check.duration<number>('timeout', options?.timeout, TIMEOUT), signal: options?.signal }
+  }
+
+  #flush(): void {
+    this.#isFlushDue = false
+    const notices = this.#hasGreeted ? this.#init.sink.notices().map((notice): Request => ['tell', notice]) : []
+    const calls = this.#status?.leader && this.#isFed ? [this.#lanes[1], this.#reads, this.#lanes[0]] : []
+    this.#link?.send([...notices, ...calls.flatMap((each) => each.requests())])
+  }
+
+  async #stayConnected(): Promise<void> {
+    const { sink } = this.#init
+    const { signal } = this.#ending
+    for (let leader: PeerId | undefined; !signal.aborted;) {
+      const entry = await this.#choice.next(sink.prefersFollower, leader, signal)
+      signal.throwIfAborted()
+      const link: ReplicaLink = new ReplicaLink(this.#init, entry, {
+        welcomed: (named) => {
+          leader = named
+          if (this.#shouldAvoid(link, named)) link.end(Moved)
+          else this.#greet(link)
+        },
+        received: (frame) => this.#receive(frame),
+      })
+      this.#link = link
+      this.#leaderlessTicks = 0
+      const reason = await link.ended
+      const hasServed = this.leader !== undefined
+      leader = this.leader ?? leader
+      // After a merge or a snapshot, the same member is as good as before.
+      if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code)) this.#choice.failed(link.peerId, reason.detail ?? reason.name)
+      this.#failures = hasServed ? 0 : this.#failures + 1
+      this.#init.logger.debug('the link to the replica %s has ended: %s %s', link.peerId, reason.name, reason.detail ?? '')
+      if (!signal.aborted) this.#onLinkEnded()
+    }
+  }
+
+  #shouldAvoid({ peerId }: ReplicaLink, leader: PeerId | undefined): boolean {
+    return peerId === leader && this.#init.sink.prefersFollower && this.#choice.hasAlternativeTo(leader)
+  }
+
+  #greet(link: ReplicaLink): void {
+    const { view } = this
+    const { sink } = this.#init
+    const mayLeave = link.peerId === this.#lastReplica || view.leaderless >= LINEAGE_MS
+    const index = sink.isCurrent ? view.position.value.index : null
+    link.send([['hello', MAX_LEVEL, view.lineage ?? null, index, mayLeave, sink.hello()]])
+    this.#hasGreeted = true
+  }
+
+  #onLinkEnded(): void {
+    this.#link = this.#status = undefined
+    this.#hasGreeted = false
+    this.#held = []
+    for (const calls of [...this.#lanes, this.#reads]) calls.linkEnded()
+    this.#setLeader(undefined)
+    this.#init.sink.settled()
+  }
+
+  #receive([index, term, status, changes, outcomes]: Frame): void {
+    const { sink } = this.#init
+    if (status !== null) this.#status = status
+    if (!this.#isFed) return
+    this.#position = { term, index }
+    if (status !== null) this.wake()
+    if (changes !== null) sink.receive(changes)
+    for (const outcome of outcomes) {
+      if (outcome[0] !== 'answer' && outcome[1] === URGENT) this.#lanes[URGENT].receive(outcome)
+      else this.#held.push(outcome)
+    }
+    this.settle()
+  }
+
+  /** Reports the last frame's position and outcomes, if the feed is current. The sink calls it when that changes between frames. */
+  settle(): void {
+    const { sink } = this.#init
+    if (this.ended !== undefined) return
+    if (sink.isCurrent && this.#isFed) {
+      this.#advance(this.#status as ReplicaStatus, this.#position)
+      for (const outcome of this.#held.splice(0)) {
+        if (outcome[0] === 'answer') this.#reads.receive(outcome)
+        else this.#lanes[0].receive(outcome)
+      }
+    }
+    sink.settled()
+  }
+
+  #advance(status: ReplicaStatus, { index, term }: Cursor): void {
+    const { view } = this
+    if (status !== this.#known) {
+      const { lineage, leader, members } = status
+      this.#known = status
+      this.#lastReplica = this.#link?.peerId
+      if (leader !== null) this.#choice.served(this.#lastReplica as PeerId)
+      if (lineage !== view.lineage) view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
+      if (!sameMembers(members, view.members.value)) {
+        view.members.set(members)
+        view.events.publish({ type: 'membership', members })
+      }
+      this.#setLeader(leader ?? undefined)
+    }
+    view.committed.set(index)
+    if (index !== view.position.value.index) view.position.set({ term, index })
+  }
+
+  #setLeader(leader: PeerId | undefined): void {
+    if (leader === this.view.leader.value) return
+    if (leader !== undefined && this.#hasWarned) this.#init.logger.info('the replica %s serves this client', this.#link?.peerId)
+    this.#hasWarned = false
+    this.view.leaderChanged(leader)
+    this.view.events.publish({ type: 'leader', leader, term: this.term })
+  }
+
+  #tick(): void {
+    const now = this.#init.peers.clock.monotonic()
+    const link = this.#link
+    this.#alarm.ringBy(now + TICK_MS)
+    for (const calls of this.#lanes) calls.tick(now)
+    this.#reads.tick(now, () => this.missing())
+    this.#flush()
+    if (this.leader === undefined && this.view.leaderless >= WARN_MS && !this.#hasWarned) {
+      this.#hasWarned = true
+      this.#init.logger.warn('this client waits: %s', this.missing())
+    }
+    if (link === undefined) return
+    const limit = ({ min, max }: typeof SILENT_TICKS): number => Math.min(max, min * 2 ** Math.max(0, this.#failures - 2))
+    this.#leaderlessTicks = this.#status?.leader === null ? this.#leaderlessTicks + 1 : 0
+    if (++link.silentTicks > limit(SILENT_TICKS)) link.end({ ...CloseReasons.Timeout, detail: 'it does not respond' })
+    else if (this.#leaderlessTicks > limit(LEADERLESS_TICKS)) link.end({ ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' })
+    else if (this.#shouldAvoid(link, this.leader)) link.end(Moved)
+  }
+}

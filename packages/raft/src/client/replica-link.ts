@@ -1,0 +1,90 @@
+import { type CloseReason, CloseReasons, createLink, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
+import type { TicketValidator } from '@mosaik/core'
+import type { PeerContext, PeerEntry } from '@mosaik/discovery'
+import { isSameProof } from '../bond/logic/proof.ts'
+import { GroupCloseReasons } from '../bond/wire/protocol.ts'
+import { type GroupKey, secretOf } from '../group-key.ts'
+import { bytes } from '../wire/shape.ts'
+import { encodeSteerRequest, steerProof } from '../wire/steering.ts'
+import { CLIENT_LINK, CLIENT_PROTOCOL, type Frame, joinPieces, type Request, sendInPieces, type Welcome } from './wire.ts'
+
+export interface LinkTarget {
+  readonly peers: PeerContext
+  readonly group: GroupId
+  readonly key: GroupKey
+  readonly validators: readonly TicketValidator[]
+}
+
+export interface LinkListener {
+  /** Called when the member has proved that it has the group's key. */
+  welcomed(leader: PeerId | undefined): void
+  received(frame: Frame): void
+}
+
+/** One attempt of a client to be served by one member. */
+export class ReplicaLink {
+  readonly peerId: PeerId
+  /** Resolves with the reason when the attempt has ended. */
+  readonly ended: Promise<CloseReason>
+  /** Number of the client's ticks since bytes last arrived. Counting ticks keeps a blocked client from blaming its replica. */
+  silentTicks = 0
+  readonly #ending = new AbortController()
+  #link: Link | undefined
+
+  constructor(target: LinkTarget, entry: PeerEntry, listener: LinkListener) {
+    const { signal } = this.#ending
+    this.peerId = entry.peerId
+    this.ended = new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason as CloseReason), { once: true }))
+    this.#open(target, entry, listener).catch((error: unknown) =>
+      this.end({ ...CloseReasons.UnexpectedClose, detail: explain(target, entry, error as Error) }),
+    )
+  }
+
+  send(requests: readonly Request[]): void {
+    if (this.#link !== undefined && requests.length > 0) sendInPieces(this.#link, requests)
+  }
+
+  end(reason: CloseReason): void {
+    this.#ending.abort(reason)
+    this.#link?.abort(reason)
+  }
+
+  /** Like `end`, but what has been sent is delivered first. */
+  async close(timeoutMs: number): Promise<void> {
+    this.#ending.abort(CloseReasons.Success)
+    await this.#link?.close(CloseReasons.Success, timeoutMs)
+  }
+
+  async #open({ peers, group, key, validators }: LinkTarget, entry: PeerEntry, listener: LinkListener): Promise<void> {
+    const { endpoint, clock } = peers
+    const { signal } = this.#ending
+    peers.ticketsHold(validators, entry)
+    const stream = await endpoint.open(this.peerId, CLIENT_PROTOCOL, { signal })
+    const link = (this.#link = createLink(stream, { clock, ...CLIENT_LINK, firstMessageMs: 0 }))
+    if (signal.aborted) return link.abort(signal.reason as CloseReason)
+    void link.closed.then((reason) => this.end(reason))
+    const parties = { networkId: endpoint.networkId, caller: endpoint.id, member: this.peerId }
+    const instruction = { group, action: 'use', to: undefined } as const
+    link.send(encodeSteerRequest({ ...instruction, proof: steerProof(secretOf(key), instruction, parties) }))
+    let isWelcome = false
+    const join = joinPieces<Frame | Welcome>(Infinity, (message) => {
+      if (isWelcome) return listener.received(message as Frame)
+      const [proof, leader] = message as Welcome
+      const expected = steerProof(secretOf(key), { ...instruction, action: 'serve' }, parties)
+      if (!isSameProof(bytes(proof, 'proof'), expected)) return this.end(GroupCloseReasons.InvalidProof)
+      isWelcome = true
+      listener.welcomed(leader ?? undefined)
+    })
+    this.silentTicks = 0
+    link.onMessage((piece) => {
+      this.silentTicks = 0
+      if (!signal.aborted) join(piece)
+    })
+  }
+}
+
+function explain({ peers }: LinkTarget, { peerId, about }: PeerEntry, error: Error): string {
+  const isRefused = MosaikError.is(error, 'ERR_UNREACHABLE') && peers.endpoint.connections.value.has(peerId)
+  if (!isRefused || /^0\.[56]\./.test(about?.mosaik ?? '0.6.') === false) return error.message
+  return 'it does not serve clients, since it is stopping or runs a release of Mosaik before 0.7; upgrade the replicas first'
+}

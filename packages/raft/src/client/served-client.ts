@@ -1,0 +1,278 @@
+import { type CanonicalValue, type CloseReason, CloseReasons, type Link, MosaikError, type PeerId } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
+import type { CallOutcome } from '../driver/calls/call.ts'
+import type { CallingClient, ForwardedSession } from '../driver/calls/forwarded-calls.ts'
+import type { GroupMember } from '../driver/member.ts'
+import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
+import type { LineageId } from '../logic/types.ts'
+import { bytes, count, malformed, oneOf, text } from '../wire/shape.ts'
+import type { FeedClient, FeedSource, Subscription } from './types.ts'
+import { BEAT_MS, type Failure, FeedEnded, joinPieces, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from './wire.ts'
+import { type Request, sendInPieces, URGENT } from './wire.ts'
+
+/** Time for which a frame that answers no call waits for more changes, ms. */
+const GATHER_MS = 10
+/** Queued bytes from which a link has no room for answers and snapshots. It is the link's high-water mark. */
+const ROOM_BYTES = 256 * 1024
+/** Queued bytes, besides the largest frame, at which a client is too slow. It is dropped, and gets snapshots when it returns. */
+const MAX_BEHIND_BYTES = 16 * 1024 * 1024
+/** Maximum number of a client's requests that wait. A client keeps below it. */
+const MAX_REQUESTS = 4 * 65_536
+/** Maximum number of sessions on one link. A client tries a new name whenever an opening is late. */
+const MAX_SESSIONS = 64
+const READ_LIMITS = { timeout: 60_000 }
+const laneShape = oneOf<Lane>(0, 1)
+
+/** Serves one client on one link. */
+export class ServedClient implements CallingClient, FeedClient {
+  readonly peerId: PeerId
+  readonly #link: Link
+  readonly #member: GroupMember
+  readonly #source: FeedSource
+  readonly #ending = new AbortController()
+  readonly #alarm: Alarm
+  readonly #sessions = new Set<ForwardedSession>()
+  /** The requests that wait for a settled state and for room on the link, in order. */
+  readonly #due: (() => void)[] = []
+  #reading = 0
+  #outcomes: Outcome[] = []
+  /** Set while the ordinary outcomes wait for `FeedSource.beforeReplies`. */
+  #held: Outcome[] | undefined
+  #released: Outcome[] = []
+  #subscription: Subscription | undefined
+  #lineage: LineageId | undefined
+  #phase: 'new' | 'greeted' | 'confirmed' = 'new'
+  #isFlushDue = false
+  /** The last frame's index, and the status as of the last frame. */
+  #sent = { index: 0, key: [] as readonly unknown[] }
+  #largestFrame = 0
+
+  constructor(link: Link, member: GroupMember, source: FeedSource) {
+    const { env, view, calls } = member
+    this.peerId = link.peerId
+    this.#link = link
+    this.#member = member
+    this.#source = source
+    this.#alarm = new Alarm(env.clock, this.#ending.signal, () => this.#flush(true))
+    calls.forwarded.clients.add(this)
+    const stop = view.leader.listen(() => this.wake(true))
+    void link.closed.then((reason) => (stop(), this.end(reason)))
+    link.onReady = () => this.wake(true)
+    link.onMessage(joinPieces<readonly Request[]>(MAX_REQUEST_BYTES, (requests) => requests.forEach((each) => this.#handle(each))))
+    this.#alarm.ringBy(env.clock.monotonic() + BEAT_MS)
+  }
+
+  get progress(): CallingClient['progress'] {
+    return { index: this.#sent.index, queuedBytes: this.#link.queuedBytes }
+  }
+
+  wake(isAwaited: boolean): void {
+    const { clock, afterSends } = this.#member.env
+    if (!isAwaited) return this.#alarm.ringBy(clock.monotonic() + GATHER_MS)
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    afterSends(() => this.#flush(false))
+  }
+
+  drop(why: string): void {
+    this.end({ ...FeedEnded, detail: why })
+  }
+
+  end(reason: CloseReason): void {
+    if (this.#ending.signal.aborted) return
+    const { forwarded } = this.#member.calls
+    this.#ending.abort()
+    this.#link.abort(reason)
+    forwarded.clients.delete(this)
+    for (const session of this.#sessions) forwarded.forget(session)
+    this.#subscription?.close(reason.code === CloseReasons.UnexpectedClose.code)
+  }
+
+  opened({ lane, name }: ForwardedSession): void {
+    this.#report(['opened', lane, name])
+  }
+
+  expired(session: ForwardedSession): void {
+    this.#sessions.delete(session)
+    this.#report(['expired', session.lane, session.name])
+  }
+
+  applied(session: ForwardedSession, number: number, outcome: CallOutcome | undefined): void {
+    const { env, calls } = this.#member
+    if (number >= FIRST_TRIM + MAX_TRIMS - 1) calls.forwarded.proposeOnce('session-expire', session.name)
+    if (number >= FIRST_TRIM) return
+    if (outcome?.replies.length === 1)
+      return this.#report(['reply', session.lane, number, outcome.index, Buffer.from(env.host.encodeReply(outcome.replies[0]))])
+    this.#report(['refused', session.lane, number, outcome === undefined ? FORGOTTEN : APPLIED_ELSEWHERE])
+  }
+
+  refused({ lane }: ForwardedSession, number: number, error: unknown): void {
+    this.#report(['refused', lane, number, failureOf(error)])
+  }
+
+  #report(outcome: Outcome): void {
+    this.#outcomes.push(outcome)
+    this.wake(true)
+  }
+
+  #handle(request: Request): void {
+    if (this.#ending.signal.aborted) return
+    if (this.#due.length + this.#reading > MAX_REQUESTS) throw malformed(`request: ${MAX_REQUESTS} are already pending`)
+    if (request[0] === 'hello') return this.#greet(request)
+    if (request[0] === 'tell') return this.#enqueue(() => this.#subscription?.notice(request[1]))
+    if (this.#subscription === undefined) throw malformed('request: the feed has not begun')
+    const { forwarded } = this.#member.calls
+    switch (request[0]) {
+      case 'open':
+        return forwarded.proposeOnce('session-open', this.#sessionOf(request[1], request[2]).name)
+      case 'expire':
+        return forwarded.proposeOnce('session-expire', text(request[1], 'session'))
+      case 'calls':
+        return this.#call(request)
+      case 'ask':
+        return this.#afterRead(() => this.#due.push(() => this.#answer(count(request[1], 'id'), request[2])))
+      default:
+        throw malformed('request')
+    }
+  }
+
+  #greet([, level, lineage, index, mayLeave, feed]: Request & { 0: 'hello' }): void {
+    if (this.#phase !== 'new') throw malformed('request: a second hello')
+    this.#phase = 'greeted'
+    const subscribe = (): void => {
+      const { view, gate } = this.#member
+      if (count(level, 'level') < gate.level) return this.drop('the group has commands that this client does not know; upgrade it')
+      const isSame = lineage === view.lineage
+      if (!isSame && lineage !== null && !mayLeave) return this.drop("it is in another Raft log (lineage) than this client's data")
+      this.#lineage = view.lineage
+      const from = isSame && index !== null && count(index, 'index') <= view.position.value.index ? index : undefined
+      this.#subscription = this.#source.subscribe(this, feed, from)
+    }
+    // Notices refer to the hello, so they wait behind it. The strong read keeps the client from going back in time.
+    this.#due.push(subscribe)
+    this.#afterRead(() => (this.#phase = 'confirmed'))
+  }
+
+  #afterRead(task: () => void): void {
+    this.#reading++
+    const then = (): void => {
+      this.#reading--
+      task()
+      this.wake(true)
+    }
+    this.#member.reads.read(then, { ...READ_LIMITS, signal: this.#ending.signal }).catch((error: unknown) => this.drop(failureOf(error)[1]))
+  }
+
+  #enqueue(task: () => void): void {
+    this.#due.push(task)
+    this.wake(true)
+  }
+
+  #answer(id: number, question: CanonicalValue): void {
+    try {
+      this.#outcomes.push(['answer', 0, id, question === null ? null : (this.#subscription as Subscription).answer(question), null])
+    } catch (error) {
+      this.#outcomes.push(['answer', 0, id, null, failureOf(error)])
+    }
+    if (question !== null) this.#send(false) // the link's queue shows whether there is room for the next answer
+  }
+
+  #sessionOf(lane: Lane, name: string): ForwardedSession {
+    const { forwarded } = this.#member.calls
+    if (!/^[0-9a-f]{32}$/.test(text(name, 'session'))) throw malformed('session')
+    const session = forwarded.session(this, laneShape(lane, 'lane'), name)
+    const unused =
+      this.#sessions.add(session).size > MAX_SESSIONS ? this.#sessions.values().find(({ calls }) => calls.size === 0) : undefined
+    if (unused !== undefined && this.#sessions.delete(unused)) forwarded.forget(unused)
+    return session
+  }
+
+  #call([, lane, name, lowWater, sent]: Request & { 0: 'calls' }): void {
+    const { calls, applier } = this.#member
+    const session = this.#sessionOf(lane, name)
+    for (const [number, needsRoom, command] of sent) {
+      if (session.bytes > MAX_REQUEST_BYTES || count(number, 'number') >= FIRST_TRIM) throw malformed('call: it is beyond the window')
+      const admission = applier.admit(name, number)
+      if (admission === 'unknown') return calls.forwarded.expired(name)
+      if (admission !== 'new') this.applied(session, number, admission.outcome)
+      else calls.forwarded.add(session, number, count(lowWater, 'lowWater'), needsRoom, bytes(command, 'command'))
+    }
+  }
+
+  get #hasRoom(): boolean {
+    return this.#link.queuedBytes < ROOM_BYTES && this.#source.isSettled
+  }
+
+  #flush(isBeat: boolean): void {
+    this.#isFlushDue = false
+    if (this.#ending.signal.aborted) return
+    if (this.#lineage !== undefined && this.#lineage !== this.#member.view.lineage) return this.drop('its Raft log (lineage) has ended')
+    try {
+      let done = 0
+      while (done < this.#due.length && this.#phase === 'confirmed' && this.#hasRoom && !this.#ending.signal.aborted) this.#due[done++]?.()
+      this.#due.splice(0, done)
+      this.#send(isBeat)
+    } catch (error) {
+      this.end({ ...CloseReasons.ProtocolViolation, detail: failureOf(error)[1] })
+    }
+    this.#alarm.ringBy(this.#member.env.clock.monotonic() + (this.#due.length > 0 && !this.#source.isSettled ? GATHER_MS : BEAT_MS))
+  }
+
+  #send(isBeat: boolean): void {
+    const link = this.#link
+    if (link.queuedBytes < ROOM_BYTES) this.#largestFrame = 0
+    else if (link.queuedBytes > MAX_BEHIND_BYTES + this.#largestFrame) return this.drop('the client does not keep up with the changes')
+    const changes = this.#subscription?.take(this.#hasRoom)
+    const [status, outcomes] = [this.#changedStatus(), [...this.#released.splice(0), ...this.#takeOutcomes()]]
+    if (!isBeat && changes === undefined && status === null && outcomes.length === 0) return
+    const { index, term } = this.#member.view.position.value
+    this.#sent.index = index
+    this.#largestFrame = Math.max(this.#largestFrame, sendInPieces(link, [index, term, status, changes ?? null, outcomes]))
+  }
+
+  #takeOutcomes(): readonly Outcome[] {
+    const all = this.#outcomes
+    if (all.length === 0) return all
+    this.#outcomes = []
+    const wait = this.#held === undefined && all.some(([type]) => type === 'reply') ? this.#source.beforeReplies() : undefined
+    if (wait !== undefined) {
+      this.#held = []
+      void wait.then(() => {
+        this.#released = this.#held ?? []
+        this.#held = undefined
+        this.wake(true)
+      })
+    }
+    if (this.#held === undefined) return all
+    this.#held = this.#held.concat(all.filter(([, lane]) => lane !== URGENT))
+    return all.filter(([, lane]) => lane === URGENT)
+  }
+
+  #changedStatus(): ReplicaStatus | null {
+    const member = this.#member
+    const { view, gate, state, term, incarnation } = member
+    const leader = member.isHandingOver || incarnation?.whyStuck() !== undefined ? undefined : view.leader.value
+    const { isFull } = this.#source
+    const key = [this.#lineage, leader, term, gate.level, isFull, view.members.value]
+    if (leader !== undefined && key.every((each, i) => each === this.#sent.key[i])) return null
+    this.#sent.key = key
+    return {
+      lineage: this.#lineage ?? null,
+      parent: state?.lineage?.parent ?? null,
+      fork: state?.lineage?.fork?.index ?? null,
+      leader: leader ?? null,
+      missing: leader === undefined ? member.missing() : null,
+      ...{ term, level: gate.level, isFull, members: view.members.value },
+    }
+  }
+}
+
+const FORGOTTEN: Failure = ['ERR_UNKNOWN', 'a command may or may not have been applied: the group no longer remembers its outcome']
+const APPLIED_ELSEWHERE: Failure = [
+  'ERR_SUPERSEDED',
+  'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat the command',
+]
+
+function failureOf(error: unknown): Failure {
+  return [MosaikError.is(error) ? error.code : 'ERR_PROTOCOL', String((error as Error).message).toWellFormed()]
+}
