@@ -1,18 +1,21 @@
 import { check, type GroupId, metricsScope, type MetricsScope, MosaikError, shortId, uniqueId, warnUnknownOptions } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
-import type { Groups } from '@mosaik/raft'
+import type { ClientGroups, FeedSink, GroupClient, Groups } from '@mosaik/raft'
+import { ClientLog } from './database/client/client-log.ts'
 import { NodeDatabase } from './database/database.ts'
+import type { DatabaseMachine } from './database/machine/machine.ts'
 import { assertSameOptions, DATABASE, joinOptionsOf } from './database/options.ts'
 import { standaloneWarner } from './database/standalone-warning.ts'
 import { checkName, type DefinitionParts, replicaOptionsOf } from './definition.ts'
 import { GroupLog, type JoinedGroup } from './host/group-log.ts'
 import { Host } from './host/host.ts'
+import type { CollectionLog } from './host/log.ts'
 import { MemoryBudget, type MemoryLimits } from './host/memory-budget.ts'
-import { type Attachment, describeMachine, OpenHandles } from './host/open-handles.ts'
+import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from './host/open-handles.ts'
 import { replicaLoggerOf } from './host/replica.ts'
 import { COLLECTION_KINDS } from './kinds/index.ts'
 import type { KindMachine } from './machine/types.ts'
-import type { CollectionDescription, Collections, DatabaseDescription, OpenOptions } from './types/collections.ts'
+import type { CollectionDescription, Collections, DatabaseDescription } from './types/collections.ts'
 import type { Database, DatabaseOptions } from './types/database.ts'
 import type { Definition } from './types/definition.ts'
 
@@ -106,7 +109,7 @@ class NodeCollections extends OpenHandles {
     const database: NodeDatabase = new NodeDatabase(name, own, {
       endpoint,
       memory: this.#memory,
-      openLog: (machine) => new GroupLog(groups.join({ ...joinOptionsOf(name, own), machine }), endpoint.clock),
+      openLog: (machine) => this.#openLog(name, own, machine),
       onOpened: (slot, replica) => warn(slot, replica.publicName),
       onClosed: () => {
         this.dependents.delete(database)
@@ -119,12 +122,32 @@ class NodeCollections extends OpenHandles {
     return database
   }
 
+  #openLog(name: string, options: DatabaseOptions, machine: DatabaseMachine): CollectionLog {
+    const groups = this.#groups
+    const { endpoint } = groups
+    const joining = { ...joinOptionsOf(name, options), machine }
+    if (!check.boolean('client', options.client, { default: groups.isClient === true }))
+      return new GroupLog(groups.join(joining), endpoint.clock)
+    const use = (sink: FeedSink): GroupClient => (groups as Groups & ClientGroups).use(joining, sink)
+    return new ClientLog({ endpoint, memory: this.#memory, machine, isPublic: options.secret === undefined, use })
+  }
+
   protected end(): void {
     this.#metrics.close()
     opened.delete(this.#groups)
   }
 
-  protected attach(definition: Definition<unknown, unknown>, parts: DefinitionParts, isWriter: boolean, options: OpenOptions): Attachment {
+  protected attach(
+    definition: Definition<unknown, unknown>,
+    parts: DefinitionParts,
+    isWriter: boolean,
+    options: HandleOptions,
+  ): Attachment {
+    if (options.copy === false)
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        `the standalone collection ${definition.name} needs a copy; open it in a database for copy: false`,
+      )
     const { storage = parts.joining.storage, preference = isWriter ? 'normal' : 'observer', retention } = options
     const machine = parts.machine()
     // A collection with a secret does not publish its name.

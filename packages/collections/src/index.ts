@@ -31,6 +31,9 @@ export type {
   TransactionQueue,
   TransactionTopic,
 } from './types/database.ts'
+export type {
+  MapReaderWithoutCopy, MapWriterWithoutCopy, TopicWriterWithoutCopy, WithoutCopy, WorkQueueReaderWithoutCopy, WorkQueueWriterWithoutCopy,
+} from './types/without-copy.ts' // prettier-ignore
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from './types/index.ts'
 export {
   defineCell, defineLocks, defineMap, defineOnce, definePriorityQueue, defineRegister, defineSet, defineTopic, defineVec, defineWorkQueue,

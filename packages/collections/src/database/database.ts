@@ -2,15 +2,16 @@ import { closedError, explained, showAs, uniqueId, waitNames, type WaitOptions, 
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { checkName, type DefinitionParts, partsOf, storeIdOf } from '../definition.ts'
 import { ofWrite } from '../host/handle.ts'
-import { type Attachment, describeMachine, OpenHandles } from '../host/open-handles.ts'
-import type { Replica } from '../host/replica.ts'
+import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from '../host/open-handles.ts'
+import { isOnMember, type Replica } from '../host/replica.ts'
 import { LeaseKeeper } from '../host/time/lease-keeper.ts'
-import type { CollectionDescription, DatabaseDescription, OpenOptions } from '../types/collections.ts'
+import type { CollectionDescription, DatabaseDescription } from '../types/collections.ts'
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
 import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
+import { DatabaseFeeds } from './feed/source.ts'
 import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './host.ts'
-import { addressText, type CollectionAddress, identityOf, type Slot } from './machine/slots.ts'
+import { addressText, type CollectionAddress, identityOf, listOf, type Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
 import { addressOfDefinition, checkNameInDatabase } from './options.ts'
 import { answerQuestion } from './questions.ts'
@@ -76,8 +77,9 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#replica = host.root
     this.#slotReplicas = new SlotReplicas(host, this.#guards)
     this.#transactions = new DatabaseTransactions(host)
-    if (host.log.group !== undefined)
-      host.log.group.leadership.onQuestion = (question) => answerQuestion(host, this.#slotReplicas, question)
+    if (!isOnMember(host.root)) return
+    host.root.group.leadership.onQuestion = (question) => answerQuestion(host, this.#slotReplicas, question)
+    void new DatabaseFeeds(host, host.root)
   }
 
   get host(): DatabaseHost {
@@ -90,7 +92,8 @@ export class NodeDatabase extends OpenHandles implements Database {
     return this.#replica.version
   }
   get isOnline(): boolean {
-    return this.#replica.isOnline
+    const { isOnline, log } = this.#replica
+    return isOnline && (log.client === undefined || log.missing === undefined)
   }
   get options(): DatabaseOptions {
     return this.#options
@@ -116,6 +119,7 @@ export class NodeDatabase extends OpenHandles implements Database {
       version,
       isOnline,
       ...(displaced && { displaced }),
+      ...(log.client && { client: { replica: log.client.replica, missing: log.missing } }),
       options: this.#guards,
       largest: (limit) => this.#largest(limit).map((slot) => this.#describe(slot)),
     }
@@ -126,20 +130,22 @@ export class NodeDatabase extends OpenHandles implements Database {
     warnUnknownOptions(replica.logger, waitNames, options)
     const missing = (): string => `waited for the database ${this.name}; ${replica.log.missing ?? 'it is catching up'}`
     await explained(
-      replica.until(() => replica.isOnline, options),
+      replica.until(() => this.isOnline, options),
       options?.signal,
       missing,
     )
   }
 
   list(): readonly CollectionInfo[] {
-    return Array.from(this.#replica.state.slots.existing.values(), ({ name, version, kind, machine }) => ({
-      name,
-      version,
-      kind,
-      entries: machine.size,
-      bytes: machine.bytes,
-    })).sort((a, b) => (a.name === b.name ? (a.version ?? -1) - (b.version ?? -1) : a.name < b.name ? -1 : 1))
+    return listOf(this.#replica.state.slots, (slot) => this.#slotReplicas.of(slot)?.replica.part?.hasCopy !== false)
+  }
+
+  async fetchList(options?: CallOptions): Promise<readonly CollectionInfo[]> {
+    const { log } = this.#host
+    this.assertOpen()
+    if (log.client === undefined) return await log.read(options).then(() => this.list())
+    const list = (await log.client.list(options)) as unknown as CollectionInfo[]
+    return list.map(({ name, version, kind, entries, bytes }) => ({ name, version: version ?? undefined, kind, entries, bytes }))
   }
 
   describe(): readonly CollectionDescription[] {
@@ -177,10 +183,10 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#init.onClosed?.()
   }
 
-  protected attach({ name }: Definition<unknown, unknown>, parts: DefinitionParts, _: boolean, options: OpenOptions): Attachment {
+  protected attach({ name }: Definition<unknown, unknown>, parts: DefinitionParts, _: boolean, options: HandleOptions): Attachment {
     this.#replica.signal.throwIfAborted()
     const slot = this.#replica.state.slots.at(addressText(addressOfDefinition(name, parts, options, this.name)))
-    const used = this.#slotReplicas.attach(slot, parts)
+    const used = this.#slotReplicas.attach(slot, parts, options.copy !== false)
     this.#init.onOpened?.(slot, used.replica)
     return { replica: used.replica, types: (used.parts ?? parts).types, release: () => Promise.resolve(this.#slotReplicas.release(used)) }
   }

@@ -18,6 +18,7 @@ export const DATABASE: OptionNames = optionNames<DatabaseOptions>('database', {
   replicas: true,
   quorum: true,
   existing: true,
+  client: true,
 })
 
 export function databaseIdOf(name: string): StoreId {
@@ -31,7 +32,7 @@ export function databaseKeyOf(name: string, secret: string | undefined): GroupKe
 export function joinOptionsOf(name: string, options: DatabaseOptions): JoinOptions {
   check.guard(options, 'secret')
   check.guard(options, 'requireTicket')
-  const { secret, ...others } = options
+  const { secret, client: _, ...others } = options
   if ((options.sync as JoinOptions['sync'])?.fetchBatchSize !== undefined)
     throw invalid('a database has no sync.fetchBatchSize, because all its members must divide snapshots alike; remove the option')
   if (options.consensus !== 'fast') check.oneOf('consensus.preset', options.consensus?.preset, ['fast'], { default: undefined })

@@ -1,5 +1,6 @@
 import { closedError, type Datum, type Metrics, noMetrics } from '@mosaik/core'
 import { type DefinitionParts, storeIdOf } from '../definition.ts'
+import type { LocalPart } from '../host/log.ts'
 import { Replica } from '../host/replica.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'
 import { NEED } from '../kinds/kind.ts'
@@ -70,8 +71,9 @@ export class SlotReplicas {
     return [...this.#used].flatMap(([slot, { handles }]) => (handles > 0 ? [slot] : []))
   }
 
-  attach(slot: Slot, parts: DefinitionParts): UsedSlot {
-    const used = this.#used.get(slot) ?? this.#start(slot)
+  attach(slot: Slot, parts: DefinitionParts, hasCopy: boolean): UsedSlot {
+    const part = this.#host.log.client?.open(slot, hasCopy)
+    const used = this.#used.get(slot) ?? this.#start(slot, part)
     if (used.handles++ > 0) return used
     this.#measure(used)
     used.parts = parts
@@ -84,14 +86,14 @@ export class SlotReplicas {
     this.#review(used.slot)
   }
 
-  #start(slot: Slot): UsedSlot {
+  #start(slot: Slot, part?: LocalPart): UsedSlot {
     const host = this.#host
     const { name, kind, machine } = slot
     const { metricName, need, driver } = COLLECTION_KINDS[kind]
     const queueMetrics = need && new SwitchedMetrics(host.endpoint.metrics)
     const metrics = queueMetrics ?? (this.#admit(slot, this.#measuredOthers) ? host.endpoint.metrics : UNMEASURED)
     const id = storeIdOf(name, slot.version)
-    const replica = new Replica(host, { id, name, kind, metricName, options: this.#options, machine, slot, metrics })
+    const replica = new Replica(host, { id, name, kind, metricName, options: this.#options, machine, slot, part, metrics })
     const used: UsedSlot = { slot, replica, queueMetrics, parts: undefined, handles: 0 }
     this.#used.set(slot, used)
     this.#byIdentity.set(slot.identity, [...(this.#byIdentity.get(slot.identity) ?? []), slot])
@@ -140,7 +142,8 @@ export class SlotReplicas {
   /** Starts or ends a slot's replica according to its `NEED`. Returns the slot's record if the replica is running afterwards. */
   #review(slot: Slot): UsedSlot | undefined {
     let used = this.#used.get(slot)
-    const need = needOf(used ?? { slot, handles: 0 })
+    // A client has no duties, and holds only what its handles use.
+    const need = this.#host.log.client !== undefined && !used?.handles ? NEED.none : needOf(used ?? { slot, handles: 0 })
     if (need < NEED.duty) {
       // The count of failures stays visible after the last worker has gone.
       const hasRoom = this.#measuredQueues.size < MAX_MEASURED || (used !== undefined && this.#measuredQueues.has(used))
@@ -163,6 +166,7 @@ export class SlotReplicas {
     this.#measuredQueues.delete(used)
     this.#measuredOthers.delete(slot)
     this.#close(used.replica)
+    this.#host.log.client?.release(slot)
     for (const other of others) this.#used.get(other)?.replica.wake() // the closed replica has reset their shared series
   }
 

@@ -1,6 +1,7 @@
 import {
   callSite,
   type CallSite,
+  type CanonicalValue,
   check,
   closedError,
   createClosing,
@@ -21,6 +22,7 @@ import { LeaseKeeper } from './time/lease-keeper.ts'
 import type { Execution } from './log.ts'
 import type { Replica } from './replica.ts'
 import type { Drafts } from './transaction-attempt.ts'
+import type { KindRemote } from '../kinds/remote.ts'
 import type { CollectionCommand } from '../machine/types.ts'
 import type { Change, Collection, CollectionConditions, CollectionGroup, Committed, Lagged, Version } from '../types/index.ts'
 import { missingWriteHint, watchMissingWrites } from './method-hints.ts'
@@ -36,6 +38,8 @@ export interface HandleContext<State> {
   readonly name: string
   readonly replica: Replica<State>
   readonly isWriter: boolean
+  /** The option `copy`. */
+  readonly hasCopy: boolean
   /** The option `leaseTimeout`, ms. */
   readonly leaseTimeout: number
   /** Returns the time that `close` gives running handlers, ms. While the node closes, that is the rest of its timeout. */
@@ -132,6 +136,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   changes(options: WaitOptions = {}): AsyncIterable<C> {
+    this.assertCopyOption()
     const reader = new ChangeReader(this.#context.replica.changes(options), () => this.#readers.delete(reader))
     this.#readers.add(reader)
     if (this.#isClosed) void reader.return()
@@ -225,7 +230,37 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       this.#isReadAfterClose = true
       this.#context.readAfterClose()
     }
-    return this.#context.replica.state
+    const { replica, hasCopy } = this.#context
+    if (!hasCopy || replica.part !== undefined || replica.host.isEarly) this.#checkRead()
+    return replica.state
+  }
+
+  #checkRead(): void {
+    const { replica } = this.#context
+    this.assertCopyOption()
+    if (replica.part !== undefined) return replica.part.assertCopy()
+    if (replica.slot === undefined || this.#isClosed) return
+    replica.host.isEarly = false
+    replica.warn(
+      'it was read before this node had caught up, so it may look empty or outdated; await network.ready() or when.online() first',
+    )
+  }
+
+  /** Throws if the handle was opened with `copy: false`. */
+  protected assertCopyOption(): void {
+    if (this.#context.hasCopy) return
+    const message = `the collection ${this.#context.name} was opened with copy: false, so it has no local state; use its fetch methods, or open it with a copy`
+    throw new MosaikError('ERR_INVALID_OPTION', message)
+  }
+
+  /** Resolves with the result of `remote.answer` for the state after a strong read. It runs on this node if that has the state. */
+  protected async ask<A>(remote: KindRemote<State>, question: CanonicalValue, options: CallOptions | undefined): Promise<A> {
+    const { replica } = this.#context
+    this.#assertOpen()
+    if (replica.part?.hasCopy !== false) await replica.log.read(options)
+    const answer = replica.part?.hasCopy === false ? await replica.part.ask(question, options) : remote.answer?.(replica.state, question)
+    this.#assertOpen()
+    return answer as A
   }
 
   /** Sends one write. If it fails, the error's `datum` property holds `given`, the caller's original input. */
@@ -297,6 +332,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
         this.#assertOpen()
       },
       updated: (wait) => {
+        this.assertCopyOption()
         const before = replica.version
         const hasChanged = (): boolean => {
           void replica.state // throws if the collection has another kind
@@ -332,7 +368,7 @@ showAs(CollectionHandle, (handle) => {
   try {
     return handle.snapshot()
   } catch (error) {
-    if (MosaikError.is(error, 'ERR_MACHINE_MISMATCH')) return error.message
+    if (MosaikError.is(error)) return error.message
     throw error
   }
 })

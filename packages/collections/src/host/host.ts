@@ -41,6 +41,7 @@ export class Host<State> implements ReplicaHost {
   isReplaying: boolean
   hasMoved = false
   isRewound = false
+  isEarly: boolean
   readonly #view: CollectionGroup | undefined
   readonly #renewalBatches = new Map<number, RenewalBatch>()
 
@@ -50,8 +51,8 @@ export class Host<State> implements ReplicaHost {
     this.log = log
     this.memory = memory
     this.slots = slots
-    this.isReplaying = !log.isCaughtUp
-    this.#view = log.group && viewOf(log.group)
+    this.isReplaying = this.isEarly = !log.isCaughtUp
+    this.#view = log.client?.view ?? (log.group && viewOf(log.group))
     this.#followPosition()
     const root = (this.root = new Replica(this, init))
     root.listen(() => root.wake())
@@ -128,6 +129,7 @@ export class Host<State> implements ReplicaHost {
       this.hasMoved = lineage !== undefined && lineage !== log.lineage
       this.isRewound = log.applied < applied
       this.isReplaying = !log.isCaughtUp && (this.isReplaying || this.isRewound || this.hasMoved)
+      this.isEarly &&= !log.isCaughtUp
       lineage = log.lineage
       applied = log.applied
     })

@@ -23,6 +23,10 @@ export class JobCredit {
     this.#bytes = Math.min(MAX_CREDIT_BYTES, this.#bytes + bytes)
   }
 
+  hasPaid(args: object): boolean {
+    return this.#paid.has(args)
+  }
+
   /** Returns whether the credit pays for the write with these arguments, or has already. */
   pays(args: object, size: () => number): boolean {
     if (this.#paid.has(args)) return true

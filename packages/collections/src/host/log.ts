@@ -1,4 +1,4 @@
-import { type Clock, type GroupId, MosaikError, type PeerId, sleep, type WatchSource } from '@mosaik/core'
+import { type CanonicalValue, type Clock, type GroupId, MosaikError, type PeerId, sleep, type WatchSource } from '@mosaik/core'
 import type { CallOptions, Group, LineageId } from '@mosaik/raft'
 import type { CollectionCommand, CollectionReply } from '../machine/types.ts'
 import type { CollectionGroup, Version } from '../types/collection.ts'
@@ -12,6 +12,39 @@ export type Execution = Promise<{ readonly index: number; readonly reply: Collec
 /** What a member knows of its Raft group, and may do as its leader. Commands and reads go through the log instead. */
 export type MemberGroup = CollectionGroup & Pick<Group<CollectionCommand, unknown, unknown, CollectionReply>, 'leadership' | 'quorum'>
 
+/** What a client holds of one collection: a copy, or an excerpt (see `KindRemote`). */
+export interface LocalPart {
+  /** Whether the copy or the excerpt has arrived. */
+  readonly isOnline: boolean
+  /** Whether the state is the whole collection. */
+  readonly hasCopy: boolean
+  /** Throws `ERR_OFFLINE` while the copy has not arrived, and `ERR_FULL` if it was dropped. */
+  assertCopy(): void
+  /** Whether the state is current for this key. */
+  holds(key: string): boolean
+  /** Makes the state hold a key, from before the next strong read until the returned function is called. */
+  follow(key: string): () => void
+  /** Like `follow`, but only keeps the last entry that has arrived. It sends nothing until the client moves to another replica. */
+  keep(key: string): () => void
+  /** Has the replica call `KindRemote.answer`, after a strong read. */
+  ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue>
+}
+
+/** What only the log of a client has. */
+export interface ClientSide {
+  readonly view: CollectionGroup
+  /** The member that serves this client now. */
+  readonly replica: PeerId | undefined
+  /** Whether the replicas refuse writes that add data. */
+  readonly isFull: boolean
+  /** An estimate of the replicated time, ms. */
+  readonly now: number
+  open(slot: object, wantsCopy: boolean): LocalPart
+  release(slot: object): void
+  /** Resolves with the replica's `list()`, after a strong read. */
+  list(options: CallOptions | undefined): Promise<CanonicalValue>
+}
+
 /**
  * The replicated log behind a standalone collection or a database. It is all that collections need from Raft. The log
  * applies committed commands to the state machine with which it was opened, and then changes `wakeups`.
@@ -20,6 +53,7 @@ export interface CollectionLog {
   readonly id: GroupId
   /** Undefined if this node is not a member of the group. It then has none of the leader's duties. */
   readonly group: MemberGroup | undefined
+  readonly client?: ClientSide
 
   readonly lineage: LineageId | undefined
   readonly term: number

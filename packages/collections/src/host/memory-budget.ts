@@ -113,7 +113,15 @@ export class MemoryBudget {
 
   /** Whether this node or a voter of `log` is full. */
   isFull(log: CollectionLog): boolean {
-    return this.#isFull || log.group?.leadership.fullVoter !== undefined
+    return log.client?.isFull ?? (this.#isFull || log.group?.leadership.fullVoter !== undefined)
+  }
+
+  /** Names the limit that the node would exceed with the present `state` of a client's database and `arriving` bytes, if any. */
+  exceededBy(state: { readonly memory: { readonly bytes: number; readonly heapBytes: number } }, arriving: number): string | undefined {
+    const counted = this.#holders.entries().find(([{ root }]) => root.machine.state === state)?.[1] ?? { total: 0, heap: 0 }
+    const { total, heap } = this.#limits
+    if (this.#used.total - counted.total + state.memory.bytes + arriving >= total) return `memoryLimit (${mib(total)})`
+    return this.#used.heap - counted.heap + state.memory.heapBytes >= heap ? `their share of the heap (${mib(heap)})` : undefined
   }
 
   /** Returns how many bytes a collection of `log` may spend on data that it can drop early, such as completed jobs. */
@@ -126,11 +134,13 @@ export class MemoryBudget {
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full, or overwrite while no snapshot fits. */
   assertRoom(holder: Holder, command: CollectionCommand): void {
     const voter = holder.log.group?.leadership.fullVoter
-    if (!this.#isFull && voter === undefined) return
+    const { client } = holder.log
+    if (!(client?.isFull ?? (this.#isFull || voter !== undefined))) return
     const disk = holder.log.group?.leadership.fullDisk()
     if (!holder.grows(command) && !(disk?.isExhausted === true && holder.overwrites(command))) return
     const codec = holder.root.machine.codecs?.command as Codec<CollectionCommand>
-    if (this.jobCredit.pays(command.args, () => codec.encode(command).length)) return
+    // A client's replica decides, unless the credit has paid.
+    if (this.jobCredit.pays(command.args, () => codec.encode(command).length) || client !== undefined) return
     const cause =
       disk?.cause ??
       (this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`)
@@ -150,6 +160,8 @@ export class MemoryBudget {
     const reached = isFull ? 1 : SHARES.warn
     if (share < reached || reached <= this.#warned) return
     this.#warned = reached
+    if (this.#holders.keys().every(({ log }) => log.client !== undefined))
+      return this.#logger.warn('this client will drop a copy at its limit: %s', this.#describe())
     this.#logger.warn('writes that add data %s with ERR_FULL: %s', isFull ? 'now reject' : 'will soon reject', this.#describe())
   }
 

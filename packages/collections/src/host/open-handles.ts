@@ -9,7 +9,7 @@ import type { CollectionDescription, Collections, OpenOptions } from '../types/c
 import type { Definition } from '../types/definition.ts'
 import type { CollectionOptions } from '../types/index.ts'
 
-const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader', {
+const OPEN = optionNames<HandleOptions>('collections.writer and collections.reader', {
   storage: true,
   preference: true,
   retention: true,
@@ -17,7 +17,10 @@ const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader
   quorum: true,
   existing: true,
   leaseTimeout: true,
+  copy: true,
 })
+
+export type HandleOptions = OpenOptions & { readonly copy?: boolean }
 
 type Closable = CollectionHandle<never, never, never>
 
@@ -56,18 +59,19 @@ export abstract class OpenHandles implements Collections {
     definition: Definition<unknown, unknown>,
     parts: DefinitionParts,
     isWriter: boolean,
-    options: OpenOptions,
+    options: HandleOptions,
   ): Attachment
 
   /** Called when all handles have closed. */
   protected abstract end(): Promise<void> | void
 
-  reader<R, W>(definition: Definition<R, W>, options?: OpenOptions): R {
-    return withoutContext(() => this.#open(definition, 'reader', options)) as R
+  // The types of the handles depend on the option `copy`, which only `Database` declares.
+  reader(definition: Definition<unknown, unknown>, options?: HandleOptions): never {
+    return withoutContext(() => this.#open(definition, 'reader', options)) as never
   }
 
-  writer<R, W>(definition: Definition<R, W>, options?: OpenOptions): W {
-    return withoutContext(() => this.#open(definition, 'writer', options)) as W
+  writer(definition: Definition<unknown, unknown>, options?: HandleOptions): never {
+    return withoutContext(() => this.#open(definition, 'writer', options)) as never
   }
 
   windDown(timeout: number): void {
@@ -126,7 +130,7 @@ export abstract class OpenHandles implements Collections {
     return this.end()
   }
 
-  #open(definition: Definition<unknown, unknown>, role: 'reader' | 'writer', options: OpenOptions | undefined): unknown {
+  #open(definition: Definition<unknown, unknown>, role: 'reader' | 'writer', options: HandleOptions | undefined): unknown {
     const parts = ownPartsOf(definition)
     const { id, name } = definition
     const isWriter = role === 'writer'
@@ -139,6 +143,12 @@ export abstract class OpenHandles implements Collections {
     warnUnknownOptions(logger, OPEN, options)
     const max = kind.maxLeaseTimeout ?? '1h'
     const leaseTimeout = Math.ceil(check.duration<'6s'>('leaseTimeout', given.leaseTimeout, { min: '1s', max, default: '6s' }))
+    const hasCopy = check.boolean('copy', given.copy, { default: true })
+    if (!hasCopy && kind.remote === undefined)
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        `the ${parts.kind} ${name} needs a copy; only a Map, a WorkQueue and a Topic take copy: false`,
+      )
     const { types, ...attachment } = this.attach(definition, parts, isWriter, given)
     const warn = (text: string): void => replicaLoggerOf(this.#endpoint).warn(text, attachment.replica.publicName)
     if (parts.types.some((type, i) => type !== types[i]))
@@ -148,6 +158,7 @@ export abstract class OpenHandles implements Collections {
       id,
       name,
       isWriter,
+      hasCopy,
       leaseTimeout,
       release: () => {
         this.#handles.delete(handle)

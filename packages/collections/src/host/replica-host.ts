@@ -82,6 +82,8 @@ export interface ReplicaHost {
    * pass through old states.
    */
   readonly isReplaying: boolean
+  /** Whether the log has never caught up, and no read has warned of that. */
+  isEarly: boolean
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
   assertRoom(command: CollectionCommand): void
   submit(command: CollectionCommand, options?: CallOptions): Execution

@@ -16,7 +16,7 @@ import type {
 } from '../machine/types.ts'
 import type { Change, CollectionOptions, Committed, Displaced, Lagged, Version } from '../types/collection.ts'
 import { DisplacedLog, type DisplacedSummary } from './displaced-values.ts'
-import { type CollectionLog, type Execution, type MemberGroup, retryTransient } from './log.ts'
+import { type CollectionLog, type Execution, type LocalPart, type MemberGroup, retryTransient } from './log.ts'
 import { ReplicaMetrics } from './metrics.ts'
 import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
 
@@ -37,6 +37,8 @@ export interface Subject<State> {
   readonly machine: CollectionMachine<State>
   /** Given for a collection of a database. */
   readonly slot?: ReplicaSlot
+  /** Given for a collection on a client. */
+  readonly part?: LocalPart | undefined
   /** Default: the endpoint's. */
   readonly metrics?: Metrics
 }
@@ -84,6 +86,8 @@ export class Replica<State> {
   readonly group: MemberGroup | undefined
   /** Undefined for a standalone collection, and for a database as a whole. */
   readonly slot: ReplicaSlot | undefined
+  /** Undefined if this node holds the whole state anyway, as a member does. */
+  readonly part: LocalPart | undefined
   readonly machine: CollectionMachine<State>
   /** The collection's name, for error messages. */
   readonly name: string
@@ -135,12 +139,14 @@ export class Replica<State> {
   #drops = 0
   #hasWarnedOfMismatch = false
 
-  constructor(host: ReplicaHost, { id, name, kind, metricName, options, machine, slot, metrics = host.endpoint.metrics }: Subject<State>) {
+  constructor(host: ReplicaHost, subject: Subject<State>) {
+    const { id, name, kind, metricName, options, machine, slot, metrics = host.endpoint.metrics } = subject
     const { log, endpoint } = host
     this.host = host
     this.log = log
     this.group = log.group
     this.slot = slot
+    this.part = subject.part
     this.machine = machine
     this.name = name
     this.publicName = options.secret === undefined ? name : shortId(slot === undefined ? log.id : id)
@@ -154,7 +160,7 @@ export class Replica<State> {
     this.#changes = createBroadcast({ backlog: CHANGES_BACKLOG, clock: this.clock })
     this.#measure = this.metrics.lazily(() => {
       this.#isMeasureDue = false
-      if (this.mismatch === undefined) this.metrics.size(machine.size, machine.bytes)
+      if (this.mismatch === undefined && this.part?.hasCopy !== false) this.metrics.size(machine.size, machine.bytes)
     })
     this.#wakeups = slot === undefined ? log.wakeups : createWatch(0)
     machine.observe(this.#observer)
@@ -180,7 +186,7 @@ export class Replica<State> {
 
   /** Whether the host is replaying its log, so that the state may belong to a collection that the database has dropped since. */
   get mayShowDropped(): boolean {
-    return this.slot !== undefined && this.host.isReplaying
+    return this.slot !== undefined && (this.host.isReplaying || this.part?.isOnline === false)
   }
 
   /** The error that all reads throw while the database has a collection of another kind or capacity under this name. */
@@ -202,7 +208,7 @@ export class Replica<State> {
 
   /** Whether writes can reach a leader, and the state has caught up with it. */
   get isOnline(): boolean {
-    return this.#ended === undefined && this.log.isCaughtUp && this.log.isOnline
+    return this.#ended === undefined && this.log.isCaughtUp && this.log.isOnline && this.part?.isOnline !== false
   }
 
   /** Whether this node leads, and has caught up. */
@@ -212,7 +218,7 @@ export class Replica<State> {
 
   /** This node's estimate of the replicated time, ms. */
   get now(): number {
-    return this.host.ticks?.now ?? this.machine.time?.now ?? 0
+    return this.host.ticks?.now ?? this.log.client?.now ?? this.machine.time?.now ?? 0
   }
 
   get displaced(): DisplacedSummary | undefined {

@@ -5,6 +5,7 @@ import type { CollectionCommand, KindMachine } from '../machine/types.ts'
 import type { Write } from '../types/index.ts'
 import type { Contention } from '../kinds/map/driver/contention.ts'
 import { MapDraft, type Turn } from '../kinds/map/driver/draft.ts'
+import type { FollowedKeys } from './followed-keys.ts'
 import type { Replica } from './replica.ts'
 
 const MAX_MAPS = 512
@@ -34,16 +35,21 @@ export class Attempt<R> implements Drafts {
   readonly #outcome: { readonly result: R } | { readonly error: unknown }
   /** Monotonic time at which the body ended, if it has added parts. */
   readonly #endedAt: number | undefined
+  readonly #followed: FollowedKeys | undefined
+  /** Whether the body has read a key that this client lacks, so that its outcome means nothing. */
+  readonly isStopped: boolean
   #isOver = false
 
   /** Runs `body`. Throws `ERR_INVALID_OPTION` if it is asynchronous. */
-  constructor(body: (drafts: Drafts) => R) {
+  constructor(body: (drafts: Drafts) => R, followed?: FollowedKeys) {
+    this.#followed = followed
     try {
       this.#outcome = { result: body(this) }
     } catch (error) {
       this.#outcome = { error }
     }
     this.#isOver = true
+    this.isStopped = followed?.isLacking === true
     this.#endedAt = this.#parts[0]?.replica.clock.monotonic()
     if ('result' in this.#outcome && isPromise(this.#outcome.result)) {
       this.#outcome.result.then(undefined, () => {}) // the body fails when it uses `tx` again, but the caller already has an error
@@ -51,8 +57,9 @@ export class Attempt<R> implements Drafts {
     }
   }
 
-  /** False if the body has thrown. */
+  /** False if the body has thrown or was stopped. */
   get hasWrites(): boolean {
+    if (this.isStopped) return false
     return (
       'result' in this.#outcome && (this.#parts.length > 0 || this.maps.some(({ writes, increments }) => writes.size + increments.size > 0))
     )
@@ -78,7 +85,7 @@ export class Attempt<R> implements Drafts {
     let draft = maps.findLast((each) => each.replica === replica)
     if (draft === undefined) {
       if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
-      maps.push((draft = new MapDraft(replica, contention)))
+      maps.push((draft = new MapDraft(replica, contention, this.#followed)))
     }
     if (draft.mismatch !== undefined) throw draft.mismatch
     return draft

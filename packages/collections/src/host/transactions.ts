@@ -2,6 +2,7 @@ import { abortable, type CallSite, check, located, MosaikError, optionNames, typ
 import type { CallOptions } from '@mosaik/raft'
 import type { Committed } from '../types/index.ts'
 import type { Delay } from '../kinds/map/driver/fair-queues.ts'
+import { FollowedKeys } from './followed-keys.ts'
 import type { Replica } from './replica.ts'
 import { Attempt, type Drafts, type TransactionPart } from './transaction-attempt.ts'
 
@@ -21,6 +22,9 @@ const FREE_RETRIES = 16
 const PAUSE_MS = 100
 const NODE_CHARACTERS = 8
 const TIMEOUT = { default: 15_000 } as const
+
+/** A reason for aborting that needs no stack trace. */
+const ENDED = new Error('the wait has ended')
 
 export const TRANSACTION: OptionNames = optionNames<CallOptions>('transaction', { signal: true, timeout: true })
 
@@ -57,35 +61,51 @@ export class Transactions {
     if (this.#pending >= MAX_PENDING)
       throw new MosaikError('ERR_OFFLINE', `${MAX_PENDING} transactions are already pending; await some of them before starting more`)
     const progress: Progress = { timeout, deadline: this.#now() + timeout, conflicts: 0, isConfirmed: false, hasWaited: false, arrival: 0 }
+    if (this.#replica.log.client !== undefined) progress.followed = new FollowedKeys()
     this.#pending++
     try {
-      for (let attempt = this.#attempt(call); ;) {
+      for (let attempt = this.#attempt(call, progress); ;) {
+        while (attempt.isStopped) attempt = await this.#attemptWithKeys(call, progress)
         if (attempt.hasWrites) {
           const next = await this.#write(call, attempt, progress)
           if ('version' in next) return next
           attempt = next
         }
-        if (!progress.isConfirmed) {
+        if (!progress.isConfirmed && !attempt.isStopped) {
           await this.#replica.log.read(this.#limits(call, progress))
           progress.isConfirmed = true
-          if (!attempt.isValid) attempt = this.#attempt(call)
+          if (!attempt.isValid) attempt = this.#attempt(call, progress)
         }
-        if (!attempt.hasWrites) return { version: this.#replica.version, result: attempt.result() }
+        if (!attempt.hasWrites && !attempt.isStopped) return { version: this.#replica.version, result: attempt.result() }
       }
     } catch (error) {
       throw located(error, call.site)
     } finally {
       this.#pending--
+      progress.followed?.release()
     }
   }
 
-  #attempt<R>(call: TransactionCall<R>): Attempt<R> {
+  /** Runs the body again when the keys for which it was stopped have arrived. */
+  async #attemptWithKeys<R>(call: TransactionCall<R>, progress: Progress): Promise<Attempt<R>> {
+    const waiting = new AbortController()
+    const { isConfirmed } = progress
+    try {
+      await this.#wait({ ms: Infinity, event: (progress.followed as FollowedKeys).arrival(waiting.signal) }, call, progress)
+    } finally {
+      waiting.abort(ENDED)
+    }
+    progress.isConfirmed = isConfirmed
+    return this.#attempt(call, progress)
+  }
+
+  #attempt<R>(call: TransactionCall<R>, { followed }: Progress): Attempt<R> {
     this.#replica.signal.throwIfAborted()
     call.closed?.throwIfAborted()
     call.options?.signal?.throwIfAborted()
     this.isInBody = true
     try {
-      return new Attempt(call.body)
+      return new Attempt(call.body, followed)
     } finally {
       this.isInBody = false
     }
@@ -99,7 +119,7 @@ export class Transactions {
       for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
       progress.arrival = this.#replica.log.applied
       for (;;) {
-        if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call)
+        if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call, progress)
         if (!attempt.hasWrites) return attempt
         const delay = this.#delay(attempt, progress)
         if (delay !== undefined) {
@@ -110,8 +130,9 @@ export class Transactions {
         if (isCommitted) return { version, result: attempt.result() }
         for (const { contention, reads } of attempt.maps) if (reads.size > 0) contention.conflicts.add()
         // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.
+        if (progress.followed !== undefined) progress.followed.rounds = 0
         Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: version.index })
-        attempt = this.#attempt(call)
+        attempt = this.#attempt(call, progress)
         if (!attempt.hasWrites) return attempt
         this.#assertTimeLeft(progress)
         // This run may read other keys and other Maps.
@@ -199,4 +220,6 @@ interface Progress {
   hasWaited: boolean
   /** Log index at which the call was ready to be sent, or had its latest conflict. */
   arrival: number
+  /** Set on a client. */
+  followed?: FollowedKeys
 }

@@ -5,6 +5,7 @@ import type { CollectionCommand, KindMachine, MachineOptions } from '../machine/
 import type { CollectionOptions } from '../types/collection.ts'
 import type { CollectionDetails } from '../types/details.ts'
 import type { KindFormat } from './format.ts'
+import type { KindRemote } from './remote.ts'
 
 /**
  * Why a collection in a database has a replica on this node, from the weakest reason to the strongest: no reason,
@@ -32,6 +33,8 @@ export interface Kind<State = unknown, Settings = unknown> {
   readonly preferredLevel?: number
   /** How the command line reads and writes the stored items. Undefined if a backup does not save the kind. */
   readonly format: KindFormat | undefined
+  /** Undefined if the kind needs a copy. */
+  readonly remote?: KindRemote<State>
   /** The highest `leaseTimeout` that a handle may have. Default 1 h. */
   readonly maxLeaseTimeout?: Duration
   /** Whether the leader must open a gate before the collection grants anything. See `driveGate`. */

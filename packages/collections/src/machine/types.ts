@@ -151,7 +151,7 @@ export interface KindMachine<State> extends CollectionMachine<State> {
     coverage: Coverage | undefined,
   ): CollectionReply | Unfinished<CollectionReply>
   /** The log position of the command that is being applied. */
-  readonly scope: { readonly context: ApplyContext }
+  readonly scope: { context: ApplyContext }
   /** Called before the write with this index and stamp drops the collection. Records the removal of all entries. */
   beforeDrop(index: number, session: string, number: number, coverage: Coverage | undefined): Steps<void>
   levelOf(command: CollectionCommand): number

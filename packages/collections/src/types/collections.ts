@@ -1,4 +1,4 @@
-import type { Duration, Endpoint, GroupId, StoreId } from '@mosaik/core'
+import type { Duration, Endpoint, GroupId, PeerId, StoreId } from '@mosaik/core'
 import type { JoinOptions, LogStore, Preference, ReplicaOptions } from '@mosaik/raft'
 import type { Definition } from './definition.ts'
 import type { DisplacedSummary } from '../host/displaced-values.ts'
@@ -71,6 +71,8 @@ export interface CollectionDescription {
  * @internal
  */
 export interface DatabaseDescription extends Omit<CollectionDescription, 'kind' | 'details'> {
+  /** Set on a client: the member that serves it, and what it waits for. */
+  readonly client?: { readonly replica: PeerId | undefined; readonly missing: string | undefined }
   /** Describes the `limit` largest collections. */
   largest(limit: number): readonly CollectionDescription[]
 }

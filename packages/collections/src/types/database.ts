@@ -7,6 +7,13 @@ import type { HeldLock } from '../kinds/locks/types.ts'
 import type { Lifetime, MapReader, MapTransaction, MapWriter } from '../kinds/map/types.ts'
 import type { TopicWriter } from '../kinds/topic/types.ts'
 import type { AddOptions, RunningJob, WorkQueueWriter } from '../kinds/work-queue/types.ts'
+import type {
+  MapReaderWithoutCopy,
+  MapWriterWithoutCopy,
+  TopicWriterWithoutCopy,
+  WithoutCopy,
+  WorkQueueWriterWithoutCopy,
+} from './without-copy.ts'
 
 /**
  * The options of a database. Only its name, `secret` and `requireTicket` are part of its id, so a rolling release may
@@ -14,6 +21,11 @@ import type { AddOptions, RunningJob, WorkQueueWriter } from '../kinds/work-queu
  */
 export interface DatabaseOptions
   extends Omit<CollectionOptions, 'version' | 'sync' | 'consensus'>, Pick<OpenOptions, 'preference' | 'retention'> {
+  /**
+   * Whether this node uses the database as a *client*: it stays outside the group, holds only the collections that it opens, and
+   * may exit at any moment. Only `secret` and `requireTicket` then apply. Default: the network's option `client`.
+   */
+  client?: boolean
   /** Consensus settings, as in `groups.join`. */
   consensus?: NonNullable<CollectionOptions['consensus']>
   /** Settings for how a member that has fallen behind catches up. */
@@ -42,10 +54,25 @@ export interface Database extends Collections {
   /** True if writes can reach a leader, and this replica has caught up. */
   readonly isOnline: boolean
   readonly group: CollectionGroup
+  /**
+   * Opens a read-only handle. On a client, the handle's collection is copied to this node, unless `copy` is false. A Map, a
+   * WorkQueue and a Topic take that option. Their handle then has no synchronous read, on a replica as on a client.
+   */
+  reader<R, W, Copy extends boolean = true>(
+    definition: Definition<R, W>,
+    options?: OpenOptions & { copy?: Copy },
+  ): false extends Copy ? WithoutCopy<R> : R
+  /** Opens a handle for reading and writing. See `reader` for `copy`. */
+  writer<R, W, Copy extends boolean = true>(
+    definition: Definition<R, W>,
+    options?: OpenOptions & { copy?: Copy },
+  ): false extends Copy ? WithoutCopy<W> : W
   /** Resolves when `isOnline` is true. Rejects with `ERR_CLOSED`, or with the error that has ended the group. */
   ready(options?: WaitOptions): Promise<void>
-  /** Returns the collections of this node's replica, by name. A collection exists from its first write, worker or consumer. */
+  /** Returns the collections of which this node has a copy, by name. A collection exists from its first write, worker or consumer. */
   list(): readonly CollectionInfo[]
+  /** Resolves with all collections, after a strong read. */
+  fetchList(options?: CallOptions): Promise<readonly CollectionInfo[]>
   /**
    * Removes a collection, and returns whether it existed. A name stands for the collection without a `version`. Open handles
    * see it become empty. Rejects with `ERR_CONFLICT` while a lock is held, or a worker or consumer is registered.
@@ -67,6 +94,10 @@ export interface Transaction {
   in<K, V>(map: MapReader<K, V>): Pick<TransactionMap<K, V>, 'get'>
   in<T, R, Input>(queue: WorkQueueWriter<T, R, Input>): TransactionQueue<T | Input>
   in<T, Input>(topic: TopicWriter<T, Input>): TransactionTopic<T | Input>
+  in<K, V, KeyInput, ValueInput>(map: MapWriterWithoutCopy<K, V, KeyInput, ValueInput>): TransactionMap<K, V, KeyInput, ValueInput>
+  in<K, V>(map: MapReaderWithoutCopy<K, V>): Pick<TransactionMap<K, V>, 'get'>
+  in<T, R, Input>(queue: WorkQueueWriterWithoutCopy<T, R, Input>): TransactionQueue<T | Input>
+  in<T, Input>(topic: TopicWriterWithoutCopy<T, Input>): TransactionTopic<T | Input>
   /** Makes the transaction reject with `ERR_LEASE_LOST` unless the lock is still held when it commits. */
   holds(lock: HeldLock): void
   /**

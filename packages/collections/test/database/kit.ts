@@ -9,11 +9,17 @@ export class DatabaseWorld extends CollectionWorld {
   #nodes = new Map()
 
   async database(options = {}) {
+    const db = await this.open(options)
+    await db.ready()
+    return db
+  }
+
+  /** Opens the database on a new node. */
+  async open(options, memory) {
     const warn = (...args) => void this.warnings.push(format(...args))
-    const node = await this.node({ logger: { debug: silentLogger.debug, info: silentLogger.info, warn, error: warn } })
+    const node = await this.node({ logger: { debug: silentLogger.debug, info: silentLogger.info, warn, error: warn }, memory })
     const db = openDatabase(node.collections, 'shop', { consensus: 'fast', ...options })
     this.#nodes.set(db, node)
-    await db.ready()
     return db
   }
 

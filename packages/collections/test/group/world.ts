@@ -23,6 +23,7 @@ export interface NodeOptions {
   readonly logger?: Logger
   /** The log retention of the node's collections. Small numbers cause frequent snapshots. */
   readonly retention?: JoinOptions['retention']
+  readonly memory?: Parameters<typeof createCollections>[1]
 }
 
 const POLL_MS = 20
@@ -37,9 +38,9 @@ export class CollectionWorld implements AsyncDisposable {
     this.sim = simWorld({ seed, latency: { min: 1, max: 4 } })
   }
 
-  async node({ logger, retention }: NodeOptions = {}): Promise<Node> {
+  async node({ logger, retention, memory }: NodeOptions = {}): Promise<Node> {
     const label = `n${this.nodes.length + 1}`
-    return this.#started(await this.sim.endpoint('collections', { label, ...(logger && { logger }) }), retention)
+    return this.#started(await this.sim.endpoint('collections', { label, ...(logger && { logger }) }), retention, memory)
   }
 
   async some(count: number, options?: NodeOptions): Promise<Node[]> {
@@ -98,11 +99,11 @@ export class CollectionWorld implements AsyncDisposable {
     await this.sim.close()
   }
 
-  async #started(endpoint: Endpoint, retention?: NodeOptions['retention']): Promise<Node> {
+  async #started(endpoint: Endpoint, retention?: NodeOptions['retention'], memory?: NodeOptions['memory']): Promise<Node> {
     const bootstrap = this.nodes.slice(0, MAX_BOOTSTRAP).flatMap((node) => node.endpoint.addresses.slice(0, 1))
     const discovery = await createDiscovery(endpoint, { bootstrap })
     const groups = createGroups(discovery)
-    const collections = inForm(createCollections(retention === undefined ? groups : keeping(groups, retention)))
+    const collections = inForm(createCollections(retention === undefined ? groups : keeping(groups, retention), memory))
     const node: Node = { id: endpoint.id, endpoint, discovery, groups, collections }
     this.nodes.push(node)
     return node

@@ -82,7 +82,9 @@ export function databaseMethods(state: DatabaseState): Record<string, Method> {
         term === state.context.term && time.advance(previous, id, elapsed) && passTime(state, seen, wall),
     ),
     '~open': command(opening, { role: HOUSEKEEPING, level: 2, grows: 'never', result: 'plain' }, (id, peer, timeout, owner) => {
-      const isOpened = time.open(id, { peer: peer as PeerId, timeout, renewals: 0, ...(owner !== '' && { owner }) })
+      const lease = { peer: peer as PeerId, timeout, renewals: 0, ...(owner !== '' && { owner }) }
+      const isOpened = time.open(id, lease)
+      if (isOpened) state.tap?.leaseChanged(id, lease, true)
       if (isOpened && owner === '') state.holds++
       return isOpened
     }),
@@ -171,10 +173,11 @@ function transact(state: DatabaseState, commands: readonly DatabaseCommand[]): C
   const reply = final ?? (parts.some(({ part }) => part.isConflict) ? false : (refusals[0] ?? true))
   for (const { slot, part } of parts) {
     if (reply === true && part.writes !== undefined)
-      part.writes.forEach(({ method: name, args }, ordinal, { length }) =>
-        state.applyTo(slot, { method: name, args, ordinal, isFollowed: ordinal < length - 1 }),
+      part.writes.forEach(({ method: name, args, encoded }, ordinal, { length }) =>
+        state.applyTo(slot, { method: name, args, encoded, ordinal, isFollowed: ordinal < length - 1 }),
       )
     else {
+      if (part.skipped !== undefined) state.tap?.skipping(slot, bySlot.get(slot)?.[0] as DatabaseCommand, reply !== false)
       part.skipped?.(reply !== false)
       state.touched.add(slot)
     }

@@ -4,6 +4,7 @@ import { bytesOfLatin1, latin1 } from '../../logic/keys/latin1.ts'
 import { LateType } from '../../logic/values/element.ts'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import type { CollectionKind, KindMachine, Refusal, SharedState } from '../../machine/types.ts'
+import type { CollectionInfo } from '../../types/database.ts'
 
 export const MAX_COLLECTIONS = 100_000
 const RECENT = 1_024
@@ -81,6 +82,13 @@ export class Slot implements CollectionAddress {
   get shape(): string {
     return this.capacity === undefined ? this.kind : `${this.kind} of capacity ${this.capacity}`
   }
+}
+
+/** Describes the collections that exist and pass `isListed`, by name and version. */
+export function listOf({ existing }: SlotTable, isListed: (slot: Slot) => boolean = () => true): CollectionInfo[] {
+  return [...existing.values().filter(isListed)]
+    .map(({ name, version, kind, machine }) => ({ name, version, kind, entries: machine.size, bytes: machine.bytes }))
+    .sort((a, b) => (a.name === b.name ? (a.version ?? -1) - (b.version ?? -1) : a.name < b.name ? -1 : 1))
 }
 
 export class SlotTable {

@@ -5,7 +5,7 @@ import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { HistoryBudget } from '../../kinds/map/logic/history.ts'
 import { RemovalLog } from '../../kinds/map/logic/renewals.ts'
 import { type GateDecision, NO_GATE } from '../../kinds/locks/state.ts'
-import { Timekeeper } from '../../machine/time/timekeeper.ts'
+import { type LeaseRecord, Timekeeper } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, CollectionKind, CollectionReply, Refusal, SharedState } from '../../machine/types.ts'
 import { Agenda } from './agenda.ts'
 import { MAX_COLLECTIONS, type Slot, SlotTable } from './slots.ts'
@@ -13,11 +13,20 @@ import { MAX_COLLECTIONS, type Slot, SlotTable } from './slots.ts'
 /** The level of the release that has added databases. No command of a database has a lower one. */
 export const DATABASE_LEVEL = 2
 
+/** Learns of each change to a collection just before it is made. It must not throw. */
+export interface StateTap {
+  applying(slot: Slot, command: CollectionCommand): void
+  /** A transaction applies nothing to this collection. See `PreparedPart.skipped`. */
+  skipping(slot: Slot, command: CollectionCommand, isFinal: boolean): void
+  dropping(slot: Slot): void
+  leaseChanged(id: string, lease: LeaseRecord, isOpen: boolean): void
+}
+
 /** The replicated state of a database: its collections, and what they share. */
 export class DatabaseState implements SharedState {
   readonly time: Timekeeper = new Timekeeper({
     level: DATABASE_LEVEL,
-    leaseEnded: (id, wall, owner) => this.#onLeaseEnded(id, wall, owner),
+    leaseEnded: (id, wall, lease) => this.#onLeaseEnded(id, wall, lease as LeaseRecord),
   })
   gate: GateDecision = NO_GATE
   token = 0
@@ -35,6 +44,8 @@ export class DatabaseState implements SharedState {
   readonly touched: Set<Slot> = new Set()
   /** The slots that a snapshot or merge has changed. Their `changedAt` is `Infinity` until the next command shows the log index. */
   readonly awaitingIndex: Set<Slot> = new Set()
+  /** Set on a replica while the database has clients. */
+  tap: StateTap | undefined
   // The position and the stamp of the command that is being applied.
   context!: ApplyContext
   #session = ''
@@ -90,6 +101,7 @@ export class DatabaseState implements SharedState {
   applyInSteps(slot: Slot, command: CollectionCommand): CollectionReply | Unfinished<CollectionReply> {
     const { context } = this
     if (!slot.exists) this.create(slot, context.index)
+    this.tap?.applying(slot, command)
     const reply = slot.machine.applyInSteps(command, context, this.#session, this.#number, this.#coverage)
     return reply instanceof Unfinished ? reply.andThen(this.#applied.bind(this, slot)) : this.#applied(slot, reply)
   }
@@ -116,6 +128,7 @@ export class DatabaseState implements SharedState {
   }
 
   *drop(slot: Slot): Steps<true> {
+    this.tap?.dropping(slot)
     yield* slot.machine.beforeDrop(this.context.index, this.#session, this.#number, this.#coverage)
     this.empty(slot, this.context.index)
     return true
@@ -127,6 +140,15 @@ export class DatabaseState implements SharedState {
     this.history.hasGaps = true
     slot.machine.receiver().commit()
     this.setChangedAt(slot, changedAt)
+  }
+
+  /** Forgets a collection that a client no longer holds. Its machine keeps the last state, for the handles that have closed. */
+  release(identity: string): void {
+    const slot = this.slots.existing.get(identity)
+    if (slot === undefined) return
+    this.slots.existing.delete(identity)
+    slot.serial = 0
+    this.changed(slot)
   }
 
   setChangedAt(slot: Slot, changedAt: number): void {
@@ -142,7 +164,9 @@ export class DatabaseState implements SharedState {
     this.agenda.changed(slot)
   }
 
-  #onLeaseEnded(id: string, wall: number, owner: string | undefined): Unfinished<unknown> | void {
+  #onLeaseEnded(id: string, wall: number, lease: LeaseRecord): Unfinished<unknown> | void {
+    const { owner } = lease
+    this.tap?.leaseChanged(id, lease, false)
     const command = { method: '~ended', args: [id, wall] }
     const slot = owner === undefined ? undefined : this.slots.at(owner)
     const reply = slot?.exists === true ? this.applyInSteps(slot, command) : undefined

@@ -6,7 +6,8 @@ import type { MemberReplica } from '../replica.ts'
 export type LeaseReport = readonly [id: string, renewals: number, left: number]
 
 /**
- * A *note* is a message that one member sends to another outside the log. These notes concern clocks, leases and the lock gate.
+ * A *note* is a message that one member sends to another outside the log. These notes concern clocks, leases, the lock gate
+ * and the collections that clients copy.
  * `askedAt` is a monotonic time of the member that asks.
  */
 export type TimeNote =
@@ -15,6 +16,7 @@ export type TimeNote =
   | { readonly type: 'ask-leases' }
   | { readonly type: 'leases'; readonly lineage: string; readonly leases: readonly LeaseReport[] }
   | { readonly type: 'gate-was-open'; readonly lineage: string; readonly term: number }
+  | { readonly type: 'copies'; readonly identities: readonly string[] }
 
 export function sendNote({ group }: MemberReplica<unknown>, peers: readonly PeerId[], note: TimeNote): void {
   const bytes = canonical(note)
@@ -47,6 +49,7 @@ const CHECKS = new Map<unknown, (note: Record<string, unknown>) => boolean>([
     'leases',
     ({ lineage, leases }) => typeof lineage === 'string' && Array.isArray(leases) && leases.length <= MAX_LEASES && leases.every(isReport),
   ],
+  ['copies', ({ identities }) => Array.isArray(identities) && identities.every((each) => typeof each === 'string')],
   ['gate-was-open', ({ lineage, term }) => typeof lineage === 'string' && isCount(term)],
 ])
 

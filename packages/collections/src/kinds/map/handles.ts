@@ -19,7 +19,20 @@ import type { CollectionCommand } from '../../machine/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../../types/index.ts'
 import type { MapLimiter } from './types.ts'
 import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from '../../host/handle.ts'
-import { callOptionsOf, checkLifetime, checkRemovedRange, checkTtl, hasLifetime, LIFETIME, RANGE, WATCH, WRITE_OPTIONS } from './options.ts'
+import {
+  callOptionsOf,
+  checkLifetime,
+  checkRemovedRange,
+  checkTtl,
+  FETCH_RANGE,
+  hasLifetime,
+  LIFETIME,
+  RANGE,
+  WATCH,
+  WRITE_OPTIONS,
+} from './options.ts'
+import { type FetchedEntry, type MapQuestion, mapRemote, receivedValue } from './remote.ts'
+import type { KindRemote } from '../remote.ts'
 import { MapWatcher } from './watch.ts'
 
 type WriteOptions = CallOptions & Lifetime
@@ -89,9 +102,44 @@ export class MapReaderHandle<K, V>
     return { [Symbol.iterator]: () => within(now, interval, isReverse).take(limit).map(copied) }
   }
 
+  async fetch(key: K, options?: CallOptions): Promise<V | undefined> {
+    return (await this.fetchMany([key], options))[0]
+  }
+
+  async fetchMany(keys: Iterable<K>, options?: CallOptions): Promise<(V | undefined)[]> {
+    const formsOf = (key: K): string[] => {
+      const forms = new Set<string | undefined>()
+      forms.add(findKeyText(this.replica.machine.state.key, key, { has: (text) => !forms.add(text) }))
+      return [...forms].filter((text) => text !== undefined)
+    }
+    const found = await this.#fetch(['keys', Array.from(keys, formsOf)], options)
+    return found.map((entry) => (entry === null ? undefined : this.#valueOf(entry)))
+  }
+
+  async fetchRange(range: KeyRange<K> & { reverse?: boolean; limit: number } & CallOptions): Promise<[K, V][]> {
+    const given = this.known(FETCH_RANGE, check.options('range', range))
+    const { from, to } = this.ordered(intervalOf(given))
+    const isReverse = check.boolean('reverse', given.reverse, { default: false })
+    const found = await this.#fetch(
+      ['range', from, to, isReverse, check.integer<never>('limit', given.limit, { min: 0 })],
+      callOptionsOf(given),
+    )
+    return (found as FetchedEntry[]).map((entry) => [this.replica.machine.state.key.valueOf(keyOfText(entry[0])), this.#valueOf(entry)])
+  }
+
+  #fetch(question: MapQuestion, options: CallOptions | undefined): Promise<(FetchedEntry | null)[]> {
+    return this.ask(mapRemote as KindRemote<unknown>, question, options)
+  }
+
+  #valueOf([, bytes]: FetchedEntry): V {
+    const { state } = this.replica.machine
+    return state.value.copy(receivedValue(state, bytes))
+  }
+
   watch(options?: KeyRange<K> & { since?: Version } & WaitOptions): AsyncIterable<MapEvent<K, V>> {
     const given = this.known(WATCH, check.options('options', options))
     const interval = intervalOf(given)
+    this.assertCopyOption()
     void this.replica.state // throws if the collection has another kind
     return new MapWatcher({
       replica: this.replica,

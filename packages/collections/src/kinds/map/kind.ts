@@ -6,6 +6,7 @@ import { driveMap, MapReaderHandle, MapWriterHandle } from './handles.ts'
 import type { MapEntries } from './machine/entries.ts'
 import { mapMachine } from './machine/machine.ts'
 import { givenLimits } from './options.ts'
+import { mapRemote } from './remote.ts'
 
 export const MAP: Kind<MapEntries<unknown, unknown>, GivenLimits> = {
   types: ['key', 'value'],
@@ -13,6 +14,7 @@ export const MAP: Kind<MapEntries<unknown, unknown>, GivenLimits> = {
   metricName: 'map',
   emptyKib: 16,
   format: mapFormat,
+  remote: mapRemote,
   machine: mapMachine,
   reader: (context) => new MapReaderHandle(context),
   settings: givenLimits,

@@ -12,6 +12,13 @@ export const RANGE: OptionNames = optionNames<KeyRange<string> & { reverse?: boo
   reverse: true,
   limit: true,
 })
+export const FETCH_RANGE: OptionNames = optionNames<KeyRange<string> & { reverse?: boolean; limit?: number } & CallOptions>('fetchRange', {
+  ...BOUNDS,
+  reverse: true,
+  limit: true,
+  signal: true,
+  timeout: true,
+})
 export const WATCH: OptionNames = optionNames<KeyRange<string> & { since?: Version } & WaitOptions>('watch', {
   ...BOUNDS,
   since: true,

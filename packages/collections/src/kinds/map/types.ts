@@ -90,6 +90,12 @@ export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange
    * order with `reverse`. `limit` keeps only the first entries of that order. Throws `ERR_INVALID_OPTION`.
    */
   range(range?: KeyRange<K> & { reverse?: boolean; limit?: number }): Iterable<[K, V]>
+  /** Resolves with a key's value after a strong read. It needs no copy. Rejects like `when.current`. */
+  fetch(key: K, options?: CallOptions): Promise<V | undefined>
+  /** Like `fetch`, for the values of several keys at one version. Rejects with `ERR_TOO_LARGE` if they exceed 16 MiB. */
+  fetchMany(keys: Iterable<K>, options?: CallOptions): Promise<(V | undefined)[]>
+  /** Like `fetchMany`, for the first `limit` entries that `range` would return. */
+  fetchRange(range: KeyRange<K> & { reverse?: boolean; limit: number } & CallOptions): Promise<[K, V][]>
   /**
    * Follows a range, by default the whole Map. Yields a `reset` with the entries at the call, and then one event for
    * each write to the range.

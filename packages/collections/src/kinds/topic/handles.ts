@@ -37,6 +37,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
   }
 
   read(options?: ReadOptions): AsyncIterable<TopicEntry<T>> {
+    this.assertCopyOption()
     const { from, to, signal } = check.options('options', options)
     warnUnknownOptions(this.replica.logger, READ, options)
     const end = to === Infinity ? to : (check.integer('to', to, POSITION) ?? Infinity)
@@ -120,6 +121,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
 
   consume(cursor: string, handler: EntryHandler<T>, options?: TopicConsumeOptions<T>): WorkLoop {
     this.assertActive()
+    this.assertCopyOption()
     check.callback('handler', handler ?? null)
     warnUnknownOptions(this.replica.logger, CONSUME, options)
     const { from, attempts = Infinity, onFailure } = check.options('options', options)
@@ -140,6 +142,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   }
 
   async seek(cursor: string, position: number | undefined, options?: CallOptions): Write<number | undefined> {
+    this.assertCopyOption()
     const args = [checkName('cursor', cursor), check.integer('position', position, POSITION) ?? null]
     const { version, result } = await this.send<number | undefined | false>('seek', args, [cursor, position], options)
     if (result !== false && position !== undefined) warnBeyondEnd(this.replica, position, cursor)

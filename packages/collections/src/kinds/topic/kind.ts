@@ -16,6 +16,7 @@ export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
   emptyKib: 16,
   preferredLevel: TOPIC_LEVEL,
   format: topicFormat,
+  remote: {}, // an append needs nothing of the state
   machine: topicMachine,
   reader: (context) => new TopicReaderHandle(context),
   settings: (options?: TopicOptions) => givenRetention(options?.retention),

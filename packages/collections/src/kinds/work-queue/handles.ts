@@ -24,12 +24,12 @@ import { JobWorker } from './driver/worker.ts'
 import { wallTime } from '../../host/time/lease-keeper.ts'
 import type { Drafts } from '../../host/transaction-attempt.ts'
 import type { TransactionQueue } from '../../types/database.ts'
-import { stateLabel } from './logic/job-index.ts'
-import { isSelected, JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from './logic/job.ts'
+import { JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from './logic/job.ts'
 import { jobSpec, MAX_WAIT_MS, type QueueSettings, retentionAfter, timeOption } from './logic/settings.ts'
 import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { FULL } from './machine/queue.ts'
-import type { WorkQueueState } from './machine/state.ts'
+import { infoOf, type WorkQueueState } from './machine/state.ts'
+import { type FetchedJob, type JobSelection, queueRemote, receivedJob, type SelectedJobs, selectJobs } from './remote.ts'
 import { isSectionItem } from '../../machine/packed-items.ts'
 import type { Committed, Write } from '../../types/collection.ts'
 import type { WorkLoop } from '../../types/retention.ts'
@@ -62,9 +62,6 @@ interface PlannedJob {
   readonly metadata: string | null
 }
 
-/** Number of jobs that one step of `retryAll` or `removeAll` looks at. A command with that many ids stays below its size limit. */
-const BULK_STEP = 1_024
-
 const ofWrite = mustAwait('a write to a collection', ['version', 'result', 'id'])
 const BACKOFF = optionNames<NonNullable<RetryOptions['backoff']>>('backoff', { initial: true, factor: true, max: true, jitter: true })
 const JOB = { priority: true, key: true, attempts: true, backoff: BACKOFF, signal: true, timeout: true } as const
@@ -96,6 +93,17 @@ export class WorkQueueReaderHandle<T, R>
     return snapshot.values(only)
   }
 
+  async fetch(id: string, options?: CallOptions): Promise<JobInfo<T, R> | undefined> {
+    const { queue } = this.replica.machine.state
+    const found = await this.ask<FetchedJob>(queueRemote, check.text<string>('id', id).toWellFormed(), options)
+    if (found === null) return undefined
+    return infoOf(receivedJob(queue, id, found[0]), found[1] === null ? undefined : { peer: found[1] }, queue.elements)
+  }
+
+  fetchCounts(options?: CallOptions): Promise<Record<JobState, number>> {
+    return this.ask(queueRemote, null, options)
+  }
+
   result(id: string, options?: WaitOptions): Promise<R> {
     return traced(this.#result(id, options), this.result)
   }
@@ -104,7 +112,12 @@ export class WorkQueueReaderHandle<T, R>
     warnUnknownOptions(this.replica.logger, waitNames, options)
     this.closed.throwIfAborted()
     this.#results ??= new ResultWaiters(this.replica, this.closed)
-    return (await this.#results.wait(check.text<string>('id', id), options?.signal)) as R
+    const release = check.text<string>('id', id).isWellFormed() ? this.replica.part?.follow(id) : undefined
+    try {
+      return (await this.#results.wait(id, options?.signal)) as R
+    } finally {
+      release?.()
+    }
   }
 }
 
@@ -233,25 +246,21 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     const states = state === undefined ? possible : [check.oneOf('state', state, possible)]
     const { replica } = this
     await replica.log.read(limits)
-    const jobs = replica.machine.state.queue.index.byOrder.clone()
     let total: Committed<number> = { version: replica.version, result: 0 }
+    const now = replica.part?.hasCopy === false ? undefined : replica.machine.state.queue.index.byOrder.clone()
+    let end: number | undefined
     for (const only of states) {
-      let ids: string[] = []
-      let left = jobs.count(stateLabel(only))
-      for (const job of jobs.values(stateLabel(only))) {
-        if (isSelected(job, only, before)) ids.push(job.id)
-        if (--left % BULK_STEP > 0) continue
+      for (let from: number | null = 0; from !== null;) {
+        const question: JobSelection = [only, before, from, end ?? null]
+        const page: SelectedJobs = now === undefined ? await this.ask(queueRemote, question, limits) : selectJobs(now, question)
+        const [ids] = page
+        ;[, from, end = end] = page
         if (ids.length === 0) await sleep(replica.clock, 0, limits)
         else {
           // The command checks each job again, and returns the number that it has changed.
-          const { version, result } = await this.send<number>(
-            `${action}Many`,
-            [ids, only, before, wallTime(replica.clock)],
-            undefined,
-            limits,
-          )
+          const args = [ids, only, before, wallTime(replica.clock)]
+          const { version, result } = await this.send<number>(`${action}Many`, args, undefined, limits)
           total = { version, result: total.result + result }
-          ids = []
         }
       }
     }

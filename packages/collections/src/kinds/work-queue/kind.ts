@@ -5,6 +5,7 @@ import { WorkQueueReaderHandle, WorkQueueWriterHandle } from './handles.ts'
 import { type QueueSettings, queueSettings } from './logic/settings.ts'
 import { QUEUE_LEVEL, workQueueMachine } from './machine/machine.ts'
 import type { WorkQueueState } from './machine/state.ts'
+import { queueRemote } from './remote.ts'
 
 export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> = {
   types: ['data', 'result'],
@@ -13,6 +14,7 @@ export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> =
   emptyKib: 24,
   preferredLevel: QUEUE_LEVEL,
   format: workQueueFormat,
+  remote: queueRemote,
   machine: workQueueMachine,
   reader: (context) => new WorkQueueReaderHandle(context),
   settings: queueSettings,

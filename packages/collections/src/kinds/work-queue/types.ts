@@ -160,6 +160,10 @@ export interface WorkQueueReader<T, R> extends Collection<ReadonlyMap<string, Jo
   get(id: string): JobInfo<T, R> | undefined
   /** Returns all jobs, or those in one state, in the order in which they were added. Later writes have no effect on it. */
   jobs(state?: JobState): Iterable<JobInfo<T, R>>
+  /** Like `get`, after a strong read. It needs no copy. Rejects like `when.current`. */
+  fetch(id: string, options?: CallOptions): Promise<JobInfo<T, R> | undefined>
+  /** Like `counts`, after a strong read. It needs no copy. */
+  fetchCounts(options?: CallOptions): Promise<Readonly<Record<JobState, number>>>
   /**
    * Resolves with the job's result once it has completed. There is no deadline. Rejects with:
    * - `ERR_JOB_FAILED` if the job has failed. The message contains the job's `error`.

@@ -40,7 +40,7 @@ export interface TimeHooks {
    * Called when a lease has been removed, by its holder or for lack of renewals. `wall` is the
    * wall time of the node that sent the command, ms. The hook may leave further steps to the command.
    */
-  leaseEnded?(id: string, wall: number, owner?: string): Unfinished<unknown> | void
+  leaseEnded?(id: string, wall: number, lease?: LeaseRecord): Unfinished<unknown> | void
   /** Called with the leader's wall time before a tick fires timers. Only the ticks of a kind with this hook carry it, from level 2 on. */
   ticking?(wall: number): void
   readonly aging?: Aging
@@ -230,7 +230,7 @@ export class Timekeeper {
   #end(id: string, wall: number): true | Unfinished<true> {
     const lease = this.leases.delete(id)
     this.onLease?.(id)
-    const rest = this.#hooks.leaseEnded?.(id, wall, lease?.owner)
+    const rest = this.#hooks.leaseEnded?.(id, wall, lease)
     return rest instanceof Unfinished ? rest.andThen(() => true as const) : true
   }
 }

@@ -7,6 +7,7 @@ import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../m
 import { type EntryEnding, type MapEntries, incremented } from '../machine/entries.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
 import type { Write } from '../../../types/index.ts'
+import type { FollowedKeys } from '../../../host/followed-keys.ts'
 import type { Replica } from '../../../host/replica.ts'
 import type { Contention } from './contention.ts'
 import type { Place } from './key-queues.ts'
@@ -53,9 +54,13 @@ export class MapDraft<K, V> {
   /** The handle whose lease holds the leased entries. */
   #leaseHolder: DraftWriter | undefined
   readonly #entries: MapEntries<K, V>
-  readonly #keys = { has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#entries.tree.has(text) }
+  readonly #followed: FollowedKeys | undefined
+  readonly #keys = {
+    has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#stored(text) !== undefined,
+  }
 
-  constructor(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>) {
+  constructor(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>, followed?: FollowedKeys) {
+    this.#followed = followed
     this.replica = replica
     this.contention = contention
     this.#entries = replica.machine.state
@@ -65,7 +70,9 @@ export class MapDraft<K, V> {
   /** Whether the replica still has the values that the body has read. */
   get isValid(): boolean {
     if ((this.mismatch === undefined) !== (this.replica.mismatch === undefined)) return false
-    return this.reads.size === 0 || this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
+    const isSame = ([text, value]: [string, unknown]): boolean =>
+      isSameStored(this.#entries.tree.get(text), value) && this.replica.part?.holds(text) !== false
+    return this.reads.size === 0 || this.reads.entries().every(isSame)
   }
 
   /** Joins this node's `KeyQueues`. An increment queues like a read, unless the body has also read its key. */
@@ -83,11 +90,11 @@ export class MapDraft<K, V> {
   }
 
   get(key: K): V | undefined {
-    const { key: element, value, tree } = this.#entries
+    const { key: element, value } = this.#entries
     const text = findKeyText(element, key, this.#keys)
     if (text === undefined) return undefined
     const own = this.writes.get(text)
-    const stored = own === undefined ? tree.get(text) : own.value
+    const stored = own === undefined ? this.#stored(text) : own.value
     if (own === undefined) this.reads.set(text, stored)
     const added = this.increments.get(text)
     if (added !== undefined) return value.copy(incremented(stored, added.by) as V)
@@ -131,6 +138,11 @@ export class MapDraft<K, V> {
     }
     const isLeased = this.#leaseHolder && [...writes.values(), ...increments.values()].some(({ lifetime }) => lifetime?.lease === true)
     return isLeased === true ? (this.#leaseHolder as DraftWriter).withLease(options, send) : send(null)
+  }
+
+  #stored(text: string): Stored<V> | undefined {
+    this.#followed?.need(this.replica, text)
+    return this.#entries.tree.get(text)
   }
 
   #takeLease(): void {

@@ -1,6 +1,7 @@
 import type { CallOptions } from '@mosaik/raft'
 import { findKeyText } from '../../../logic/keys/key-text.ts'
-import type { Contender, MapEntries } from '../machine/entries.ts'
+import type { Contender } from '../logic/history.ts'
+import type { MapEntries } from '../machine/entries.ts'
 import type { MapMethod } from '../machine/commands.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
 import { HeldWrites } from '../../../host/held-writes.ts'

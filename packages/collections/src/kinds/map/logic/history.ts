@@ -109,6 +109,18 @@ export class ChangeQueue<V> {
   }
 }
 
+/** The part of a transaction from which conflicting nodes decide who retries next, so that none starves. It has no effect on the state. */
+export interface Contender {
+  /** The end of the sender's peer id. */
+  readonly node: string
+  /** Time in ms that other nodes wait for the sender once its turn has come. */
+  readonly patience: number
+  /** The keys that the transaction has read. `isWanted`: another transaction on the sender waits for the key. */
+  readonly reads: readonly { readonly text: string; readonly isWanted: boolean }[]
+  /** The first of these keys whose value has changed. */
+  readonly changed: string | undefined
+}
+
 /** Receives the changes of a Map's entries synchronously. Its methods must not throw. */
 export interface HistoryListener<V> {
   changed(change: HistoryItem<V>): void
@@ -116,6 +128,8 @@ export interface HistoryListener<V> {
   beforeRemoval?(removal: BulkRemoval<V>): Steps<void>
   /** An entry has kept its value, but got another `ttl`. */
   retimed?(text: string): void
+  /** A transaction that has read from the Map has been applied or refused. See `MapEntries.onTransaction`. */
+  contended?(contender: Contender, isCommitted: boolean): void
   /** A database is about to drop the Map, with the log entry at `index`. The returned steps are part of that entry. */
   dropping?(index: number): Steps<void>
   /** A merge has changed the entries with the keys `texts`, or a snapshot has replaced all entries. */

@@ -156,7 +156,7 @@ function growthOf<K, V>({ tree }: MapEntries<K, V>, text: string, value: unknown
 export function prepareMapPart<K, V>(entries: MapEntries<K, V>, commands: readonly CollectionCommand[], index: number): PreparedPart {
   const [reads, writes, node, patience] = (commands[0] as CollectionCommand).args as [KeyRead[], KeyWrite<V>[], string, number]
   const changed = firstChanged(entries, reads)
-  const skipped = (isFinal: boolean): void => entries.onTransaction?.({ node, patience, reads, changed }, isFinal, index)
+  const skipped = (isFinal: boolean): void => entries.noteTransaction({ node, patience, reads, changed }, isFinal, index)
   if (changed !== undefined) return { isConflict: true, skipped }
   for (const { args } of commands.slice(1)) incremented(entries.tree.get(keyText(entries.key.dataOf(args[0] as K))), args[1] as number)
   return writes.length > 0 || commands.length > 1 ? { writes: commands, skipped } : { skipped }
@@ -188,7 +188,7 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Map
       const changed = firstChanged(entries, reads)
       const isValid = changed === undefined
       if (node === ANNOUNCER) entries.onAnnounced?.(reads)
-      else entries.onTransaction?.({ node, patience, reads, changed }, isValid, entries.scope.context.index)
+      else entries.noteTransaction({ node, patience, reads, changed }, isValid, entries.scope.context.index)
       if (!isValid) return entries.stamper.refuse()
       for (const { text, value, ending } of writes) {
         if (value === undefined) entries.remove(text)

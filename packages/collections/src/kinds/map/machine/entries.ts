@@ -3,7 +3,7 @@ import type { Steps } from '@mosaik/raft'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
 import { CHARGED_BYTES, chargedBytes, MapBounds, type MapLimits, UNLIMITED } from '../logic/bounds.ts'
-import { BulkRemoval, type Cause, EntryChange, MapHistory } from '../logic/history.ts'
+import { BulkRemoval, type Cause, type Contender, EntryChange, MapHistory } from '../logic/history.ts'
 import { isWithin, type KeyInterval } from '../logic/key-range.ts'
 import { LeasedKeys } from '../logic/leased-keys.ts'
 import { Renewals } from '../logic/renewals.ts'
@@ -41,18 +41,6 @@ export const NEVER: EntryEnding = [0, null]
  * is thus evicted over several commands.
  */
 const EVICTION_STEP = 4_096
-
-/** The part of a transaction from which conflicting nodes decide who retries next, so that none starves. It has no effect on the state. */
-export interface Contender {
-  /** The end of the sender's peer id. */
-  readonly node: string
-  /** Time in ms that other nodes wait for the sender once its turn has come. */
-  readonly patience: number
-  /** The keys that the transaction has read. `isWanted`: another transaction on the sender waits for the key. */
-  readonly reads: readonly { readonly text: string; readonly isWanted: boolean }[]
-  /** The first of these keys whose value has changed. */
-  readonly changed: string | undefined
-}
 
 /**
  * The state of a Map's replica. Every write goes through its methods, which keep the stamps, counters, lifetimes and
@@ -206,6 +194,18 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     for (const listener of this.history.listeners) listener.retimed?.(text)
     this.#publish(text, value, value)
     return true
+  }
+
+  /** Removes an entry from an excerpt. It is no change of the Map, so nobody learns of it. */
+  forget(text: string): void {
+    this.tree.delete(text)
+    this.#setEnding(text, NEVER)
+    this.bounds?.removed(text)
+  }
+
+  noteTransaction(contender: Contender, isCommitted: boolean, index: number): void {
+    this.onTransaction?.(contender, isCommitted, index)
+    if (this.history.listeners.size > 0) for (const listener of this.history.listeners) listener.contended?.(contender, isCommitted)
   }
 
   /** Sets the limits that are not null. */

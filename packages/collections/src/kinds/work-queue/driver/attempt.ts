@@ -45,6 +45,8 @@ export class JobAttempt {
   progress: number | undefined
   /** Cancels the attempt's timeout. */
   cancelTimeout: (() => void) | undefined
+  /** Lets a client without a copy forget the job. */
+  release: (() => void) | undefined
   /**
    * The transactions that may complete the job, until this replica has their outcome. These promises never reject. Undefined if
    * there never was one.

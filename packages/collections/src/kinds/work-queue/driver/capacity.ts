@@ -1,6 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { FULL } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
+import { COUNTS_KEY } from '../remote.ts'
 import type { Committed } from '../../../types/collection.ts'
 import type { Replica } from '../../../host/replica.ts'
 
@@ -54,6 +55,7 @@ export class CapacityWaiters {
     let isLate = false
     const wake = (): void => this.#waiters.get(call)?.()
     const cancel = clock.after(Math.max(0, Math.ceil(call.deadline - clock.monotonic())), () => ((isLate = true), wake()))
+    const release = this.#replica.part?.follow(COUNTS_KEY)
     call.signal?.addEventListener('abort', wake)
     try {
       for (;;) {
@@ -71,6 +73,7 @@ export class CapacityWaiters {
       }
     } finally {
       cancel()
+      release?.()
       call.signal?.removeEventListener('abort', wake)
       this.#waiters.delete(call)
       this.#scheduleAdmission()
@@ -85,18 +88,25 @@ export class CapacityWaiters {
 
   #admit(): void {
     this.#isAdmissionDue = false
-    let room = this.#capacity - this.#replica.machine.state.queue.index.uncompleted
+    const counts = this.#counts
+    let room = counts === null ? 0 : this.#capacity - counts.waiting - counts.delayed - counts.active - counts.failed
     for (const wake of this.#waiters.values()) {
       if (room-- <= 0) return
       wake()
     }
   }
 
+  /** Null until the counts have arrived on a client without a copy. */
+  get #counts(): WorkQueueState<unknown, unknown>['remoteCounts'] {
+    const { part, machine } = this.#replica
+    return part?.hasCopy === false ? machine.state.remoteCounts : machine.state.counts
+  }
+
   #fullError({ data }: PendingAdd, why: string): MosaikError {
-    const { name, machine } = this.#replica
+    const { name } = this.#replica
     return new MosaikError(
       'ERR_FULL',
-      `the queue ${name} is at its capacity of ${this.#capacity} jobs, of which ${machine.state.counts.failed} have failed, and ${why}; start workers, remove failed jobs, or raise \`capacity\``,
+      `the queue ${name} is at its capacity of ${this.#capacity} jobs, of which ${this.#counts?.failed ?? 'some'} have failed, and ${why}; start workers, remove failed jobs, or raise \`capacity\``,
       { datum: data, value: data },
     )
   }

@@ -60,6 +60,7 @@ function reportGauges(replica: QueueReplica): void {
   let oldest: Job | undefined
   let since = 0
   const update = metrics.lazily(() => {
+    if (replica.part?.hasCopy === false) return
     const { index } = queue
     const limits = queueDetails(replica.machine.state).queue
     for (const { state, gauge } of counts) gauge.set(index.count(state))

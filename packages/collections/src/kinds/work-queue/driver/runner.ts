@@ -73,6 +73,7 @@ export class AttemptRunner {
     const { data } = replica.machine.state.queue.elements
     const attempt = new JobAttempt(job, registration)
     this.#running.set(job.id, attempt)
+    attempt.release = replica.part?.keep(job.id)
     const misfit = job.spec.isCheckable === true ? data.typing.schema?.misfit(data.open(job.spec.data)) : undefined
     if (misfit !== undefined) return this.#reject(attempt, misfit)
     if (timeout !== undefined)
@@ -216,6 +217,7 @@ export class AttemptRunner {
     this.#progressed.delete(attempt)
     attempt.progress = undefined
     attempt.cancelTimeout?.()
+    attempt.release?.()
     this.#counters[outcome].add()
     if (outcome === 'completed') this.#init.replica.host.memory.jobCredit.earn(jobMemoryOf(attempt.job))
     if (this.isIdle) this.#onIdle()

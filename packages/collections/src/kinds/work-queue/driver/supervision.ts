@@ -1,4 +1,4 @@
-import { mapWatch } from '@mosaik/core'
+import { mapWatch, type PeerId } from '@mosaik/core'
 import type { Job, Worker } from '../logic/job.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { MemberReplica } from '../../../host/replica.ts'
@@ -21,7 +21,10 @@ export function superviseWorkers(replica: QueueReplica): void {
   replica.whileLeading((signal) => {
     const bonds = mapWatch(group.bonds, () => {
       const reachable = new Set([peer, ...group.bonds.value.map(({ peerId }) => peerId)])
-      for (const worker of open()) if (!reachable.has(worker.peer)) void pause(replica, worker)
+      // A client has no bond. Its replica pauses its workers when their link breaks.
+      const isMember = (other: PeerId): boolean =>
+        group.leadership.contactWith(other).hasBonded || group.members.value.some(({ peerId }) => peerId === other)
+      for (const worker of open()) if (!reachable.has(worker.peer) && isMember(worker.peer)) void pause(replica, worker)
     })
     signal.addEventListener('abort', () => bonds.close())
   })

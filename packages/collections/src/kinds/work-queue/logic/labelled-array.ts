@@ -69,9 +69,9 @@ export class LabelledArray<V> {
     return slot as V
   }
 
-  /** Yields the values with this label, by default all, by position. The array must not be modified meanwhile. */
-  values(label?: number): Generator<V, undefined> {
-    return valuesOf(this.#root, this.#span, label)
+  /** Yields the values with this label, by default all, from the position `from` on. The array must not be modified meanwhile. */
+  values(label?: number, from: number = 0): Generator<V, undefined> {
+    return valuesOf(this.#root, this.#span, label, from)
   }
 
   #grow(): void {
@@ -112,11 +112,12 @@ export class LabelledArray<V> {
   }
 }
 
-function* valuesOf<V>({ slots, masks }: ArrayNode, span: number, label: number | undefined): Generator<V, undefined> {
+function* valuesOf<V>({ slots, masks }: ArrayNode, span: number, label: number | undefined, from: number): Generator<V, undefined> {
   for (let left = label === undefined ? masks.reduce((a, b) => a | b) : (masks[label] as number); left !== 0; left &= left - 1) {
-    const slot = slots[lowestBit(left)]
-    if (span === 1) yield slot as V
-    else yield* valuesOf<V>(slot as ArrayNode, span / WIDTH, label)
+    const at = lowestBit(left)
+    if ((at + 1) * span <= from) continue
+    if (span === 1) yield slots[at] as V
+    else yield* valuesOf<V>(slots[at] as ArrayNode, span / WIDTH, label, from - at * span)
   }
 }
 

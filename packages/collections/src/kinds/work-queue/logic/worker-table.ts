@@ -5,6 +5,8 @@ import type { Worker } from './job.ts'
 export class WorkerTable {
   /** The workers by id. Call `refreshAll` after replacing this tree. */
   byId: KeyTree<Worker> = createKeyTree()
+  /** Grows whenever a worker comes, goes, or changes its number of places. */
+  changes = 0
   /** The workers that have a free place. */
   readonly #free = new Map<string, Worker>()
   readonly #loadOf: (id: string) => number
@@ -19,11 +21,12 @@ export class WorkerTable {
   }
 
   set(worker: Worker): void {
-    this.byId.set(worker.id, worker, 0)
+    if (this.byId.set(worker.id, worker, 0)?.places !== worker.places) this.changes++
     this.refresh(worker.id)
   }
 
   delete(id: string): void {
+    this.changes++
     this.byId.delete(id)
     this.#free.delete(id)
   }
@@ -36,6 +39,7 @@ export class WorkerTable {
   }
 
   refreshAll(): void {
+    this.changes++
     this.#free.clear()
     for (const id of this.byId.keys()) this.refresh(id)
   }

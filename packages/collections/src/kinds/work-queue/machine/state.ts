@@ -11,6 +11,8 @@ import type { JobQueue } from './queue.ts'
 /** The readable state of a WorkQueue. Every read returns copies. */
 export class WorkQueueState<T, R> {
   readonly queue: JobQueue
+  /** In an excerpt, the counts of the whole queue while the client follows them. */
+  remoteCounts: Record<JobState, number> | null = null
 
   constructor(queue: JobQueue) {
     this.queue = queue
@@ -91,7 +93,7 @@ export function assignedWorker({ worker }: Job, workers: KeyTree<Worker>): Worke
   return worker === undefined ? undefined : workers.get(worker)
 }
 
-export function infoOf<T, R>(job: Job, worker: Worker | undefined, elements: JobElements): JobInfo<T, R> {
+export function infoOf<T, R>(job: Job, worker: Pick<Worker, 'peer'> | undefined, elements: JobElements): JobInfo<T, R> {
   const { id, state, attempt, progress, result, error, stack, addedAt, startedAt, finishedAt } = job
   return {
     id,

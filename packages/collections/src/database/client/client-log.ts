@@ -1,0 +1,171 @@
+import { type CanonicalValue, check, createWatch, deadline, type Endpoint, type GroupId, MosaikError } from '@mosaik/core'
+import type { PeerId, WatchSource } from '@mosaik/core'
+import type { CallOptions, FeedSink, GroupClient, LineageId } from '@mosaik/raft'
+import type { ClientSide, CollectionLog, Execution, LocalPart } from '../../host/log.ts'
+import { LineageGraph } from '../../host/logic/lineage-graph.ts'
+import type { MemoryBudget } from '../../host/memory-budget.ts'
+import { replicaLoggerOf } from '../../host/replica.ts'
+import type { CollectionGroup, Version } from '../../types/collection.ts'
+import type { Question } from '../feed/records.ts'
+import { type DatabaseCommand, transactionParts } from '../machine/commands.ts'
+import type { DatabaseMachine } from '../machine/machine.ts'
+import type { Slot } from '../machine/slots.ts'
+import { Holdings } from './holdings.ts'
+
+export interface ClientLogInit {
+  readonly endpoint: Endpoint
+  readonly memory: MemoryBudget
+  readonly machine: DatabaseMachine
+  /** Whether the names of collections may appear in logs and in reports. */
+  readonly isPublic: boolean
+  use(sink: FeedSink): GroupClient
+}
+
+/** The log of a database's client. Its state machine holds only the collections that are open on this node. */
+export class ClientLog implements CollectionLog, ClientSide {
+  readonly id: GroupId
+  readonly group = undefined
+  readonly client: ClientSide = this
+  readonly wakeups: WatchSource<number> = createWatch(0)
+  readonly view: CollectionGroup
+  readonly #init: ClientLogInit
+  readonly #client: GroupClient
+  readonly #holdings: Holdings
+  readonly #lineages = new LineageGraph()
+  /** What the last wakeup has shown. */
+  #shown: readonly unknown[] = []
+
+  constructor(init: ClientLogInit) {
+    const { endpoint, machine, memory, isPublic } = init
+    const logger = replicaLoggerOf(endpoint)
+    this.#init = init
+    this.#holdings = new Holdings(endpoint, machine.state, memory, {
+      ask: (question, options) => this.#client.ask(question as CanonicalValue, options),
+      wake: () => this.#client.wake(),
+      changed: () => endpoint.clock.turn(() => this.#client.settle()),
+      settled: () => this.#settled(),
+      warn: (text) => logger.warn(isPublic ? '%s' : 'a copy does not fit into memory\n%s', text),
+      fail: (error) => (logger.error('this client has failed: %o', error), this.#client.fail(error)),
+    })
+    const client = (this.#client = init.use(this.#holdings))
+    this.id = client.id
+    this.view = viewOf(client)
+    client.view.position.until(() => false).catch((error: unknown) => this.wakeups.close(error as Error))
+  }
+
+  get lineage(): LineageId | undefined {
+    return this.#client.view.lineage
+  }
+  get term(): number {
+    return this.#client.term
+  }
+  get level(): number {
+    return this.#client.level
+  }
+  get applied(): number {
+    return this.#client.view.position.value.index
+  }
+  get committed(): number {
+    return this.applied
+  }
+  get leader(): PeerId | undefined {
+    return this.#client.leader
+  }
+  get isOnline(): boolean {
+    return this.leader !== undefined
+  }
+  /** A replica makes a strong read before it serves a client, and the client names no leader until its copies have followed. */
+  get isCaughtUp(): boolean {
+    return this.isOnline
+  }
+  get missing(): string | undefined {
+    return this.isOnline ? this.#holdings.missing(this.#init.isPublic) : this.#client.missing()
+  }
+  get replica(): PeerId | undefined {
+    return this.#client.replica
+  }
+  get isFull(): boolean {
+    return this.#client.isFull
+  }
+  get now(): number {
+    return this.#holdings.now
+  }
+
+  open(slot: Slot, wantsCopy: boolean): LocalPart {
+    return this.#holdings.open(slot, wantsCopy)
+  }
+
+  release(slot: Slot): void {
+    if (this.#client.ended === undefined) this.#holdings.close(slot)
+  }
+
+  list(options: CallOptions | undefined): Promise<CanonicalValue> {
+    return this.#client.ask([null, null] satisfies Question, options)
+  }
+
+  compare(version: Version): 'reached' | 'ahead' | 'never' {
+    const order = this.#lineages.compare(version, { lineage: this.lineage, index: this.applied })
+    return order === 'reached' && this.#holdings.isLoading ? 'ahead' : order
+  }
+
+  execute(command: DatabaseCommand, options?: CallOptions): Execution {
+    const slots = (transactionParts(command) ?? [command]).map(({ to }) => to)
+    const mustWait = (): boolean => slots.some((slot) => slot !== undefined && this.#holdings.partOf(slot)?.isOnline === false)
+    const needsRoom = !this.isFull || !this.#init.memory.jobCredit.hasPaid(command.args)
+    return this.#client.execute(command, options, { mustWait, needsRoom }) as Execution
+  }
+
+  async read(options?: CallOptions): Promise<void> {
+    const { clock } = this.#init.endpoint
+    const began = clock.monotonic()
+    await this.#client.ask(null, options)
+    if (!this.#holdings.isLoading) return
+    const left = began + check.duration('timeout', options?.timeout, { default: 15_000 }) - clock.monotonic()
+    const late = (): Error => new MosaikError('ERR_OFFLINE', `the query timed out: ${this.missing ?? 'a copy has not arrived yet'}`)
+    const arrival = (signal: AbortSignal): Promise<unknown> => this.wakeups.until(() => !this.#holdings.isLoading, { signal })
+    await deadline(clock, Math.max(0, left), arrival, late, options?.signal && { signal: options.signal })
+  }
+
+  close(): Promise<void> {
+    return this.#client.close()
+  }
+
+  #settled(): void {
+    const { lineage, applied, leader, term } = this
+    const shown = [lineage, applied, leader, term, this.#holdings.isLoading]
+    if (lineage !== undefined && lineage !== this.#shown[0])
+      this.#lineages.entered(lineage, this.#client.origin.parent, this.#client.origin.fork)
+    if (this.#init.machine.state.touched.size === 0 && shown.every((each, i) => each === this.#shown[i])) return
+    this.#shown = shown
+    this.wakeups.set(this.wakeups.value + 1)
+    this.#client.wake() // a write may have waited for its collection
+  }
+}
+
+/** Returns the group as a client's programs see it. The client is no member, and has no bonds. */
+function viewOf(client: GroupClient): CollectionGroup {
+  const { id, when, view } = client
+  const { committed, position, members, bonds } = view
+  return {
+    ...{ id, when, committed, position, members, bonds, isLeader: false },
+    get lineage() {
+      return view.lineage
+    },
+    get leader() {
+      return client.leader
+    },
+    get isOnline() {
+      return client.leader !== undefined
+    },
+    get term() {
+      return client.term
+    },
+    get level() {
+      return client.level
+    },
+    status: () => client.status(),
+    events: (options) => client.events(options),
+    transferLeadership: (peer) => client.steer('transfer', peer),
+    recover: () => client.steer('recover'),
+  }
+}

@@ -1,0 +1,324 @@
+import { type CanonicalValue, type Clock, createFifo, decodeCanonical, type Endpoint, MosaikError, type PeerId } from '@mosaik/core'
+import { finished, type Unfinished } from '@mosaik/core/internal'
+import type { CallOptions, FeedSink } from '@mosaik/raft'
+import type { LocalPart } from '../../host/log.ts'
+import type { MemoryBudget } from '../../host/memory-budget.ts'
+import { COLLECTION_KINDS } from '../../kinds/index.ts'
+import type { CopyRecord, FeedRecord, Hello, Notice, Question, Shared } from '../feed/records.ts'
+import type { Slot } from '../machine/slots.ts'
+import type { DatabaseState } from '../machine/state.ts'
+import { adoptShared, applyRecord, Copy, replaceLeases } from './copy.ts'
+import { Excerpt, UsedKeys } from './excerpt.ts'
+
+/** Time for which a long command runs before it yields to the event loop, ms, and the number of its steps likewise. */
+const SLICE = { ms: 4, steps: 8 }
+
+/** What `Holdings` needs from `ClientLog`. */
+export interface HoldingsLink {
+  ask(question: Question, options: CallOptions | undefined): Promise<CanonicalValue>
+  /** Has `notices` called soon. */
+  wake(): void
+  /** Called when the state has changed outside a frame. */
+  changed(): void
+  settled(): void
+  warn(text: string): void
+  fail(error: Error): void
+}
+
+/** One collection that is open on a client. */
+class HeldSlot implements LocalPart {
+  readonly slot: Slot
+  readonly keys = new UsedKeys()
+  copy: Copy | undefined
+  excerpt: Excerpt | undefined
+  /** Set once the copy has been dropped for lack of memory. */
+  tooLarge: string | undefined
+  readonly #link: HoldingsLink
+
+  constructor(slot: Slot, link: HoldingsLink) {
+    this.slot = slot
+    this.#link = link
+    this.keys.onChanged = () => link.wake()
+    this.keys.onUnused = (key) => this.excerpt?.forget(key)
+  }
+
+  get isOnline(): boolean {
+    return this.copy === undefined ? (this.excerpt?.isOnline ?? true) : this.copy.isReadable
+  }
+  get hasCopy(): boolean {
+    return this.copy?.isReadable === true
+  }
+
+  assertCopy(): void {
+    if (this.hasCopy) return
+    if (this.tooLarge !== undefined) throw new MosaikError('ERR_FULL', this.tooLarge)
+    const message = `the collection ${this.slot.name} cannot be read yet, because its copy has not arrived; await network.ready() or when.online() first, or use fetch()`
+    throw new MosaikError('ERR_OFFLINE', message)
+  }
+
+  holds(key: string): boolean {
+    return this.hasCopy || this.excerpt?.holds(key) === true
+  }
+  follow(key: string): () => void {
+    return this.keys.use(key, 'followers')
+  }
+  keep(key: string): () => void {
+    return this.keys.use(key, 'keepers')
+  }
+  ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue> {
+    return this.#link.ask([this.slot.address, question], options)
+  }
+}
+
+/** The copies and excerpts that a client holds of one database. It applies the feed to them. */
+export class Holdings implements FeedSink {
+  readonly #state: DatabaseState
+  readonly #memory: MemoryBudget
+  readonly #link: HoldingsLink
+  readonly #clock: Clock
+  readonly #me: PeerId
+  readonly #slots = new Map<Slot, HeldSlot>()
+  readonly #copies = new Map<string, Copy>()
+  readonly #byId = new Map<number, Copy | Excerpt>()
+  readonly #loading = new Set<Copy>()
+  #lastId = 0
+  #notices: Notice[] = []
+  /** The records that wait behind a long command. Null marks the end of a frame. */
+  readonly #inbox = createFifo<Uint8Array | null>()
+  #long: Unfinished<unknown> | undefined
+  #shared: Shared | undefined
+  /** The replicated time less the monotonic time, ms. */
+  #timeOffset = 0
+
+  constructor({ clock, id }: Endpoint, state: DatabaseState, memory: MemoryBudget, link: HoldingsLink) {
+    this.#state = state
+    this.#memory = memory
+    this.#link = link
+    this.#clock = clock
+    this.#me = id
+  }
+
+  get prefersFollower(): boolean {
+    return this.#copies.size > 0
+  }
+
+  get isCurrent(): boolean {
+    return this.#long === undefined && !this.#loading.values().some(({ isReadable }) => isReadable)
+  }
+
+  get isLoading(): boolean {
+    return this.#loading.size > 0
+  }
+
+  /** This client's estimate of the replicated time, ms. */
+  get now(): number {
+    return Math.max(this.#state.time.now, this.#timeOffset + this.#clock.monotonic())
+  }
+
+  /** Says which collection cannot be used yet, if any. */
+  missing(isNamed: boolean): string | undefined {
+    const held = this.#slots.values().find(({ isOnline, tooLarge }) => !isOnline || tooLarge !== undefined)
+    if (held === undefined) return undefined
+    if (!isNamed) return held.tooLarge === undefined ? 'a collection has not arrived yet' : 'a copy does not fit into memoryLimit'
+    return held.tooLarge ?? `the collection ${held.slot.name} has not arrived yet`
+  }
+
+  partOf(slot: Slot): LocalPart | undefined {
+    return this.#slots.get(slot)
+  }
+
+  /** Starts to hold a collection, or adds a copy to what is held of it. */
+  open(slot: Slot, wantsCopy: boolean): LocalPart {
+    const held = this.#slots.get(slot) ?? new HeldSlot(slot, this.#link)
+    this.#slots.set(slot, held)
+    if (held.copy !== undefined || held.tooLarge !== undefined) return held
+    if (wantsCopy || this.#copies.has(slot.identity)) held.copy = this.#copies.get(slot.identity) ?? this.#startCopy(slot.identity)
+    else if (held.excerpt === undefined) this.#startExcerpt(held)
+    return held
+  }
+
+  close(slot: Slot): void {
+    const { copy, excerpt } = this.#slots.get(slot) ?? {}
+    this.#slots.delete(slot)
+    if (excerpt !== undefined) this.#end(excerpt)
+    if (copy !== undefined && !this.#slots.values().some((held) => held.copy === copy)) this.#end(copy)
+    // A closed handle still shows the final state, so the slot keeps it until it is opened again or freed.
+    if (!this.#copies.has(slot.identity)) this.#state.release(slot.identity)
+    this.#link.changed()
+  }
+
+  hello(): CanonicalValue {
+    this.#drain(true)
+    for (const copy of this.#loading) copy.reload()
+    const copies = [...this.#copies.values()]
+    const noticesOf = (list: readonly Copy[]): (Notice & { 0: 'copy' })[] => list.map(({ id, identity }) => ['copy', id, identity])
+    const excerpts = [...this.#slots.values()].flatMap(({ excerpt }) => (excerpt === undefined ? [] : [excerpt.subscription()]))
+    this.#notices = []
+    const loading = noticesOf(copies.filter(({ isReadable }) => !isReadable))
+    return [noticesOf(copies.filter(({ isReadable }) => isReadable)), [...loading, ...excerpts]] satisfies Hello
+  }
+
+  notices(): readonly CanonicalValue[] {
+    const changes = [...this.#slots.values()].flatMap(({ excerpt }) => excerpt?.changes() ?? [])
+    return [...this.#notices.splice(0), ...changes]
+  }
+
+  receive(changes: CanonicalValue): void {
+    for (const record of changes as readonly Uint8Array[]) this.#inbox.push(record)
+    this.#inbox.push(null)
+    if (this.#long === undefined) this.#drain(false)
+  }
+
+  settled(): void {
+    this.#link.settled()
+  }
+
+  #drain(isAtOnce: boolean): void {
+    try {
+      for (;;) {
+        if (this.#long !== undefined && !this.#runLong(isAtOnce)) return this.#clock.turn(() => this.#resume())
+        const bytes = this.#inbox.shift()
+        if (bytes === undefined) return
+        if (bytes === null) this.#endFrame()
+        else this.#long = this.#apply(decodeCanonical(bytes) as unknown as FeedRecord, bytes.length)
+      }
+    } catch (cause) {
+      this.#link.fail(
+        new MosaikError('ERR_GROUP_FAILED', `this client cannot apply its replica's changes: ${(cause as Error).message}`, { cause }),
+      )
+    }
+  }
+
+  #resume(): void {
+    if (this.#long === undefined) return
+    this.#drain(false)
+    if (this.#long === undefined) this.#link.changed()
+  }
+
+  /** Returns whether the long command has ended. */
+  #runLong(isAtOnce: boolean): boolean {
+    const until = this.#clock.monotonic() + SLICE.ms
+    for (let count = 1; this.#long?.steps.next().done === false; count++)
+      if (!isAtOnce && (count >= SLICE.steps || this.#clock.monotonic() >= until)) return false
+    this.#long = undefined
+    return true
+  }
+
+  #apply(record: FeedRecord, bytes: number): Unfinished<unknown> | undefined {
+    switch (record[0]) {
+      case 'apply':
+      case 'skip':
+      case 'drop':
+      case 'lease':
+        return this.#applyToCopy(record, bytes)
+      case 'resumed':
+        for (const copy of record[1] ? [] : this.#copies.values()) this.#loading.add((copy.reload(), copy))
+        break
+      case 'own leases':
+        replaceLeases(this.#state, record[1], ({ peer }) => peer === this.#me)
+        break
+      case 'shared':
+        this.#timeOffset = record[2] - this.#clock.monotonic()
+        this.#shared = record[1]
+        break
+      case 'begin':
+      case 'items':
+        ;(this.#byId.get(record[1]) as Copy | undefined)?.receiveSnapshot(record)
+        break
+      case 'reset':
+      case 'change':
+      case 'state':
+        ;(this.#byId.get(record[1]) as Excerpt | undefined)?.receive(record)
+    }
+    return undefined
+  }
+
+  #applyToCopy(record: CopyRecord, bytes: number): Unfinished<unknown> | undefined {
+    const copy = record[1] === '' ? undefined : this.#copies.get(this.#state.slots.at(record[1]).identity)
+    if (record[0] === 'lease' && record[3].peer === this.#me) applyRecord(this.#state, record)
+    return copy?.receive(record, bytes)
+  }
+
+  #endFrame(): void {
+    const outdated = [...this.#loading].filter(({ isReadable }) => isReadable)
+    // The copies are at one version, so those that are loaded again all change in the same step.
+    for (const copy of outdated.every(({ isLoaded }) => isLoaded) ? [...this.#loading] : []) if (copy.isLoaded) this.#commit(copy)
+    if (this.#shared !== undefined) this.#adopt(this.#shared)
+    this.#keepWithinLimit()
+  }
+
+  #adopt(shared: Shared): void {
+    const state = this.#state
+    const [holds, { gate }] = [shared[2], state]
+    if (holds !== state.holds || shared[5]?.isOpen !== gate.isOpen) for (const slot of this.#slots.keys()) state.touched.add(slot)
+    adoptShared(state, shared)
+  }
+
+  #commit(copy: Copy): void {
+    for (const held of this.#slots.values()) {
+      if (held.slot.identity !== copy.identity) continue
+      if (held.excerpt !== undefined) this.#end(held.excerpt)
+      if (!held.slot.exists && !copy.isReadable && held.slot.machine.size > 0) held.slot.machine.receiver().commit()
+      Object.assign(held, { copy, excerpt: undefined })
+      this.#state.touched.add(held.slot)
+    }
+    this.#loading.delete(copy)
+    for (const record of copy.commit()) finished(applyRecord(this.#state, record))
+  }
+
+  #keepWithinLimit(): void {
+    const arriving = this.#loading.values().reduce((sum, { loadBytes }) => sum + loadBytes, 0)
+    const limit = this.#memory.exceededBy(this.#state, Math.max(0, arriving - this.#bytesOf([...this.#loading])))
+    if (limit === undefined || this.#copies.size === 0) return
+    const sizeOf = (copy: Copy): number => Math.max(copy.loadBytes, this.#bytesOf([copy]))
+    const largest = this.#copies.values().reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
+    this.#end(largest)
+    largest.clear()
+    for (const held of this.#slots.values()) {
+      if (held.copy !== largest) continue
+      held.copy = undefined
+      held.tooLarge = `the copy of the collection ${held.slot.name} was dropped, because this client's copies exceed ${limit}; open it with copy: false, or raise the limit`
+      if (held.excerpt === undefined && COLLECTION_KINDS[held.slot.kind].remote !== undefined) this.#startExcerpt(held)
+      this.#state.touched.add(held.slot)
+      this.#link.warn(held.tooLarge)
+    }
+  }
+
+  #bytesOf(copies: readonly Copy[]): number {
+    return copies.reduce((sum, { slot }) => sum + (slot?.machine.bytes ?? 0), 0)
+  }
+
+  #startCopy(identity: string): Copy {
+    const copy = new Copy(++this.#lastId, identity, this.#state)
+    this.#copies.set(identity, copy)
+    this.#byId.set(copy.id, copy)
+    this.#loading.add(copy)
+    this.#tell(['copy', copy.id, identity])
+    return copy
+  }
+
+  #startExcerpt(held: HeldSlot): void {
+    const excerpt = (held.excerpt = new Excerpt(++this.#lastId, held.slot, this.#state, held.keys, this.#me))
+    this.#byId.set(excerpt.id, excerpt)
+    this.#tell(excerpt.subscription())
+  }
+
+  #end(subscription: Copy | Excerpt): void {
+    this.#byId.delete(subscription.id)
+    if (subscription instanceof Copy) {
+      const { slots } = this.#state
+      this.#copies.delete(subscription.identity)
+      this.#loading.delete(subscription)
+      replaceLeases(this.#state, [], ({ peer, owner }) => peer !== this.#me && slots.at(owner as string).identity === subscription.identity)
+    }
+    // A subscription that the replica has not been told of needs no notice, so they cannot pile up without a link.
+    const untold = this.#notices.findIndex(([, id]) => id === subscription.id)
+    if (untold >= 0) this.#notices.splice(untold, 1)
+    else this.#tell(['end', subscription.id])
+  }
+
+  #tell(notice: Notice): void {
+    this.#notices.push(notice)
+    this.#link.wake()
+  }
+}

@@ -1,0 +1,72 @@
+import { createFifo } from '@mosaik/core'
+
+/** Size of the records that a replica keeps for clients that come from another one. Each counts as its length plus `each`. */
+const KEPT_BYTES = { total: 8 * 1024 * 1024, each: 100 }
+
+/** An encoded `FeedRecord`, with the index of the entry that has caused it. */
+export interface Recorded {
+  readonly index: number
+  readonly bytes: Uint8Array
+}
+
+/** The latest changes of the collections that any client copies, so that a client can continue its copies at any replica. */
+export class RecentRecords {
+  readonly #records = createFifo<Recorded & { readonly identity: string }>()
+  /** For each recorded collection, the index after which it has been recorded, and the monotonic time until which it is. */
+  readonly #spans = new Map<string, { readonly after: number; until: number }>()
+  #bytes = 0
+  /** No record after this index has been forgotten. */
+  #floor = 0
+
+  get isEmpty(): boolean {
+    return this.#spans.size === 0
+  }
+
+  has(identity: string): boolean {
+    return this.#spans.has(identity)
+  }
+
+  /** Records a collection from the entry after `index` on, unless it is recorded already. */
+  record(identity: string, index: number, until: number): void {
+    const span = this.#spans.get(identity)
+    if (span === undefined) this.#spans.set(identity, { after: index, until })
+    else span.until = Math.max(span.until, until)
+  }
+
+  /** Stops recording the collections whose time is over. */
+  expire(now: number): void {
+    for (const [identity, { until }] of this.#spans) if (until <= now) this.#spans.delete(identity)
+    if (this.isEmpty) this.clear(0)
+  }
+
+  add(identity: string, { index, bytes }: Recorded): void {
+    this.#records.push({ identity, index, bytes })
+    for (this.#bytes += bytes.length + KEPT_BYTES.each; this.#bytes > KEPT_BYTES.total;) {
+      const oldest = this.#records.shift() as Recorded
+      this.#bytes -= oldest.bytes.length + KEPT_BYTES.each
+      this.#floor = oldest.index
+    }
+  }
+
+  /** Forgets all records, because the state at `index` has not come from them. */
+  clear(index: number): void {
+    this.#records.clear()
+    this.#bytes = 0
+    this.#floor = index
+    for (const [identity, { until }] of this.#spans) this.#spans.set(identity, { after: index, until })
+  }
+
+  /** Returns the records of these collections after `index`, or undefined if some are missing. */
+  after(index: number, identities: ReadonlySet<string>): Recorded[] | undefined {
+    if (identities.size === 0) return []
+    if (index < this.#floor || identities.values().some((identity) => index < (this.#spans.get(identity)?.after ?? Infinity)))
+      return undefined
+    const found: Recorded[] = []
+    for (let left = this.#records.length; left > 0; left--) {
+      const record = this.#records.shift() as Recorded & { identity: string }
+      this.#records.push(record)
+      if (record.index > index && identities.has(record.identity)) found.push(record)
+    }
+    return found
+  }
+}

@@ -1,0 +1,140 @@
+import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
+import { defineLocks, defineMap, defineTopic, defineVec, defineWorkQueue } from '../../src/index.ts'
+import { current } from '../database/kit.ts'
+import { bytesOf, REPLICA, withClients } from './kit.ts'
+
+const [Counts, Cache, List] = [defineMap('counts'), defineMap('cache', {}, { maxEntries: 20 }), defineVec('list')]
+const [Jobs, Locks, Events] = [defineWorkQueue('jobs'), defineLocks('locks'), defineTopic('events')]
+const FAULTS = {
+  killed: (world, db) => world.crash(world.nodeOf(db)),
+  paused: (world, db) => void world.sim.pause(world.nodeOf(db).endpoint),
+  closed: (_, db) => void db.close(),
+}
+const CASES = Object.keys(FAULTS).flatMap((fault) => [true, false].map((copy) => ({ fault, copy })))
+
+it.each(CASES)(
+  'when its replica is $fault, a client (copy: $copy) applies each write once and in order, and keeps its leases',
+  ({ fault, copy }) =>
+    withClients(async (world) => {
+      const replicas = await world.replicas()
+      const db = await world.client()
+      const counts = db.writer(Counts, { copy })
+      await counts.insert('here', 0, { lease: true })
+      const resets = []
+      const changes = copy ? counts.changes() : []
+      void (async () => {
+        for await (const change of changes) if (change.type === 'reset') resets.push(change)
+      })()
+      await world.sleep(100)
+      const timed = async () => {
+        const began = world.sim.now
+        return [(await counts.increment('n')).result, world.sim.now - began]
+      }
+      const writes = []
+      for (let i = 0; i < 500; i++) {
+        if (i === 50) FAULTS[fault](world, world.serving(db, replicas))
+        writes.push(timed())
+        await world.sleep(i < 60 ? 1 : 20)
+      }
+      const outcomes = await Promise.all(writes)
+      expect(outcomes.map(([sum]) => sum)).toEqual(writes.map((_, i) => i + 1))
+      expect(Math.max(...outcomes.map(([, ms]) => ms))).toBeLessThan(fault === 'closed' ? 500 : 3_500)
+      expect(await counts.fetch('here')).toBe(0)
+      expect([resets, world.warnings.filter((text) => text.includes('lease'))]).toEqual([[], []])
+    })(),
+)
+
+it(
+  'a client that has missed more than the replicas keep gets all its copies again, at one version',
+  withClients(async (world) => {
+    const [leader] = await world.replicas()
+    const db = await world.client()
+    const [counts, list] = [db.reader(Counts), db.reader(List)]
+    await db.ready()
+    const heal = world.partition(world.nodeOf(db))
+    const [ownCounts, ownList] = [leader.writer(Counts), leader.writer(List)]
+    for (let i = 0; i < 10; i++) await Promise.all([ownCounts.insert(i, new Uint8Array(1_000_000)), ownList.pushBack(i)])
+    await db.group.when.offline()
+    heal()
+    await list.when.updated()
+    expect([counts.size, list.snapshot().length]).toEqual([10, 10])
+  }),
+)
+
+it(
+  'the copies of a client follow a merge, and its leases end with the lineage that has ended',
+  withClients(async (world) => {
+    const replicas = await world.three()
+    const clients = [await world.client(), await world.client()]
+    const maps = clients.map((db) => db.writer(Counts))
+    for (const map of maps) await map.increment('n')
+    const cut = world.serving(clients[0], replicas)
+    const other = replicas.find((db) => db !== cut)
+    const heal = world.partition(world.nodeOf(cut), world.nodeOf(clients[0]))
+    await world.wait(() => clients.every(({ isOnline }) => isOnline) && cut.isOnline && clients[0].group.lineage !== other.group.lineage)
+    await Promise.all(maps.map((map, i) => map.insert(`side ${i}`, i)))
+    heal()
+    await world.wait(() => maps.every((map) => map.isOnline && map.size === 3))
+    await current(other, ...clients)
+    for (const db of clients) expect(bytesOf(db, 'counts')).toBe(bytesOf(other, 'counts'))
+  }),
+)
+
+it(
+  'a large removal reaches a copy in steps, and as one change',
+  withClients(async (world) => {
+    await world.database()
+    const counts = (await world.client()).writer(Counts)
+    await counts.extend(Array.from({ length: 30_000 }, (_, i) => [i, i]))
+    const sizes = []
+    const removal = counts.removeRange({ from: 10 })
+    void counts.insert('after', 1)
+    let isDone = false
+    const look = () => void (sizes.push(counts.size) && !isDone && world.sim.clock.after(1, look))
+    look()
+    expect((await removal).result).toBe(29_990)
+    isDone = true
+    expect(sizes.filter((size) => size !== 30_000 && size > 11)).toEqual([])
+    expect(counts.size).toBeLessThanOrEqual(11)
+  }),
+)
+
+it.each(sized([1], [1, 2, 3, 4, 5, 6]))(
+  'copies equal their replicas through kills and drops, and each job has its effect once (seed %d)',
+  (seed) =>
+    withClients(async (world) => {
+      const replicas = await world.replicas()
+      const [web, late, worker] = [await world.client(), await world.client(), await world.client()]
+      const open = (db) => [Counts, Cache, List, Jobs, Locks, Events].map((definition) => db.writer(definition))
+      const [counts, cache, list, jobs, locks, events] = open(web)
+      const effects = worker.writer(Counts, { copy: false })
+      const complete = (job) =>
+        worker.transaction((tx) => (tx.in(effects).insert('jobs', (tx.in(effects).get('jobs') ?? 0) + 1), tx.complete(job)))
+      worker.writer(Jobs, { copy: false }).work(complete, { concurrency: 3 })
+      // Other collections use up tokens and attempts, which all collections of a database share.
+      worker.writer(defineWorkQueue('other')).work(() => {})
+      const [otherJobs, otherLocks] = [replicas[0].writer(defineWorkQueue('other')), worker.writer(defineLocks('other locks'))]
+      await otherJobs.schedule('tick', { every: 1_000 }, 0)
+      const ids = []
+      for (let i = 0; i < 120; i++) {
+        if (i % 40 === 20) {
+          const victim = world.serving(i === 60 ? worker : web, replicas)
+          world.crash(world.nodeOf(victim))
+          replicas[replicas.indexOf(victim)] = await world.open(REPLICA)
+        }
+        if (i === 50) open(late)
+        if (i === 70) await web.drop(List)
+        await using _ = await (i % 2 === 0 ? locks : otherLocks).acquire(`lock ${i % 3}`, { timeout: '1m' })
+        const added = web.transaction((tx) => (tx.in(events).append(i), tx.in(counts).increment('n'), tx.in(jobs).add(i, { delay: i % 7 })))
+        await Promise.all([cache.insert(i, i, i % 3 === 0 ? { lease: true } : { ttl: 500 + i }), list.pushBack(i), world.sleep(200)])
+        ids.push((await added).result)
+      }
+      await Promise.all(ids.map((id) => jobs.result(id)))
+      expect(await counts.fetchMany(['n', 'jobs'])).toEqual([120, 120])
+      await world.sleep(3_000)
+      await current(replicas[0], web, late)
+      for (const name of ['counts', 'cache', 'list', 'jobs', 'locks', 'events'])
+        expect([name, bytesOf(web, name), bytesOf(late, name)]).toEqual([name, bytesOf(replicas[0], name), bytesOf(replicas[0], name)])
+    }, seed)(),
+)
