@@ -1,27 +1,23 @@
-import { check, createMetrics, MosaikError, mustAwait, warnUnknownOptions } from '@mosaik/core'
+import { check, mustAwait, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
 import { EXPOSURE_IS_KNOWN, withoutContext } from '@mosaik/core/internal'
 import { systemDisk, systemEnvironment, systemMemory } from '@mosaik/core/system'
-import { createEndpoint } from '@mosaik/libp2p'
-import type { EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
 import { ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'
 import { describeLimits, memoryLimits } from './memory-limit.ts'
 import { warnIfNoPeers } from './warn-no-peers.ts'
 import { buildNetwork } from './network.ts'
+import { openEndpoint } from './open-endpoint.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
 import type { Environment, Network, NetworkOptions } from './types.ts'
-
-/** The options that are passed to `createEndpoint` unchanged. */
-const ENDPOINT_OPTIONS = ['secretKey', 'listen', 'announce', 'relay', 'mdns', 'zeroConfig', 'mainlineNodes', 'logger', 'metrics'] as const
 
 /**
  * Starts a node. Resolves as soon as the node is listening; it continues to discover peers in the background.
  *
  * Rejects with:
  * - `ERR_INVALID_OPTION` for an invalid option or environment variable;
- * - `ERR_LISTEN` if an address of `listen` cannot be bound;
+ * - `ERR_LISTEN` if an address of `listen` cannot be bound, unless the node is a client and a free port can;
  * - `ERR_STORAGE` if `dataDir` cannot be used, or if other users can write to the directory that `zeroConfig` uses;
  * - `signal.reason` on abort.
  */
@@ -38,27 +34,36 @@ const ofNetwork = mustAwait('createNetwork', [
 async function start(name: string, given: NetworkOptions | undefined): Promise<Network> {
   const env = environmentOf(check.options('options', given))
   const options = env === undefined ? (given ?? {}) : withEnvironment(given ?? {}, env)
-  const { dataDir = false, closeOnSignal = false, zeroConfig = false, inspect } = options
+  const { closeOnSignal = false, zeroConfig = false, inspect } = options
   using starting = whileStarting(check.having('signal', options.signal, ['throwIfAborted', 'addEventListener']))
   const discovery = discoveryOptions(options)
   const streams = check.options('streams', options.streams)
   const functions = check.options('functions', options.functions)
   const completed = withGroupVariables(options, systemEnvironment())
   const groups = groupsOptions(completed)
+  const isClient = groups.client === true
+  const used = isClient ? { ...options, dataDir: false as const } : options
+  const { dataDir = false } = used
   const memory = systemMemory()
   const limits = memoryLimits(completed.memoryLimit, memory)
   const closer = closeOnSignal === false ? undefined : new SignalCloser(closeOnSignal)
   const data = dataDir === false ? undefined : await openDataDirectory(systemDisk, check.text('dataDir', dataDir), options.secretKey)
   let endpoint: Endpoint | undefined
   try {
-    endpoint = await openEndpoint(name, data === undefined ? options : { ...options, secretKey: data.secretKey }, starting.signal)
+    const opened = await openEndpoint(
+      name,
+      data === undefined ? options : { ...options, secretKey: data.secretKey },
+      isClient,
+      starting.signal,
+    )
+    endpoint = opened.endpoint
     warnUnknownOptions(endpoint.logger, NETWORK, given)
     endpoint.logger.info('%s', describeLimits(limits, memory, completed.memoryLimit !== undefined))
-    for (const line of ignoredVariables(env, systemEnvironment(), options)) endpoint.logger.warn('%s', line)
-    for (const line of suspectSettings(name, options, systemEnvironment())) endpoint.logger.warn('%s', line)
+    for (const line of ignoredVariables(env, systemEnvironment(), used)) endpoint.logger.warn('%s', line)
+    for (const line of suspectSettings(name, used, systemEnvironment())) endpoint.logger.warn('%s', line)
     if (isExposedUnawares(options)) endpoint.logger.warn(EXPOSED)
     const layers = {
-      discovery,
+      discovery: discoveryOptions({ discovery, bootstrap: opened.taken }),
       streams,
       functions,
       groups: data === undefined || groups.storage !== undefined ? groups : { ...groups, storage: data.storage },
@@ -97,34 +102,6 @@ function isExposedUnawares(options: NetworkOptions): boolean {
 function environmentOf({ env = false }: NetworkOptions): Environment | undefined {
   if (typeof env === 'boolean') return env ? systemEnvironment() : undefined
   return check.options('env', env)
-}
-
-/**
- * Creates the endpoint, and chooses its port if the `listen` option is not set.
- *
- * In that case, the endpoint first tries the port of the first bootstrap address that has the form `host:port`. For
- * example, with the bootstrap address `localhost:4001` it tries to listen on port 4001. If another process has that
- * port, the endpoint listens on free ports instead.
- */
-async function openEndpoint(name: string, options: NetworkOptions, signal: AbortSignal): Promise<Endpoint> {
-  const passed = ENDPOINT_OPTIONS.flatMap((key) => (options[key] === undefined ? [] : [[key, options[key]]]))
-  const settings: EndpointOptions = {
-    metrics: createMetrics(),
-    ...Object.fromEntries(passed),
-    ...('secret' in options && { secret: options.secret }),
-    signal,
-  }
-  const ports = [options.bootstrap ?? []].flat().map((address) => /^[^/]+:(\d+)$/.exec(address)?.[1])
-  const port = options.listen === undefined ? ports.find((each) => each !== undefined) : undefined
-  if (port === undefined) return createEndpoint(name, settings)
-  try {
-    return await createEndpoint(name, { ...settings, listen: [port] })
-  } catch (error) {
-    if (!MosaikError.is(error, 'ERR_LISTEN')) throw error
-    const endpoint = await createEndpoint(name, settings)
-    endpoint.logger.info('port %s of the bootstrap address is not available, so this node listens on free ports', port)
-    return endpoint
-  }
 }
 
 /**

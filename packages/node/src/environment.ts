@@ -18,6 +18,7 @@ const VARIABLES: readonly string[] = [
   'MOSAIK_REPLICAS',
   'MOSAIK_QUORUM',
   'MOSAIK_EXISTING',
+  'MOSAIK_CLIENT',
   'MOSAIK_ZONE',
   'MOSAIK_MEMORY_LIMIT',
   'MOSAIK_COMPATIBLE_WITH',
@@ -59,18 +60,19 @@ export function withGroupVariables(options: NetworkOptions, env: Environment): N
     {
       replicas: options.replicas ?? membersVariable(env, 'MOSAIK_REPLICAS'),
       quorum: options.quorum ?? membersVariable(env, 'MOSAIK_QUORUM'),
-      existing: options.existing ?? existingVariable(env),
+      existing: options.existing ?? booleanVariable(env, 'MOSAIK_EXISTING'),
+      client: options.client ?? booleanVariable(env, 'MOSAIK_CLIENT'),
       zone: env['MOSAIK_ZONE']?.trim() || undefined,
       memoryLimit: options.memoryLimit ?? memoryLimitOf('MOSAIK_MEMORY_LIMIT', env['MOSAIK_MEMORY_LIMIT']?.trim() || undefined),
     },
   )
 }
 
-function existingVariable(env: Environment): boolean | undefined {
-  const text = env['MOSAIK_EXISTING']?.trim().toLowerCase()
+function booleanVariable(env: Environment, name: string): boolean | undefined {
+  const text = env[name]?.trim().toLowerCase()
   if (!text) return undefined
   const yes = ['true', '1']
-  return yes.includes(check.oneOf('MOSAIK_EXISTING', text, [...yes, 'false', '0']))
+  return yes.includes(check.oneOf(name, text, [...yes, 'false', '0']))
 }
 
 function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {

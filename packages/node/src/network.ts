@@ -17,7 +17,18 @@ import type { Network, NetworkOptions } from './types.ts'
 
 type LayerOptions = Pick<
   NetworkOptions,
-  'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'zone' | 'memoryLimit' | 'inspect' | 'signal'
+  | 'discovery'
+  | 'streams'
+  | 'functions'
+  | 'groups'
+  | 'replicas'
+  | 'quorum'
+  | 'existing'
+  | 'client'
+  | 'zone'
+  | 'memoryLimit'
+  | 'inspect'
+  | 'signal'
 >
 
 /**
@@ -108,7 +119,7 @@ export async function buildNetwork(
     ready: (given = {}) =>
       wait(
         given,
-        (signal) => untilReady(groups, awaited, signal),
+        (signal) => untilReady(layers, awaited, signal),
         () => awaited().join('; '),
       ).catch((error: unknown) => rejectUnlessExiting(error, lifecycle)),
     whyNotReady: reasons,

@@ -30,6 +30,7 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
   replicas: true,
   quorum: true,
   existing: true,
+  client: true,
   zone: true,
   memoryLimit: true,
   inspect: optionNames<Exclude<NetworkOptions['inspect'], false | undefined>>('inspect', { requireTicket: true }),
@@ -42,12 +43,13 @@ export function closeTimeout(timeout: Duration | undefined): number {
   return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: DEFAULT_CLOSE_MS })
 }
 
-/** Returns the network's `groups` options, completed from its own {@link ReplicaOptions} and `zone`. */
-export function groupsOptions(options: ReplicaOptions & Pick<NetworkOptions, 'groups' | 'zone'>): GroupsOptions {
+/** Returns the network's `groups` options, completed from its own {@link ReplicaOptions}, `client` and `zone`. */
+export function groupsOptions(options: ReplicaOptions & Pick<NetworkOptions, 'groups' | 'client' | 'zone'>): GroupsOptions {
   return withDefaults(check.options('groups', options.groups), {
     replicas: check.integer('replicas', options.replicas, MEMBERS),
     quorum: check.integer('quorum', options.quorum, MEMBERS),
     existing: check.boolean('existing', options.existing, { default: undefined }),
+    client: check.boolean('client', options.client, { default: undefined }),
     zone: options.zone,
   })
 }

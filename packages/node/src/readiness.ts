@@ -1,5 +1,5 @@
+import type { DatabaseDescription } from '@mosaik/collections'
 import { sleep } from '@mosaik/core'
-import type { Groups } from '@mosaik/raft'
 import type { Network } from './types.ts'
 
 const POLL_MS = 20
@@ -27,10 +27,13 @@ export function createReadiness(
 
 function unreadyReasons({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
   const unready = groups.unready()
-  const behind = (noun: string, all: readonly Omit<ReturnType<typeof collections.describe>[number], 'kind'>[] = []): string[] =>
+  const behind = (noun: string, all: readonly Omit<DatabaseDescription, 'largest'>[] = []): string[] =>
     all
       .filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
-      .map(({ name, options }) => `${options.secret === undefined ? `${noun} ${name}` : `a ${noun}`} is catching up`)
+      .map(({ name, options, client }) => {
+        const title = options.secret === undefined ? `${noun} ${name}` : `a ${noun}`
+        return client?.missing === undefined ? `${title} is catching up` : `${title}: ${client.missing}`
+      })
   return [
     ...(discovery.isBootstrapping === true && discovery.catalog.value.size === 0 ? ['no bootstrap node has responded yet'] : []),
     ...unready.filter(({ isExcused }) => isExcused !== true).map(({ reason }) => reason),
@@ -41,12 +44,17 @@ function unreadyReasons({ discovery, groups, collections }: Pick<Network, 'disco
 
 /**
  * Resolves once `reasons()`, the list of reasons why the node is not ready, is empty. Rejects with the error of a group
- * that has failed, because that group will never become ready.
+ * or a client that has failed or has dropped a copy, because it will never become ready.
  */
-export async function untilReady(groups: Groups, reasons: () => readonly string[], signal: AbortSignal): Promise<void> {
+export async function untilReady(
+  { groups, collections }: Pick<Network, 'groups' | 'collections'>,
+  reasons: () => readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
   signal.throwIfAborted()
   while (reasons().length > 0) {
     for (const { error } of groups.unready()) if (error !== undefined) throw error
+    for (const { client } of collections.describeDatabases?.() ?? []) if (client?.error !== undefined) throw client.error
     await sleep(groups.endpoint.clock, POLL_MS, { signal })
   }
 }

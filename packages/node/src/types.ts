@@ -138,6 +138,14 @@ export interface NetworkOptions {
   /** Whether this node only joins running groups, and never helps to start one. Default: `MOSAIK_EXISTING`, or false. */
   existing?: boolean
   /**
+   * Whether this node is a *client*. A client uses databases without being a replica, holds only the collections that it
+   * opens, and may exit at any moment. It joins standalone collections and groups as an observer.
+   *
+   * A client ignores `dataDir`. If an address of `listen` is in use, it listens on free ports, dials that address, and
+   * ignores `announce`, so that a script can run in a replica's container. Default: `MOSAIK_CLIENT`, or false.
+   */
+  client?: boolean
+  /**
    * The part of the infrastructure that may fail together with this node, such as the availability zone `eu-1a`. Groups
    * spread their voters over the zones. Default: `MOSAIK_ZONE`; without it, the node is a zone of its own.
    */
@@ -199,8 +207,8 @@ export interface Network extends AsyncDisposable {
    * Resolves when `isReady` is true. Call it after opening the node's collections and groups, because `isReady` covers
    * only those that are open.
    *
-   * Rejects with `signal.reason`, with `ERR_CLOSED`, or with the error of a group that has failed on this node. Stays
-   * pending when `closeOnSignal` ends the process.
+   * Rejects with `signal.reason`, with `ERR_CLOSED`, with the error of a group that has failed on this node, or with
+   * `ERR_FULL` if a client has dropped a copy. Stays pending when `closeOnSignal` ends the process.
    */
   ready(options?: WaitOptions): Promise<void>
   /** Returns the reasons why the node is not ready, one sentence each. The list is empty while `isReady` is true. */

@@ -119,7 +119,7 @@ export class NodeDatabase extends OpenHandles implements Database {
       version,
       isOnline,
       ...(displaced && { displaced }),
-      ...(log.client && { client: { replica: log.client.replica, missing: log.missing } }),
+      ...(log.client && { client: { replica: log.client.replica, missing: log.missing, error: log.client.error } }),
       options: this.#guards,
       largest: (limit) => this.#largest(limit).map((slot) => this.#describe(slot)),
     }

@@ -35,6 +35,8 @@ export interface ClientSide {
   readonly view: CollectionGroup
   /** The member that serves this client now. */
   readonly replica: PeerId | undefined
+  /** The error that has ended the client, or that of a dropped copy. */
+  readonly error: Error | undefined
   /** Whether the replicas refuse writes that add data. */
   readonly isFull: boolean
   /** An estimate of the replicated time, ms. */

@@ -12,7 +12,18 @@ import type { Network, NetworkOptions } from '../types.ts'
 export type SimNodeOptions = SimEndpointOptions &
   Pick<
     NetworkOptions,
-    'bootstrap' | 'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'zone' | 'memoryLimit' | 'inspect'
+    | 'bootstrap'
+    | 'discovery'
+    | 'streams'
+    | 'functions'
+    | 'groups'
+    | 'replicas'
+    | 'quorum'
+    | 'existing'
+    | 'client'
+    | 'zone'
+    | 'memoryLimit'
+    | 'inspect'
   >
 
 /** One or more simulated machines, each identified by the network or endpoint that runs on it. */

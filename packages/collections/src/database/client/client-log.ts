@@ -84,6 +84,11 @@ export class ClientLog implements CollectionLog, ClientSide {
   get replica(): PeerId | undefined {
     return this.#client.replica
   }
+  get error(): Error | undefined {
+    const { ended } = this.#client
+    if (ended !== undefined) return MosaikError.is(ended, 'ERR_CLOSED') ? undefined : ended
+    return this.#holdings.dropped
+  }
   get isFull(): boolean {
     return this.#client.isFull
   }

@@ -115,6 +115,12 @@ export class Holdings implements FeedSink {
     return Math.max(this.#state.time.now, this.#timeOffset + this.#clock.monotonic())
   }
 
+  /** The error of a copy that was dropped for lack of memory, if any. */
+  get dropped(): Error | undefined {
+    const why = this.#slots.values().find(({ tooLarge }) => tooLarge !== undefined)?.tooLarge
+    return why === undefined ? undefined : new MosaikError('ERR_FULL', why)
+  }
+
   /** Says which collection cannot be used yet, if any. */
   missing(isNamed: boolean): string | undefined {
     const held = this.#slots.values().find(({ isOnline, tooLarge }) => !isOnline || tooLarge !== undefined)
