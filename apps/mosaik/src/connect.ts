@@ -19,8 +19,6 @@ export interface NetworkClient extends Disposable {
   readonly monitor: Monitor
   /** The command's own logger. The node's warnings may be demoted. */
   readonly logger: Logger
-  /** Runs `cleanUp` when the client is disposed of. */
-  defer(cleanUp: () => void): void
 }
 
 /**
@@ -52,6 +50,7 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
   const heard: string[] = []
   const { network } = await connect({
     dataDir: false,
+    memoryLimit: Infinity, // a client would drop a copy that exceeds the limit
     discovery: { tags: [...(part === 'acting' ? [VISITOR] : []), ...options.tags], hidden: part === 'looking' },
     logger: part === 'staying' ? logger : demoteWarnings(logger, heard),
   })
@@ -61,10 +60,7 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
 
 export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger): NetworkClient {
   const monitor = createMonitor(network, { ask: inspect, compare: withRates })
-  const resources = new DisposableStack()
-  resources.use(monitor)
-  const defer = (cleanUp: () => void): void => (resources.disposed ? cleanUp() : resources.defer(cleanUp))
-  return { network, monitor, logger, defer, [Symbol.dispose]: () => resources.dispose() }
+  return { network, monitor, logger, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
 /** Polls the nodes that are in a group. When many commands start at once, they may at first find only each other. */

@@ -5,6 +5,8 @@ import { check, type Duration } from '@mosaik/core'
 import type { Collection } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'
+import type { CollectionState } from '../monitor/index.ts'
+import { outageOf } from '../data/collections/copy.ts'
 import { openFound } from '../data/collections/open.ts'
 import { invalidOption } from '../errors.ts'
 import { reportOutages } from '../terminal/outages.ts'
@@ -31,7 +33,9 @@ export interface Action<Handle, Flags> {
   readonly usage: string
   /** The command's own flags that this action reads. The others are refused. */
   readonly flags?: readonly (keyof Flags)[]
-  /** Whether the action follows later changes, or takes a lease. */
+  /** False if the action only writes and fetches, so that it needs no copy of a database's collection. */
+  readonly copy?: false
+  /** Whether the action follows later changes, or takes a lease. It then waits for a database's leader. */
   isLive?(flags: ActionFlags & Flags): boolean
   run(run: ActionRun<Handle, Flags>): Promise<void> | void
 }
@@ -65,11 +69,18 @@ export function actionCommand<Handle, Flags extends object>({
       }
       using client = await connectToNetwork(run, 'acting')
       const found = await locateCollection(client, { name, kind, secret, group, database }, signal)
-      const handle = await openFound(client, found, { secret, signal, isLive: action.isLive?.(options) === true })
+      if (action.isLive?.(options) !== true) assertAvailable(client, found)
+      const handle = await openFound(client, found, { secret, signal, copy: action.copy ?? true })
       using _outages = reportLeaderless(run, client, handle)
       await action.run({ ...run, client, handle: handle as Handle, screen: createScreen(output, options) })
     },
   }
+}
+
+/** Throws `ERR_OFFLINE` if the reports show that the database of a collection cannot be used now. */
+export function assertAvailable(client: NetworkClient, found: CollectionState): void {
+  const outage = found.database && outageOf(client, found)
+  if (outage !== undefined) throw outage
 }
 
 /** Returns the name, the help text and the operands of a kind's command. */

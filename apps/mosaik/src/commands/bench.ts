@@ -1,6 +1,6 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { type EntryKind, storedCollection } from '@mosaik/collections/internal'
-import { type Database, generateSecretKey, MosaikError } from '@mosaik/node'
+import type { EntryKind } from '@mosaik/collections/internal'
+import { type CollectionInfo, type Database, generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { chooseAmong, type CollectionQuery, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { hasAdapter } from '../data/collections/kinds.ts'
@@ -93,11 +93,9 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
     throw invalidOption(
       'bench write cannot measure a once collection of a database, since its write would set the value after a drop; name another of its collections',
     )
-  const handle = await openFound(client, found, { secret, signal, isLive: true })
-  if (
-    found.database !== undefined &&
-    !storedCollection(homeOf(client, handle) as Database, found.name ?? name, found.definition.options.version)
-  )
+  const handle = await openFound(client, found, { secret, signal, copy: kind !== 'map' })
+  const isFound = (each: CollectionInfo): boolean => each.name === (found.name ?? name) && each.version === found.definition.options.version
+  if (found.database !== undefined && !(await (homeOf(client, handle) as Database).fetchList({ signal })).some(isFound))
     throw invalidOption(`bench write would create ${quoted(name)}, which nobody has written yet; name another collection of its database`)
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })

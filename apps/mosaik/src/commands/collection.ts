@@ -4,9 +4,9 @@ import { type CellWriter, type Collection, type MapWriter, MosaikError } from '@
 import { connectToNetwork } from '../connect.ts'
 import { locateCollection } from '../data/collections/find.ts'
 import { keyIn, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
+import { withExcerpt } from '../data/collections/map-excerpt.ts'
 import { openFound } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
-import { isExpiring } from '../data/files/lifetimes.ts'
 import type { ReadEntries } from '../data/files/read.ts'
 import { displayText, parseLifetime, possibleKeys, toJson } from '../data/values.ts'
 import { invalidOption } from '../errors.ts'
@@ -14,16 +14,20 @@ import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { quoted, sanitize } from '../terminal/text.ts'
 import { formatDuration, plural } from '../terminal/units.ts'
-import { type ActionFlags, type ActionRun, checkWords, databaseFlag, groupFlag, helpOf, reportLeaderless, secretFlag } from './actions.ts'
+import {
+  type ActionFlags,
+  type ActionRun,
+  assertAvailable,
+  checkWords,
+  databaseFlag,
+  groupFlag,
+  helpOf,
+  reportLeaderless,
+  secretFlag,
+} from './actions.ts'
 import { checkTransferFlags, exportCurrent, exportStale, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
 type AnyMap = MapWriter<unknown, unknown>
-
-/**
- * Number of entries with lifetimes above which an import joins a database, which copies all of it. Each such entry is a
- * write, and without joining, each write waits for the previous one.
- */
-const MAX_REMOTE_WRITES = 200
 
 type Flags = TransferFlags & ActionFlags & { readonly ttl?: string }
 
@@ -40,24 +44,28 @@ interface EntryAction {
   /** The action's arguments, as help texts show them. */
   readonly usage: string
   /**
-   * Returns the arguments that are keys, if the action reads no other keys of a Map or Set. Only those are then copied
-   * from a database, and without their timers.
+   * Returns the arguments that are keys, if the action reads no other keys of a Map. Only those are then fetched from a
+   * database, and without their timers.
    */
-  keysIn?(words: readonly string[]): readonly string[]
+  keysIn?(flags: Flags): readonly string[] | undefined
   run(run: EntryRun): Promise<void> | void
 }
 
 function actionsOf(kind: EntryKind): Readonly<Record<string, EntryAction>> {
   const { usage } = KIND_ADAPTERS[kind]
-  const keysIn = (words: readonly string[]): readonly string[] => words
+  const keysIn = ({ words }: Flags): readonly string[] => words
   return {
     get: { usage: usage.get, keysIn, run: getEntry },
-    set: { usage: usage.set, keysIn: (words) => words.slice(0, 1), run: setEntry },
+    set: { usage: usage.set, keysIn: ({ words }) => words.slice(0, 1), run: setEntry },
     delete: { usage: usage.delete, keysIn, run: deleteEntries },
     ls: { usage: '', run: listEntries },
     watch: { usage: '', run: watchEntries },
     export: { usage: '[FILE]', run: (run) => exportCurrent(run, kind) },
-    import: { usage: '[FILE]', run: (run) => importFrom(run, kind, run.read as ReadEntries) },
+    import: {
+      usage: '[FILE]',
+      keysIn: ({ replace }) => (replace === true ? undefined : []),
+      run: (run) => importFrom(run, kind, run.read as ReadEntries),
+    },
     ...(kind !== 'once' && { clear: { usage: '', keysIn, run: clearEntries } }),
     ...(kind === 'map' && { ttl: { usage: 'KEY', run: showTtl }, expire: { usage: 'KEY TIME', keysIn, run: setTtl } }),
   }
@@ -98,11 +106,12 @@ function collectionCommand(kind: EntryKind): ProgramCommand<Flags> {
       using client = await connectToNetwork(run, 'acting')
       const found = await locateCollection(client, { name, kind, secret, group, database }, run.signal)
       if (run.options.stale === true) return await exportStale(run, client, found, secret)
-      const keys = kind === 'map' || kind === 'set' ? chosen.keysIn?.(words).flatMap(possibleKeys) : undefined
-      const isLive = action === 'watch' || (read?.entries.filter(isExpiring).length ?? 0) > MAX_REMOTE_WRITES
-      const handle = await openFound(client, found, { secret, signal: run.signal, isLive, keys })
+      if (action !== 'watch') assertAvailable(client, found)
+      const keys = kind === 'map' && found.database !== undefined ? chosen.keysIn?.(run.options)?.flatMap(possibleKeys) : undefined
+      const opened = await openFound(client, found, { secret, signal: run.signal, copy: keys === undefined })
+      const handle = keys === undefined ? opened : await withExcerpt(opened, keys, run.signal)
       using _outages = reportLeaderless(run, client, handle)
-      const total = keys !== undefined && found.database !== undefined ? found.size : undefined
+      const total = keys === undefined ? undefined : found.size
       await chosen.run({ ...run, client, handle, screen: createScreen(run.output, run.options), kind, adapter, total, read })
     },
   }

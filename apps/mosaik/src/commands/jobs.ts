@@ -1,7 +1,8 @@
 import { InvalidArgumentError, Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { type JobInfo, type JobState, MosaikError, type WorkQueueWriter } from '@mosaik/node'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
-import { displayText, toJson, valueOf } from '../data/values.ts'
+import type { Sampled } from '../data/collections/map-excerpt.ts'
+import { displayText, SAMPLE, toJson, valueOf } from '../data/values.ts'
 import { invalidOption } from '../errors.ts'
 import { JOB_STATE_ORDER, queueFacts } from '../monitor/collections.ts'
 import { outputDrained } from '../terminal/screen.ts'
@@ -21,7 +22,7 @@ interface Flags {
   readonly limit?: number
 }
 
-type Queue = WorkQueueWriter<unknown, unknown>
+type Queue = WorkQueueWriter<unknown, unknown> & Sampled<unknown>
 type JobsRun = ActionRun<Queue, Flags>
 
 export const jobs: ProgramCommand<ActionFlags & Flags> = actionCommand<Queue, Flags>({
@@ -40,28 +41,29 @@ export const jobs: ProgramCommand<ActionFlags & Flags> = actionCommand<Queue, Fl
     ),
   ],
   actions: {
-    counts: { usage: '', run: showCounts },
+    counts: { usage: '', copy: false, run: showCounts },
     status: { usage: '', run: showStatus },
     ls: { usage: '[STATE]', flags: ['limit'], run: listJobs },
-    get: { usage: 'ID', run: showJob },
-    add: { usage: 'DATA', flags: ['id', 'priority', 'delay', 'at', 'key', 'attempts'], run: addJob },
-    retry: { usage: 'ID…', run: (run) => changeJobs(run, 'retry') },
-    remove: { usage: 'ID…', run: (run) => changeJobs(run, 'remove') },
-    'retry-all': { usage: '', flags: ['finishedBefore'], run: retryAll },
-    'remove-all': { usage: 'STATE', flags: ['finishedBefore'], run: removeAll },
-    pause: { usage: '', run: (run) => setPaused(run, true) },
-    resume: { usage: '', run: (run) => setPaused(run, false) },
+    get: { usage: 'ID', copy: false, run: showJob },
+    add: { usage: 'DATA', copy: false, flags: ['id', 'priority', 'delay', 'at', 'key', 'attempts'], run: addJob },
+    retry: { usage: 'ID…', copy: false, run: (run) => changeJobs(run, 'retry') },
+    remove: { usage: 'ID…', copy: false, run: (run) => changeJobs(run, 'remove') },
+    'retry-all': { usage: '', copy: false, flags: ['finishedBefore'], run: retryAll },
+    'remove-all': { usage: 'STATE', copy: false, flags: ['finishedBefore'], run: removeAll },
+    pause: { usage: '', copy: false, run: (run) => setPaused(run, true) },
+    resume: { usage: '', copy: false, run: (run) => setPaused(run, false) },
     schedules: { usage: '', run: listSchedules },
   },
 })
 
-function showCounts({ handle: { counts, isPaused }, output, screen }: JobsRun): void {
+async function showCounts({ handle, client, output, screen, signal }: JobsRun): Promise<void> {
+  const counts = await handle.fetchCounts({ signal })
   output.value(counts)
   screen.table(
     [{ title: 'STATE' }, { title: 'JOBS', align: 'right' }],
     JOB_STATE_ORDER.map((state) => [state, formatCount(counts[state])]),
   )
-  if (isPaused) screen.note('the queue is paused; the action resume lets jobs start again')
+  if (allDetailsOf(client, handle).queue?.isPaused === true) screen.note('the queue is paused; the action resume lets jobs start again')
 }
 
 function showStatus({ handle, client, output, screen }: JobsRun): void {
@@ -113,9 +115,9 @@ async function listJobs({ handle, client, options, output, screen, signal }: Job
   )
 }
 
-function showJob({ handle, options, output, screen }: JobsRun): void {
+async function showJob({ handle, options, output, screen, signal }: JobsRun): Promise<void> {
   const [id = ''] = options.words
-  const job = handle.get(id)
+  const job = await handle.fetch(id, { signal })
   if (job === undefined)
     throw new MosaikError('ERR_NOT_FOUND', `there is no job ${quoted(id)} in ${quoted(options.name)}; the action ls lists its jobs`)
   output.value(plain(job))
@@ -129,7 +131,7 @@ function showJob({ handle, options, output, screen }: JobsRun): void {
 async function addJob({ handle, options, output, screen, signal }: JobsRun): Promise<void> {
   const { id, priority, delay, at, key, attempts, words } = options
   const given = Object.fromEntries(Object.entries({ id, priority, delay, at, key, attempts }).filter(([, value]) => value !== undefined))
-  const samples = Iterator.from(handle.jobs()).map(({ data }) => data)
+  const samples = await handle.fetchSample(SAMPLE, { signal })
   const added = await handle.add(valueOf(words[0] ?? '', samples), { ...given, signal })
   output.value({ id: added.id, isAdded: added.result })
   screen.line(added.result ? sanitize(added.id) : `nothing was added: the queue already has a job ${quoted(added.id)}`)

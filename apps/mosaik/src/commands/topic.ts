@@ -30,7 +30,7 @@ export const topic: ProgramCommand<ActionFlags & Flags> = actionCommand<Topic, F
     new Option('--follow', 'keep reading, and wait for new entries'),
   ],
   actions: {
-    append: { usage: '[VALUE…]', flags: ['id'], run: append },
+    append: { usage: '[VALUE…]', flags: ['id'], copy: false, run: append },
     read: { usage: '', flags: ['from', 'limit', 'follow'], isLive: ({ follow }) => follow === true, run: read },
     cursors: { usage: '', run: listCursors },
     seek: { usage: 'CURSOR POSITION', run: seek },

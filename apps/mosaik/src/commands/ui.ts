@@ -48,7 +48,7 @@ export const ui: ProgramCommand<UiFlags> = {
           throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because no node reports its name')
         const kind = found.kind as CollectionKind
         const allowed = await withFullName(client, accessible(found, undefined), signal)
-        const handle = await openFound(client, allowed, { secret: undefined, isLive: true, signal })
+        const handle = await openFound(client, allowed, { secret: undefined, signal })
         return { kind, handle, ...(found.database && { database: homeOf(client, handle) }) }
       },
     })

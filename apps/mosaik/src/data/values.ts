@@ -153,7 +153,7 @@ function dateFrom(text: string | null): Date {
  * Maximum number of a collection's existing values that `valueOf` inspects to guess the type of a command-line
  * argument. If all inspected values are text, an argument such as `7` is read as text rather than as a number.
  */
-const SAMPLE = 100
+export const SAMPLE = 100
 
 /**
  * Converts a command-line argument to a value. The argument is read as JSON if it parses, and otherwise as text. Throws

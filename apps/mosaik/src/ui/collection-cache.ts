@@ -9,7 +9,7 @@ export type Handle = Collection<unknown>
 export interface CachedCollection {
   readonly kind: CollectionKind
   readonly handle: Handle
-  /** The database that this node has joined for the handle. It closes with its last handle. */
+  /** The database that this node has opened for the handle. It closes with its last handle. */
   readonly database?: { close(): Promise<void> }
 }
 

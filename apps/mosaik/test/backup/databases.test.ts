@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
-import { databaseKeyOf, RemoteDatabase } from '@mosaik/collections/internal'
 import { sleep, uniqueId } from '@mosaik/core'
 import { createInspector } from '@mosaik/inspect'
 import { defineMap, defineTopic, defineVec, defineWorkQueue } from '@mosaik/node'
@@ -8,7 +7,7 @@ import { expect, it } from 'vitest'
 import { release } from '../../../../packages/raft/test/releases/released.ts'
 import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
 import { withMonitor } from '../../src/connect.ts'
-import { joinDatabase } from '../../src/data/collections/open.ts'
+import { untilLoaded, useDatabase } from '../../src/data/collections/open.ts'
 import { createCollectionCache } from '../../src/ui/collection-cache.ts'
 import { simulate } from '../commands/simulated.ts'
 import { inWorld } from './rig.ts'
@@ -181,35 +180,6 @@ it('a command uses the definition of a member that has opened the queue', () =>
     await expect(mosaik('jobs jobs add 2')).rejects.toMatchObject({ code: 'ERR_FULL' })
   }))
 
-it('a command that writes moves on when its member has left', () =>
-  inWorld(async ({ node }) => {
-    const [ann, bob, client] = [await node(), await node(), await node()]
-    const [first, second] = [ann, bob].map((each) => each.database('shop'))
-    for (const db of [first, second]) await db.writer(Orders).insert(0, 0)
-    const asking = { member: ann.local.id, group: first.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, () => [bob.local.id]).open('shop', { name: 'orders' })
-    await ann.close()
-    await remote.writer(Orders).insert(1, 1)
-    expect(second.reader(Orders).get(1)).toBe(1)
-  }))
-
-it('a write through a member that closes its database has an unknown outcome', () =>
-  inWorld(async ({ world, node }) => {
-    const [ann, client] = [await node(), await node()]
-    const db = ann.database('shop')
-    await db.writer(Orders).insert(0, 0)
-    const asking = { member: ann.local.id, group: db.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const remote = await new RemoteDatabase(client.discovery.endpoint, asking).open('shop', { name: 'orders' })
-    for (const other of [await node(), await node()]) other.database('shop')
-    await db.group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length === 3)
-    await db.writer(Orders).insert(0, 1)
-    world.partition([ann, client]) // the write now waits for a majority
-    const write = remote.writer(Orders).insert(1, 1)
-    await sleep(world.clock, 100)
-    void db.close()
-    await expect(write).rejects.toMatchObject({ code: 'ERR_UNKNOWN' })
-  }))
-
 it('the live page leaves a database with its last collection', () =>
   inWorld(async ({ world, node }) => {
     const database = (await node()).database('shop')
@@ -232,8 +202,11 @@ it('a failure to open one collection leaves the database open for the others', (
     const db = ann.database('shop')
     await db.ready()
     using client = withMonitor(page)
-    const join = () =>
-      joinDatabase(client, { id: uniqueId('shop'), name: 'shop', group: db.group.id }, undefined, new AbortController().signal)
+    const { signal } = new AbortController()
+    const join = async () => {
+      const opened = await useDatabase(client, { id: uniqueId('shop'), name: 'shop', group: db.group.id }, undefined, signal)
+      return await untilLoaded(client, opened, signal).then(() => opened)
+    }
     const orders = (await join()).reader(Orders)
     world.partition([ann])
     await orders.when.offline()
@@ -270,20 +243,4 @@ it('bench write takes the flag that chooses between two versions', () =>
     for (const definition of [Orders, defineMap('orders')]) await db.writer(definition).insert(1, 1)
     const [flag] = await mosaik('bench write orders --seconds 1').catch(({ message }) => /--group \w+(?= \(in shop,)/.exec(message))
     expect((await mosaik(`bench write orders --seconds 1 ${flag}`))[0].perSecond).toBeGreaterThan(0)
-  }))
-
-it('a command that writes moves on when its member is cut off from the others', () =>
-  inWorld(async ({ world, node }) => {
-    const members = []
-    while (members.length < 3) members.push(await world.node('shop', { replicas: 3 }))
-    const [first, second] = members.map((each) => each.database('shop'))
-    await first.writer(Orders).insert(0, 0)
-    const [client, [ann, bob, eve]] = [await node(), members]
-    await client.discovery.catalog.until(({ size }) => size === 3)
-    const asking = { member: ann.local.id, group: first.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const remote = await new RemoteDatabase(client.discovery.endpoint, asking, () => [bob.local.id]).open('shop', { name: 'orders' })
-    world.partition([ann], [bob, eve])
-    await first.reader(Orders).when.offline()
-    await remote.writer(Orders).insert(1, 1)
-    expect(second.reader(Orders).get(1)).toBe(1)
   }))

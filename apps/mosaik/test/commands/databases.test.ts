@@ -32,7 +32,7 @@ it('a command that writes follows a rolling release', () =>
     await ann.database('shop').writer(defineMap('orders')).insert(0, 0)
     using client = await visitorOf(world, ann)
     const found = await locateCollection(client, { name: 'orders', kind: 'map' }, signal)
-    const orders = await openFound(client, found, { isLive: false, signal })
+    const orders = await openFound(client, found, { signal })
     const db = (await node('bob')).database('shop')
     await db.ready()
     await ann.close()
@@ -40,39 +40,6 @@ it('a command that writes follows a rolling release', () =>
     await orders.insert(1, 1)
     expect(db.reader(defineMap('orders')).size).toBe(2)
   }))
-
-it.each([
-  ['orders', 'map'],
-  ['jobs', 'work-queue'],
-])('a command leaves no timer of its copy of %s, which would delay its exit', (name, kind) =>
-  simulate(async ({ node }, world) => {
-    const ann = await node('ann')
-    const [orders, jobs] = [defineMap('orders'), defineWorkQueue('jobs')].map((definition) => ann.database('shop').writer(definition))
-    await Promise.all([orders.insert(0, 0, { ttl: '1h' }), jobs.add(0), jobs.schedule('daily', { every: '1d' }, 0)])
-    const timers = new Set()
-    {
-      using client = await visitorOf(world, ann)
-      const found = await locateCollection(client, { name, kind }, signal)
-      const { clock } = client.network.discovery.endpoint
-      const after = (ms, ring) => {
-        const stop = clock.after(ms, () => (timers.delete(stop), ring()))
-        timers.add(stop)
-        return () => (timers.delete(stop), stop())
-      }
-      const watched = withField(client, ['network', 'discovery', 'endpoint', 'clock', 'after'], after)
-      await openFound(watched, found, { isLive: false, signal })
-    }
-    await sleep(world.clock, 10)
-    expect(timers.size).toBe(0)
-  }),
-)
-
-/** Returns a view of `object` in which the field at a path has another value. */
-function withField(object, [name, ...rest], value) {
-  if (name === undefined) return value
-  const own = (key) => (typeof object[key] === 'function' ? object[key].bind(object) : object[key])
-  return new Proxy({}, { get: (_, key) => (key === name ? withField(object[key], rest, value) : own(key)) })
-}
 
 it('the live page finds the full name of a collection', () =>
   simulate(async ({ node }, world) => {

@@ -2,6 +2,7 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNetwork, defineMap } from '@mosaik/node'
+import { CLIENT_PROTOCOL } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { sessionStore } from '../../../../packages/adapters/src/session.ts'
 import { createScene } from './scene.ts'
@@ -12,7 +13,8 @@ it('the sessions of connect-redis are usable after an import, and still expire a
   const { node, mosaik } = createScene(async (name, discovery) =>
     nodes.use(await createNetwork(name, { listen: ['/ip4/127.0.0.1/tcp/0'], zeroConfig: 'off', logger: false, discovery })),
   )
-  const db = (await node('ann')).database('shop', { consensus: 'fast' })
+  const ann = await node('ann')
+  const db = ann.database('shop', { consensus: 'fast' })
   const [store, map] = [sessionStore(db), db.reader(defineMap('sessions'))]
   await store.length()
   const [dump, session] = [join(directory.path, 'dump.json'), { cookie: { path: '/' }, user: 'kim' }]
@@ -31,9 +33,13 @@ it('the sessions of connect-redis are usable after an import, and still expire a
     expect(map.ttlOf('a')).toBeLessThan(902_000)
   }
 
-  // Many lifetimes would take one round trip each, unless the command joins the database.
+  // Each lifetime takes a write, and a client sends many at a time.
   writeFileSync(dump, JSON.stringify(Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`many ${i}`, dumped]))))
   let members = 0
-  await mosaik(['map', 'sessions', 'import', dump], { onValue: () => void (members = db.group.status().members.length) })
-  expect([members, await store.length()]).toEqual([2, 301])
+  const onValue = () => void (members = db.group.status().members.length)
+  await mosaik(['map', 'sessions', 'import', dump], { onValue })
+  expect([members, await store.length()]).toEqual([1, 301])
+
+  ann.discovery.endpoint.unhandle(CLIENT_PROTOCOL) // like a replica of release 0.6
+  expect([await mosaik('map sessions get a', { onValue }), members]).toMatchObject([{ length: 1 }, 2])
 })

@@ -40,7 +40,7 @@ export interface StoredCollection extends CollectionAddress {
   items(): Iterable<SnapshotItem>
 }
 
-/** Returns the collection with this name and version, if it exists. */
+/** Returns the collection with this name and version, if it exists. On a client, its copy must have arrived. */
 export function storedCollection(database: Database, name: string, version: number | undefined): StoredCollection | undefined {
   const { slots, time } = (database as NodeDatabase).host.root.state
   const slot = slots.existing.get(identityOf(name, version))

@@ -13,7 +13,7 @@ import type { DatabaseMachine } from './machine/machine.ts'
 import { databaseSource } from './machine/snapshot.ts'
 import type { SlotReplicas } from './slot-replicas.ts'
 
-/** A response to `Selection.keys` also has a sample of the first entries, so that the command line can guess types and suggest keys. */
+/** A response to a list of `keys` also has a sample of the first entries, so that the command line can guess types and suggest keys. */
 const SAMPLE = { entries: 100, valueBytes: 1_024 }
 /** What a sample has instead of a larger value: empty text for text, and otherwise null. */
 const [NO_TEXT, NO_VALUE] = [canonical(''), canonical(null)]
@@ -24,8 +24,8 @@ const OPTIONS = ['version', 'capacity', 'retention', 'attempts', 'backoff'] as c
 export interface Selection {
   /** Only the collections with this name. */
   readonly name?: string
-  /** Only these keys of a Map or Set, or no entries at all. */
-  readonly keys?: readonly unknown[] | 'none'
+  /** No entries at all. */
+  readonly keys?: 'none'
 }
 
 /** A collection that a member has open, whether or not it exists. The options are those that commands need. */
@@ -33,14 +33,14 @@ export interface OpenedCollection extends Pick<CollectionDescription, 'name' | '
   readonly options: Pick<CollectionDescription['options'], (typeof OPTIONS)[number]>
 }
 
-export type Question = Selection | { readonly command: Uint8Array } | { readonly opened: string | null }
-export type CommandResponse =
-  | { readonly index: number; readonly reply: Uint8Array }
-  | { readonly code: `ERR_${string}`; readonly message: string }
+export type MemberQuestion = Selection | { readonly opened: string | null }
+/** What only the command line of release 0.6 asks, since it is not a client: some keys of a Map or Set, or a write. */
+type QuestionOf06 = { readonly name: string; readonly keys: readonly unknown[] } | { readonly command: Uint8Array }
+type CommandResponse = { readonly index: number; readonly reply: Uint8Array } | { readonly code: `ERR_${string}`; readonly message: string }
 
 /** Responds to a node that is not a member. */
 export async function answerQuestion(host: DatabaseHost, replicas: SlotReplicas, bytes: Uint8Array): Promise<SnapshotSource> {
-  const question = decodeCanonical(bytes) as Question
+  const question = decodeCanonical(bytes) as MemberQuestion | QuestionOf06
   if ('command' in question) return sourceOf([[NO_BYTES, canonical(await execute(host, question.command))]])
   if ('opened' in question) return sourceOf([[NO_BYTES, canonical(listOpened(replicas, question.opened) as unknown as CanonicalValue)]])
   const { name, keys } = question

@@ -1,4 +1,4 @@
-import { closedError, type Endpoint, MosaikError } from '@mosaik/core'
+import { closedError, type Endpoint } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { LocksState } from '../kinds/locks/state.ts'
@@ -33,6 +33,8 @@ export class Host<State> implements ReplicaHost {
   readonly log: CollectionLog
   readonly memory: MemoryBudget
   readonly slots: HostedSlots | undefined
+  /** The group as programs see it. */
+  readonly group: CollectionGroup
   /** The replica of the whole state machine. For a standalone collection, it is the only replica. */
   readonly root: Replica<State>
   /** Undefined if the state machine has no timers, or this node is not a member. */
@@ -42,7 +44,6 @@ export class Host<State> implements ReplicaHost {
   hasMoved = false
   isRewound = false
   isEarly: boolean
-  readonly #view: CollectionGroup | undefined
   readonly #renewalBatches = new Map<number, RenewalBatch>()
 
   constructor(init: HostInit<State>) {
@@ -52,7 +53,7 @@ export class Host<State> implements ReplicaHost {
     this.memory = memory
     this.slots = slots
     this.isReplaying = this.isEarly = !log.isCaughtUp
-    this.#view = log.client?.view ?? (log.group && viewOf(log.group))
+    this.group = log.client?.view ?? viewOf(log.group as MemberGroup)
     this.#followPosition()
     const root = (this.root = new Replica(this, init))
     root.listen(() => root.wake())
@@ -71,12 +72,6 @@ export class Host<State> implements ReplicaHost {
 
   get signal(): AbortSignal {
     return this.root.signal
-  }
-
-  /** The group as programs see it. */
-  get group(): CollectionGroup {
-    if (this.#view === undefined) throw new MosaikError('ERR_UNSUPPORTED', `this node is not a member of the group of ${this.root.name}`)
-    return this.#view
   }
 
   /** Returns the state machine of each collection. */

@@ -3,14 +3,15 @@
  * any release.
  *
  * ```ts
- * import { RemoteDatabase } from '@mosaik/collections/internal'
+ * import { askCopy } from '@mosaik/collections/internal'
  * ```
  *
  * @module
  */
+export { askCopy, askOpened, type CopiedCollection, type DatabaseCopy } from '../database/asking.ts'
 export { holdDatabase, storedCollection } from '../database/database.ts'
 export { databaseKeyOf } from '../database/options.ts'
-export { type CopiedCollection, RemoteDatabase } from '../database/remote.ts'
+export type { Selection } from '../database/questions.ts'
 export { defineKind, groupKeyOf, storeIdOf } from '../definition.ts'
 export type { CollectionEntry, SplitSnapshot } from '../kinds/format.ts'
 export { lifetimesOf } from '../kinds/map/format.ts'

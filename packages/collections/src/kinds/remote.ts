@@ -1,8 +1,10 @@
-import { type CanonicalValue, MosaikError, type PeerId } from '@mosaik/core'
+import { canonical, type CanonicalValue, MosaikError, type PeerId } from '@mosaik/core'
 import type { CollectionCommand } from '../machine/types.ts'
 
 /** Maximum size of the values that one `fetch` call returns, in bytes. */
 const MAX_FETCH_BYTES = 16 * 1024 * 1024
+const MAX_SAMPLE_BYTES = 1_024
+const CBOR_TEXT = 3
 
 /**
  * How a kind works without a copy. The client's state then holds an *excerpt*: the keys that the client follows, what its own
@@ -37,6 +39,12 @@ export interface ExcerptWriter {
   apply(change: CanonicalValue): void
   /** Removes the entry of a key that is no longer used, unless a lease of the client holds it. */
   forget(key: string): void
+}
+
+/** Encodes a value for a sample. A large one is replaced by empty text if it is text, and otherwise by null, which keeps its `typeof`. */
+export function standIn(data: CanonicalValue): Uint8Array {
+  const bytes = canonical(data)
+  return bytes.length <= MAX_SAMPLE_BYTES ? bytes : canonical((bytes[0] as number) >> 5 === CBOR_TEXT ? '' : null)
 }
 
 /** Returns a function that adds up the bytes of an answer, and throws `ERR_TOO_LARGE` beyond their limit. */

@@ -3,7 +3,11 @@ import type { Index, LineageId, Term } from '../logic/types.ts'
 import type { Member } from '../types.ts'
 import { malformed } from '../wire/shape.ts'
 
-/** The protocol between a client and its replica. docs/protocol/clients.md describes it. */
+/**
+ * The protocol between a client and its replica. docs/protocol/clients.md describes it.
+ *
+ * @internal
+ */
 export const CLIENT_PROTOCOL = '/mosaik/client/1.0'
 /** A message travels in pieces of this size, so that a client sees progress on a narrow link. */
 const PIECE_BYTES = 64 * 1024

@@ -100,7 +100,7 @@ export async function restoreCollections(
     const hold = holds.use(await abortable(holdDatabase(database), options.signal))
     options = { ...options, signal: AbortSignal.any([options.signal, hold.signal]) }
     const restored = new Set(own.map((each) => `${each.target.definition.options.version} ${each.target.name}`))
-    const others = database.list().filter(({ kind, entries }) => isSavedKind(kind) && entries > 0)
+    const others = (await database.fetchList({ signal: options.signal })).filter(({ kind, entries }) => isSavedKind(kind) && entries > 0)
     options.onOthers?.(others.flatMap(({ name, version }) => (restored.has(`${version} ${name}`) ? [] : [name])))
   }
   let done = 0
@@ -166,7 +166,7 @@ async function hasAttempts(client: NetworkClient, saved: SavedCollection, option
   const target = await targets.find(saved, [saved])
   assertMayReplace(target, options)
   const { secret } = await targets.joined(target)
-  await using queue = (await openFound(client, target, { secret, signal, isLive: true })) as WorkQueueReader<unknown, unknown>
+  await using queue = (await openFound(client, target, { secret, signal })) as WorkQueueReader<unknown, unknown>
   return queue.counts.active > 0
 }
 
@@ -175,7 +175,7 @@ async function shrinkOne(client: NetworkClient, { saved, target }: Step, options
   if (hasEntries(saved)) return void (await restoreOne(client, saved, target, options, true))
   const { targets, signal } = options
   const { secret } = await targets.copy(target, signal)
-  await using handle = (await openFound(client, target, { secret, signal, isLive: true })) as Restorable
+  await using handle = (await openFound(client, target, { secret, signal })) as Restorable
   await handle.restoreItems([], true)
 }
 
@@ -221,7 +221,7 @@ async function restoreOne(
   const result = { written, removed, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if (written + removed === 0) return result
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
-  await using handle = await openFound(client, target, { secret: before.secret, types, signal, isLive: true })
+  await using handle = await openFound(client, target, { secret: before.secret, types, signal })
   const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
   await replaceEntries(handle, replacement, { clock: client.network.discovery.endpoint.clock, signal, onProgress, onlyShrinks })
   if (onlyShrinks) return result
@@ -265,7 +265,7 @@ async function restoreWhole(
   const { secret, items, extra } = await checkWhole(target, options)
   const result = { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if ([items, extra, saved.items, saved.extra].every((each) => (each?.length ?? 0) === 0)) return result
-  await using handle = (await openFound(client, target, { secret, signal: options.signal, isLive: true })) as Restorable
+  await using handle = (await openFound(client, target, { secret, signal: options.signal })) as Restorable
   const patience = { clock: client.network.discovery.endpoint.clock, signal: options.signal }
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
   for (const batch of inBatches(formatOf(saved.kind as WholeKind).restoreOrder(itemsOf(saved)), itemBytes)) {

@@ -121,17 +121,16 @@ async function copyDatabases(
     if (!isSelected && !mayHold) continue
     const title = collectionTitle(database)
     try {
-      const { collections, now, ...origin } = await copyDatabase(
-        client,
-        database,
-        {},
-        { ...options, onProgress: (done, total) => onProgress(title, done, total) },
-      )
+      const named = await selectionIn(client, database, options)
+      const { collections, now, ...origin } = await copyDatabase(client, database, named, {
+        ...options,
+        onProgress: (done, total) => onProgress(title, done, total),
+      })
       for (const each of collections)
         if (isSavedKind(each.kind)) copies.set(stateIn(database, each), { ...origin, ...splitSnapshot(each.kind, each.items, now) })
       // A collection that is open but unwritten is saved as empty, so that a restore also takes it back to this version.
       const existing = new Set(collections.map(({ id }) => id))
-      for (const each of await openedIn(client, database, { secret: origin.secret, signal }))
+      for (const each of await openedIn(client, database, { ...named, secret: origin.secret, signal }))
         if (isSavedKind(each.kind) && !existing.has(each.id)) copies.set(each, { ...origin, count: 0, items: new Uint8Array() })
     } catch (error) {
       signal.throwIfAborted()
@@ -139,6 +138,18 @@ async function copyDatabases(
     }
   }
   return copies
+}
+
+/** Returns the one name that `only` selects in a database, if there is just one. Several need the whole database, to be of one version. */
+async function selectionIn(
+  client: NetworkClient,
+  database: CollectionState,
+  { only, secrets, stale, signal }: SaveOptions,
+): Promise<{ name?: string }> {
+  if (only.length === 0 || only.some((word) => matches(database, word))) return {}
+  const all = await calledIn(client, database, undefined, { secrets, stale, signal })
+  const [name, ...others] = new Set(all.filter((each) => only.some((word) => matches(each, word))).map((each) => each.name))
+  return name === undefined || others.length > 0 ? {} : { name }
 }
 
 /**

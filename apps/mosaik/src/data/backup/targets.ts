@@ -1,11 +1,11 @@
-import { concatItems, splitSnapshot, storedCollection } from '@mosaik/collections/internal'
+import { concatItems, splitSnapshot, storedCollection, storeIdOf } from '@mosaik/collections/internal'
 import { shortId } from '@mosaik/core'
 import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
-import { databasesCalled, isCalled, isId, nameOrIdOf } from '../collections/find.ts'
-import { joinDatabase } from '../collections/open.ts'
+import { databasesCalled, definitionFor, isCalled, isId, nameOrIdOf } from '../collections/find.ts'
+import { untilLoaded, useDatabase } from '../collections/open.ts'
 import type { SavedCollection } from './file.ts'
 import { withoutSlash } from './selection.ts'
 
@@ -21,9 +21,11 @@ interface Joined {
   readonly secret: string | undefined
   /** The collections that programs have open, by id. */
   readonly opened: ReadonlyMap<string, CollectionState>
+  /** The memory that each collection takes on a replica, by id. A fresh copy may take less. */
+  readonly bytes: ReadonlyMap<string, number>
 }
 
-/** Finds and reads the collections into which a restore writes. It joins a database once, and then reads its own replica. */
+/** Finds and reads the collections into which a restore writes. It keeps a copy of each one that is in a database. */
 export class RestoreTargets {
   readonly #client: NetworkClient
   readonly #overview: Overview
@@ -55,6 +57,7 @@ export class RestoreTargets {
     const { name = '', kind, definition } = target
     if (target.database === undefined) return copyCollection(this.#client, target, { secrets: this.#options.secrets, stale: false, signal })
     const { database, secret } = await this.joined(target)
+    await untilLoaded(this.#client, database, signal)
     const stored = storedCollection(database, name, definition.options.version)
     const items = concatItems([...(stored?.items() ?? [])])
     return { ...database.version, ...splitSnapshot(kind, items, stored?.now), secret }
@@ -70,7 +73,10 @@ export class RestoreTargets {
     // The question finds the secret, and fails at once if the database has no majority.
     const { secret } = await copyDatabase(this.#client, database, { name: '' }, { secrets, signal, stale: false })
     const opened = new Map((await openedIn(this.#client, database, { secret, signal })).map((each) => [each.id, each]))
-    return { database: await joinDatabase(this.#client, database, secret, signal), secret, opened }
+    const home = await useDatabase(this.#client, database, secret, signal)
+    await untilLoaded(this.#client, home, signal)
+    const bytes = new Map((await home.fetchList({ signal })).map((each) => [storeIdOf(each.name, each.version), each.bytes]))
+    return { database: home, secret, opened, bytes }
   }
 
   async #inDatabase(saved: SavedCollection, databaseName: string): Promise<CollectionState> {
@@ -95,16 +101,20 @@ export class RestoreTargets {
     const { id, kind } = saved
     const { version } = saved.definition.options
     const joined = await this.joined(database)
+    // A program that has the collection open could not use it in another shape.
+    const wanted = joined.opened.get(id) ?? saved
+    const capacity = kind === 'priority-queue' ? wanted.definition.options.capacity : undefined
+    const unwritten = { ...stateIn(database, { id, name, kind, size: 0, version, capacity }), bytes: 0 }
+    // The reader stays open. It brings the copy of the collection with this name and version, whatever its kind.
+    joined.database.reader(definitionFor(unwritten, undefined, name))
+    await untilLoaded(this.#client, joined.database, this.#options.signal)
     const existing = storedCollection(joined.database, name, version)
     if (existing !== undefined && existing.kind !== kind)
       throw refused(`the database has it with the kind ${existing.kind}; drop that collection first`)
-    if (existing !== undefined) return { ...stateIn(database, { ...existing, id }), bytes: existing.bytes }
-    // A program that has the collection open could not use it in another shape.
-    const wanted = joined.opened.get(id) ?? saved
+    if (existing !== undefined) return { ...stateIn(database, { ...existing, id }), bytes: joined.bytes.get(id) ?? existing.bytes }
     if (wanted.kind !== kind)
       throw refused(`a program has it open with the kind ${wanted.kind}; give that definition another name or version`)
-    const capacity = kind === 'priority-queue' ? wanted.definition.options.capacity : undefined
-    return { ...stateIn(database, { id, name, kind, size: 0, version, capacity }), bytes: 0 }
+    return unwritten
   }
 }
 

@@ -1,8 +1,11 @@
 import {
+  askCopy,
+  askOpened,
   type CopiedCollection,
+  type DatabaseCopy,
   databaseKeyOf,
   groupKeyOf,
-  RemoteDatabase,
+  type Selection,
   type SplitSnapshot,
   splitSnapshot,
 } from '@mosaik/collections/internal'
@@ -56,21 +59,19 @@ export function copyCollection(client: NetworkClient, collection: CollectionStat
       const copy = await readGroupState(endpoint, asking)
       return { ...copy, ...splitSnapshot(kind, copy.items) }
     }
-    const { lineage, index, now, collections } = await new RemoteDatabase(endpoint, asking).copy({ name })
+    const { lineage, index, now, collections } = await askCopy(endpoint, asking, { name })
     return { lineage, index, ...splitSnapshot(kind, collections.find((each) => each.id === id)?.items ?? new Uint8Array(), now) }
   })
 }
-
-type Copy = RemoteDatabase['copy']
 
 /** Like `copyCollection`, for the selected collections of a database. */
 export function copyDatabase(
   client: NetworkClient,
   database: CollectionState,
-  selection: Parameters<Copy>[0],
+  selection: Selection,
   options: CopyOptions,
-): Promise<Awaited<ReturnType<Copy>> & Origin> {
-  return fromReplica(client, database, options, (asking) => new RemoteDatabase(client.network.discovery.endpoint, asking).copy(selection))
+): Promise<DatabaseCopy & Origin> {
+  return fromReplica(client, database, options, (asking) => askCopy(client.network.discovery.endpoint, asking, selection))
 }
 
 /**
@@ -87,7 +88,7 @@ export async function openedIn(
   const asking = { group: database.group, key: databaseKeyOf(database.id, secret), stale: true }
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `it has not responded within ${OPENED_MS / 1_000} s`)
   const lists = database.replicas.map(({ peerId: member, name: node }) => {
-    const ask = (within: AbortSignal) => new RemoteDatabase(endpoint, { ...asking, member, signal: within }).opened(name)
+    const ask = (within: AbortSignal) => askOpened(endpoint, { ...asking, member, signal: within }, name)
     return deadline(endpoint.clock, OPENED_MS, ask, late, { signal }).catch((error: Error) => {
       signal.throwIfAborted()
       const effect = 'this command ignores its definitions, and collections that only it has open and nobody has written'
@@ -122,7 +123,7 @@ export function stateIn(
 }
 
 /** Calls `read` for one replica of a collection or database after another, with each secret, until it succeeds. */
-export async function fromReplica<T extends { readonly index: number }>(
+async function fromReplica<T extends { readonly index: number }>(
   client: NetworkClient,
   collection: CollectionState,
   options: CopyOptions,
@@ -158,9 +159,8 @@ async function copyWith<T extends { readonly index: number }>(
   const key = database === undefined ? groupKeyOf(id, secret) : databaseKeyOf(database.id, secret)
   const read = ({ peerId: member }: ReplicaState, stale: boolean): Promise<T> => ask({ member, group, key, stale, signal, onProgress })
   const replicas = collection.replicas.toSorted((a, b) => b.version - a.version)
-  const state = client.monitor.overview.value.groups.find((each) => each.id === group)
-  const isSplit = (state?.rivals.length ?? 0) > 1
-  if (!isSplit && state?.health !== 'stopped') {
+  const outage = outageOf(client, collection)
+  if (outage === undefined) {
     try {
       const current = replicas.toSorted((a, b) => Number(b.isCurrent) - Number(a.isCurrent))
       return { ...(await firstOf(current, signal, (replica) => read(replica, false))), secret }
@@ -168,21 +168,28 @@ async function copyWith<T extends { readonly index: number }>(
       if (!options.stale || signal.aborted || MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
     }
   }
-  if (!options.stale) {
-    const why = isSplit
-      ? `the ${nounOf(collection)} has split into separate Raft logs (lineages), each with its own leader, which have not merged yet`
-      : `the ${nounOf(collection)} has no majority of its voters`
-    throw new MosaikError(
-      'ERR_OFFLINE',
-      `${why}; run "mosaik group" for details, or save the best remaining copy with ${database === undefined ? '' : 'export or backup '}--stale`,
-    )
-  }
+  if (outage !== undefined && !options.stale) throw outage
   return firstOf(replicas, signal, async (replica) => {
     const copy = await read(replica, true)
     if (copy.index === 0)
       throw new MosaikError('ERR_OFFLINE', `the ${nounOf(collection)} has no majority, and no replica that can be reached has a copy`)
     return { ...copy, staleFrom: replica.name, secret }
   })
+}
+
+/** Returns an error if the reports show that a collection or database has no majority, or several leaders. */
+export function outageOf({ monitor }: NetworkClient, collection: CollectionState): MosaikError | undefined {
+  const state = monitor.overview.value.groups.find(({ id }) => id === collection.group)
+  const isSplit = (state?.rivals.length ?? 0) > 1
+  if (!isSplit && state?.health !== 'stopped') return undefined
+  const why = isSplit
+    ? `the ${nounOf(collection)} has split into separate Raft logs (lineages), each with its own leader, which have not merged yet`
+    : `the ${nounOf(collection)} has no majority of its voters`
+  const isStandalone = collection.kind !== 'database' && collection.database === undefined
+  return new MosaikError(
+    'ERR_OFFLINE',
+    `${why}; run "mosaik group" for details, or save the best remaining copy with ${isStandalone ? '' : 'export or backup '}--stale`,
+  )
 }
 
 function nounOf({ kind }: CollectionState): string {

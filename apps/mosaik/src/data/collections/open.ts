@@ -1,12 +1,11 @@
 import type { Run } from '@mosaik/cli'
-import { RemoteDatabase } from '@mosaik/collections/internal'
-import { deadline, type PeerId } from '@mosaik/core'
+import { deadline } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { Collection, Collections, Database, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
-import { type CollectionState, VISITOR } from '../../monitor/index.ts'
-import { fromReplica } from './copy.ts'
+import type { CollectionState } from '../../monitor/index.ts'
 import { definitionFor, isCalled, nameOrIdOf } from './find.ts'
+import { roleIn } from './role.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
@@ -19,7 +18,7 @@ const FETCH_MS = 600_000
 /** The database of each handle that `openFound` has opened in one. */
 const homes = new WeakMap<object, Collections>()
 
-/** The databases that `joinDatabase` has returned. A later call that fails leaves them open for their other users. */
+/** The databases that have come online. A later call that fails leaves them open for their other users. */
 const lent = new WeakSet<Database>()
 
 export function homeOf({ network }: NetworkClient, handle: object): Collections {
@@ -28,66 +27,52 @@ export function homeOf({ network }: NetworkClient, handle: object): Collections 
 
 interface Access extends Pick<Run, 'signal'> {
   readonly secret: string | undefined
-  /** Whether the handle must follow later changes, or take a lease. Only then does this node join a database. */
-  readonly isLive: boolean
-  /** The only keys of a Map or Set that will be read. */
-  readonly keys?: readonly unknown[] | undefined
+  /** False if the caller only writes and fetches. A Map, WorkQueue or Topic of a database is then opened without a copy. */
+  readonly copy?: boolean
   readonly types?: object | undefined
 }
 
-/** Opens a standalone collection as `openCollection` does, or a collection of a database. */
+/** Opens a standalone collection as `openCollection` does, or a collection of a database as its client. */
 export async function openFound(client: NetworkClient, found: CollectionState, access: Access): Promise<Collection<unknown>> {
-  const { secret, isLive, keys, types, signal } = access
+  const { secret, copy = true, types, signal } = access
   const { database, name = '' } = found
   // A report cuts a long name short. The id then stands for it.
   const definition = definitionFor(found, secret, isCalled(found, name) ? name : undefined, types)
   if (database === undefined) return openCollection(client, definition, access)
-  const { catalog } = client.network.discovery
-  const members = (): PeerId[] =>
-    [...catalog.value].flatMap((entry) =>
-      entry.groups.has(found.group) && entry.unreachableSince === undefined && !entry.hasTag(VISITOR) ? [entry.peerId] : [],
-    )
-  const ask = async (): Promise<Database> => {
-    const { copy } = await fromReplica(
-      client,
-      found,
-      { secrets: secret === undefined ? [] : [secret], stale: false, signal },
-      async (asking) => {
-        const opened = await new RemoteDatabase(client.network.discovery.endpoint, asking, members).open(database.id, {
-          name,
-          ...(keys && { keys }),
-        })
-        client.defer(() => void opened.close()) // its timers would delay the exit
-        return { copy: opened, index: opened.version.index }
-      },
-    )
-    return copy
-  }
-  const home = await (isLive ? joinDatabase(client, { ...database, group: found.group }, secret, signal) : ask())
-  const handle = home.writer(definition)
+  const home = await useDatabase(client, { ...database, group: found.group }, secret, signal)
+  const handle = copy ? home.writer(definition) : (home.writer(definition, { copy }) as Collection<unknown>)
+  await untilLoaded(client, home, signal).catch(async (error: unknown) => {
+    await handle.close()
+    throw error
+  })
   homes.set(handle, home)
   return handle
 }
 
-/** Joins a database as an observer, and waits for its whole state. It closes with the network. */
-export async function joinDatabase(
+/** Opens a database in the role that `roleIn` chooses. It closes with the network. */
+export async function useDatabase(
   client: NetworkClient,
   { id, name, group }: Pick<CollectionState, 'id' | 'name' | 'group'>,
   secret: string | undefined,
   signal: AbortSignal,
 ): Promise<Database> {
+  const role = await roleIn(client, group, signal)
   const database = client.network.database(nameOrIdOf({ id, name }), {
-    preference: 'observer',
+    ...role,
     ...(secret !== undefined && { secret }),
   })
   if (database.group.id !== group) {
     await database.close()
     throw new MosaikError('ERR_NOT_ALLOWED', 'the database has another secret; give it with --collection-secret')
   }
+  return database
+}
+
+/** Waits until a database is online, and the copies of its open collections have arrived. Rejects like `openCollection`. */
+export async function untilLoaded(client: NetworkClient, database: Database, signal: AbortSignal): Promise<void> {
   const close = async (): Promise<void> => (lent.has(database) ? undefined : await database.close())
   await untilOnline(client, { group: database.group, close }, (within) => database.ready({ signal: within }), signal)
   lent.add(database)
-  return database
 }
 
 /**

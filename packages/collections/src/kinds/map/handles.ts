@@ -124,6 +124,15 @@ export class MapReaderHandle<K, V>
       ['range', from, to, isReverse, check.integer<never>('limit', given.limit, { min: 0 })],
       callOptionsOf(given),
     )
+    return this.#entriesOf(found)
+  }
+
+  /** Returns the first keys, each with a `standIn` for its value. It is not part of the public type; the command line guesses types from it. */
+  async fetchSample(limit: number, options?: CallOptions): Promise<[K, unknown][]> {
+    return this.#entriesOf(await this.#fetch(['sample', limit], options))
+  }
+
+  #entriesOf(found: readonly (FetchedEntry | null)[]): [K, V][] {
     return (found as FetchedEntry[]).map((entry) => [this.replica.machine.state.key.valueOf(keyOfText(entry[0])), this.#valueOf(entry)])
   }
 

@@ -1,7 +1,7 @@
 import { canonical, type CanonicalValue, type PeerId } from '@mosaik/core'
 import { decodeElement } from '../../logic/values/element.ts'
 import type { Stored } from '../../logic/values/stored.ts'
-import { type ExcerptClient, type ExcerptTracker, type ExcerptWriter, fetchBudget, type KindRemote } from '../remote.ts'
+import { type ExcerptClient, type ExcerptTracker, type ExcerptWriter, fetchBudget, type KindRemote, standIn } from '../remote.ts'
 import { type Cause, type Contender, EntryChange, type HistoryItem, type HistoryListener } from './logic/history.ts'
 import type { MapEntries } from './machine/entries.ts'
 import { within } from './machine/tree-map.ts'
@@ -12,6 +12,7 @@ type Entries = MapEntries<unknown, unknown>
 export type MapQuestion =
   | readonly [type: 'keys', keys: readonly (readonly string[])[]]
   | readonly [type: 'range', from: string, to: string, isReverse: boolean, limit: number]
+  | readonly [type: 'sample', limit: number]
 export type FetchedEntry = readonly [text: string, value: Uint8Array]
 
 type MapChange =
@@ -28,6 +29,11 @@ export const mapRemote: KindRemote<Entries> = {
 function answerMap({ tree, value }: Entries, question: MapQuestion): (FetchedEntry | null)[] {
   const counted = fetchBudget()
   const entryOf = ([text, stored]: [string, unknown]): FetchedEntry => [text, counted(canonical(value.dataOf(stored)))]
+  if (question[0] === 'sample')
+    return Iterator.from(tree.entries())
+      .take(question[1])
+      .map(([text, stored]): FetchedEntry => [text, standIn(value.dataOf(stored))])
+      .toArray()
   if (question[0] === 'range') {
     const [, from, to, isReverse, limit] = question
     return within(tree, { from, to }, isReverse).take(limit).map(entryOf).toArray()

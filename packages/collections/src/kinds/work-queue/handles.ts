@@ -104,6 +104,11 @@ export class WorkQueueReaderHandle<T, R>
     return this.ask(queueRemote, null, options)
   }
 
+  /** Returns a `standIn` for the data of the first jobs. It is not part of the public type; the command line guesses types from it. */
+  async fetchSample(limit: number, options?: CallOptions): Promise<unknown[]> {
+    return (await this.ask<Uint8Array[]>(queueRemote, limit, options)).map((bytes) => decodeCanonical(bytes))
+  }
+
   result(id: string, options?: WaitOptions): Promise<R> {
     return traced(this.#result(id, options), this.result)
   }

@@ -1,6 +1,6 @@
 import { canonical, type CanonicalValue, type PeerId } from '@mosaik/core'
 import { keyText } from '../../logic/keys/key-text.ts'
-import type { ExcerptClient, ExcerptTracker, ExcerptWriter, KindRemote } from '../remote.ts'
+import { type ExcerptClient, type ExcerptTracker, type ExcerptWriter, type KindRemote, standIn } from '../remote.ts'
 import type { Controls } from './logic/controls.ts'
 import { type JobIndex, stateLabel } from './logic/job-index.ts'
 import { isSelected, type Job, type Worker } from './logic/job.ts'
@@ -28,9 +28,13 @@ type QueueChange =
   | readonly [type: 'summary', controls: Controls, workers: readonly Worker[], counts: Record<JobState, number> | null]
 
 export const queueRemote: KindRemote<State> = {
-  /** The question is the id of a job, a `JobSelection`, or null for the counts. */
+  /** The question is the id of a job, a `JobSelection`, the size of a sample, or null for the counts. */
   answer(state, id) {
     if (id === null) return state.counts
+    if (typeof id === 'number') {
+      const { index, elements } = state.queue
+      return Array.from(index.byOrder.values().take(id), ({ spec }) => standIn(elements.data.dataOf(spec.data)))
+    }
     if (Array.isArray(id)) return [...selectJobs(state.queue.index.byOrder, id as never), id[3] ?? state.queue.counters.order]
     const { entries, workers } = state.queue
     const job = findJob(entries, id)
