@@ -27,6 +27,8 @@ function environment(): NodeJS.ProcessEnv | undefined {
 const env = environment()
 if (env !== undefined) {
   const inherited = inheritedSettings(argv, process.env, env)
-  const commands = program.commands.map((command) => (command.name === 'beacon' ? command : besideService(command, inherited)))
+  const commands = program.commands.map((command) =>
+    ['beacon', 'serve'].includes(command.name) ? command : besideService(command, inherited),
+  )
   await runProgram({ ...program, commands }, argv, env)
 }

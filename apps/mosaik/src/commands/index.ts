@@ -13,6 +13,7 @@ import { jobs } from './jobs.ts'
 import { locks } from './locks.ts'
 import { ls } from './ls.ts'
 import { pub } from './pub.ts'
+import { serve } from './serve.ts'
 import { sub } from './sub.ts'
 import { top } from './top.ts'
 import { topic } from './topic.ts'
@@ -36,6 +37,7 @@ const networkCommands: readonly ProgramCommand<never>[] = [
   bench,
   dht,
   beacon,
+  serve,
 ]
 
 /**

@@ -230,6 +230,15 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
     const bob = await world.node('shop', { discovery: { bootstrap: beacon?.addresses ?? [] } })
     await bob.discovery.catalog.until((catalog) => catalog.has(ann.local.id))
   },
+  async serve({ node, background }, world) {
+    const ann = await node('ann')
+    await using _serve = background('serve shop audit')
+    const stock = ann.database('shop', { client: true }).writer(defineMap('stock'))
+    await stock.insert('bolts', 7, { ttl: '1s' })
+    await ann.database('audit', { client: true }).ready()
+    await sleep(world.clock, 3_000)
+    expect(await ann.database('shop').fetchList()).toMatchObject([{ name: 'stock', entries: 0 }])
+  },
 
   async 'context save'({ mosaik }) {
     await mosaik('context save prod --secret sesame')
