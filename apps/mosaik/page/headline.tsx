@@ -1,11 +1,15 @@
 import type { ComponentChildren, VNode } from 'preact'
+import { troubleOfClient } from '../src/monitor/clients.ts'
 import type { PageState } from '../src/ui/types.ts'
 import { HOME, hrefOf } from './route.ts'
 import type { Tone } from './parts.tsx'
 
 /** The top bar, which summarizes the network in one line. */
 export function Headline({ page, children }: { readonly page: PageState; readonly children: ComponentChildren }): VNode {
-  const { network, nodes, groups, warnings, omitted, canWrite } = page
+  const { network, groups, warnings, omitted, canWrite } = page
+  const nodes = page.nodes.filter(({ isClient }) => isClient !== true)
+  const clients = page.nodes.length - nodes.length
+  const troubled = page.clients.find((client) => troubleOfClient(client) !== undefined)
   const up = nodes.filter(({ status }) => status !== 'unreachable').length
   const inNeed = groups.filter(({ health }) => health === 'at-risk' || health === 'stopped')
   const [first] = inNeed
@@ -27,6 +31,14 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
           value={up < nodes.length ? `${up} of ${nodes.length}` : up}
           text="nodes up"
         />
+        {clients > 0 && (
+          <Figure
+            href={troubled ? hrefOf('node', troubled.peerId) : page.clients[0] ? hrefOf('group', page.clients[0].group) : HOME}
+            tone={troubled ? 'warn' : 'good'}
+            value={clients}
+            text={clients === 1 ? 'client' : 'clients'}
+          />
+        )}
         <Figure
           href={first === undefined ? HOME : hrefOf('group', first.id)}
           tone={first === undefined ? 'good' : isStopped ? 'bad' : 'warn'}

@@ -20,6 +20,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
   const { groups, streams, functions, collections, databases, nodes, now } = page
   const names = new Map(nodes.map(({ peerId, name }) => [peerId, name]))
   const fits = (...texts: readonly (string | undefined)[]): boolean => texts.some((text) => text?.toLowerCase().includes(search))
+  const listed = nodes.filter(({ isClient }) => isClient !== true || search !== '')
   const ifEmpty = (text: string): string => (search === '' ? text : 'None on this page matches the search.')
   return (
     <>
@@ -75,7 +76,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
       <List
         title="Nodes"
         kind="node"
-        rows={nodes.filter(({ name, version, peerId }) => fits(name, version, peerId)).toSorted(byNeed)}
+        rows={listed.filter(({ name, version, peerId }) => fits(name, version, peerId)).toSorted(byNeed)}
         columns={nodeColumns(now)}
         idOf={({ peerId }) => peerId}
         selection={selection}

@@ -20,8 +20,10 @@ export interface NodeReport {
   readonly groups: readonly GroupReport[]
   /** The standalone collections. */
   readonly collections: readonly CollectionReport[]
-  /** Missing if the node has none. */
+  /** The databases of which the node is a replica. Missing if it has none. */
   readonly databases?: readonly DatabaseReport[]
+  /** The databases that the node uses as a client. Missing if it has none. */
+  readonly clientOf?: readonly ClientReport[]
   /**
    * The bytes of all the node's collections, and its `memoryLimit`. If their limit in the heap is nearer, both figures
    * are those of the heap. Missing without a limit, and before release 0.6.
@@ -37,7 +39,7 @@ export interface NodeReport {
    */
   readonly history?: readonly HistoryEvent[]
   /** For each list that was truncated to fit the report's limits, the number of omitted items. */
-  readonly omitted: Readonly<Partial<Record<ReportList | 'functions' | 'databases', number>>>
+  readonly omitted: Readonly<Partial<Record<ReportList | 'functions' | 'databases' | 'clientOf', number>>>
 }
 
 export type ReportList = 'links' | 'streams' | 'groups' | 'collections' | 'warnings' | 'disks'
@@ -206,6 +208,17 @@ export interface GroupReport {
   readonly missing: string | undefined
   /** Whether this node keeps the log on disk. */
   readonly isDurable: boolean
+  /** Up to 256 of the clients that this member serves, those with the most queued bytes first. Missing if it has none. */
+  readonly clients?: readonly ServedClientReport[]
+}
+
+/** A client, as its replica sees it. */
+export interface ServedClientReport {
+  readonly peerId: PeerId
+  /** Number of entries that the replica has applied since its last message to the client. */
+  readonly lag: number
+  /** Size of the messages that wait to be sent to the client, in bytes. */
+  readonly queuedBytes: number
 }
 
 export interface MemberReport {
@@ -266,6 +279,16 @@ export interface DatabaseReport extends Omit<CollectionReport, 'kind' | 'details
   readonly collections: readonly CollectionReport[]
   /** True if the list may be incomplete. */
   readonly isCutShort?: boolean
+}
+
+/** A node's use of a database as a client. */
+export interface ClientReport extends Pick<DatabaseReport, 'name' | 'group'> {
+  /** The member that serves the client, if any. */
+  readonly replica: PeerId | undefined
+  /** Explains why the client is not ready. Undefined while it is. */
+  readonly missing: string | undefined
+  /** The largest collections that the client has open. Their sizes count only what it holds. */
+  readonly collections: readonly CollectionReport[]
 }
 
 /**

@@ -1,11 +1,14 @@
-import { type DiskSpace, type Gauge, type GroupId, metricsScope, shortId } from '@mosaik/core'
+import { type DiskSpace, type Gauge, type GroupId, metricsScope, type MetricsScope, shortId } from '@mosaik/core'
 import type { Groups } from '@mosaik/raft'
+import type { Network } from './types.ts'
+
+type Measured = Pick<Network, 'groups' | 'collections'>
 
 /**
- * Sets the gauges for readiness, failed groups and disk space whenever the registry is read, until `signal` aborts. A
+ * Sets the gauges for readiness, failed groups, clients and disk space whenever the registry is read, until `signal` aborts. A
  * group cannot report its own failure, because its series end with it.
  */
-export function reportHealth(groups: Groups, isReady: () => boolean, signal: AbortSignal): void {
+export function reportHealth({ groups, collections }: Measured, isReady: () => boolean, signal: AbortSignal): void {
   const { metrics, networkId } = groups.endpoint
   const network = shortId(networkId)
   const measure = spaceMeter(groups)
@@ -28,7 +31,7 @@ export function reportHealth(groups: Groups, isReady: () => boolean, signal: Abo
     const failed = (groups.failures?.() ?? []).map(({ id, name }) =>
       scope.gauge('mosaik.groups.failed', { network, group: shortId(id), name: name ?? shortId(id) }),
     )
-    raised = isReady() ? [ready, ...failed] : failed
+    raised = [...(isReady() ? [ready] : []), ...failed, ...clientGauges({ groups, collections }, scope, network)]
     for (const gauge of raised) gauge.add(1)
     for (const [id, { space }] of measure()) {
       if (space === undefined) continue
@@ -45,6 +48,24 @@ export function reportHealth(groups: Groups, isReady: () => boolean, signal: Abo
     cancel?.()
     reset()
   })
+}
+
+/** Sets the gauges of the clients' lag, and returns the gauges that count clients, once for each client. */
+function clientGauges({ groups, collections }: Measured, scope: MetricsScope, network: string): Gauge[] {
+  const served = groups.describe().flatMap(({ id, clients = [] }) => {
+    if (clients.length === 0) return []
+    const labels = { network, group: shortId(id) }
+    scope.gauge('mosaik.groups.clients.lag', labels).set(Math.max(...clients.map(({ lag }) => lag)))
+    scope.gauge('mosaik.groups.clients.queued.bytes', labels).set(Math.max(...clients.map(({ queuedBytes }) => queuedBytes)))
+    const count = scope.gauge('mosaik.groups.clients', labels)
+    return clients.map(() => count)
+  })
+  const online = (collections.describeDatabases?.() ?? []).flatMap(({ group, isOnline, client }) => {
+    if (client === undefined) return []
+    const gauge = scope.gauge('mosaik.groups.client.online', { network, group: shortId(group), replica: client.replica ?? '' })
+    return isOnline ? [gauge] : []
+  })
+  return [...served, ...online]
 }
 
 interface Measurement {

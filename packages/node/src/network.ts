@@ -82,7 +82,7 @@ export async function buildNetwork(
     const { signal } = waitOptions
     await explained(until(signal === undefined ? ended.signal : AbortSignal.any([signal, ended.signal])), signal, missing)
   }
-  reportHealth(groups, () => reasons().length === 0, ended.signal)
+  reportHealth(layers, () => reasons().length === 0, ended.signal)
 
   return {
     id: endpoint.networkId,

@@ -264,6 +264,8 @@ export interface GroupDescription extends GroupStatus {
    */
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
   readonly store: LogStore
+  /** @internal The clients that this member serves: the entries applied since the last frame to each, and the bytes that wait on its link. */
+  readonly clients?: readonly { readonly peerId: PeerId; readonly lag: number; readonly queuedBytes: number }[]
 }
 
 /** A change of leader or lineage that a member on this node has observed. */

@@ -6,6 +6,7 @@ import { formatCount, formatDuration } from '../../src/terminal/units.ts'
 import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
 import { TimelineList } from '../timeline.tsx'
 import { usageFacts } from '../usage.tsx'
+import { ClientTable } from './clients.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 
 const MOST = 100
@@ -73,6 +74,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
         </tbody>
       </table>
       {members.length > MOST && <p class="empty">{members.length - MOST} more.</p>}
+      <ClientTable clients={page.clients.filter((client) => client.group === id)} />
       <h3>Timeline</h3>
       <TimelineList events={page.timeline.filter(({ groups }) => groups.some((each) => each.id === id))} now={page.now} />
     </Sheet>

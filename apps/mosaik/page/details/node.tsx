@@ -6,6 +6,7 @@ import { NodeStatusLabel } from '../lists.tsx'
 import { useFetch } from '../live.ts'
 import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
 import { TimelineList } from '../timeline.tsx'
+import { ClientTable } from './clients.tsx'
 import { Cause, FactList, Sheet } from './sheet.tsx'
 
 export function NodeDetails({ node, page }: { readonly node: PageNode; readonly page: PageState }): VNode {
@@ -62,6 +63,7 @@ export function NodeDetails({ node, page }: { readonly node: PageNode; readonly 
           </ul>
         </>
       )}
+      <ClientTable clients={page.clients.filter((client) => client.peerId === peerId || client.replica?.peerId === peerId)} />
       <NodeFunctions peerId={peerId} functions={page.functions} />
       <h3>Timeline</h3>
       <TimelineList events={page.timeline.filter(({ nodes }) => nodes.some((each) => each.peerId === peerId))} now={now} />

@@ -23,10 +23,11 @@ const CROWD = 6
 
 /**
  * Groups nodes whose labels have the same stem, such as `sensor-1` and `sensor-2`, or `web@ann` and `web@bob`. If many
- * such families produce and consume the same streams, they are merged.
+ * such families produce and consume the same streams, they are merged. All clients are one family.
  */
-export function familiesOf(nodes: readonly PageNode[], conduits: readonly Conduit[]): readonly NodeFamily[] {
-  const host = commonHost(nodes)
+export function familiesOf(all: readonly PageNode[], conduits: readonly Conduit[]): readonly NodeFamily[] {
+  const { nodes = [], clients = [] } = Object.groupBy(all, ({ isClient }) => (isClient === true ? 'clients' : 'nodes'))
+  const host = commonHost(all)
   const byStem = Map.groupBy(nodes, ({ label }) => stemOf(label))
   const roles = rolesOf(conduits)
   const roleOf = (members: readonly PageNode[]): string | undefined => {
@@ -52,6 +53,7 @@ export function familiesOf(nodes: readonly PageNode[], conduits: readonly Condui
       title: undefined,
       members: members.map((node) => memberOf(node)),
     })),
+    ...(clients.length === 0 ? [] : [{ id: 'clients', title: 'clients', members: clients.map((node) => memberOf(node)) }]),
   ]
 }
 

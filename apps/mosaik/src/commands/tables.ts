@@ -1,3 +1,4 @@
+import { describeClient } from '../monitor/clients.ts'
 import { MosaikError, type PeerId } from '@mosaik/node'
 import { activityOf } from '../monitor/collections.ts'
 import { functionTitle, isDropping, isFailing, shortPeer } from '../monitor/index.ts'
@@ -64,7 +65,8 @@ export const COLLECTION_COLUMNS: readonly TableColumn[] = [
 
 /** Summarizes the network in one line: the numbers of nodes, of groups and streams with problems, and of warnings. */
 export function headline({ nodes, groups, streams, functions, warnings }: Overview, paint: Paint): string {
-  const members = nodes.filter(({ isVisitor }) => !isVisitor)
+  const listed = nodes.filter(({ isVisitor }) => !isVisitor)
+  const members = listed.filter(({ isClient }) => isClient !== true)
   const gone = members.filter(({ status }) => status === 'unreachable').length
   const [stopped, risky] = [
     groups.filter(({ health }) => health === 'stopped').length,
@@ -74,6 +76,7 @@ export function headline({ nodes, groups, streams, functions, warnings }: Overvi
   const failing = functions.filter(isFailing).length
   const parts = [
     plural(members.length - gone, 'node') + (gone > 0 ? ' up' : ''),
+    listed.length > members.length && plural(listed.length - members.length, 'client'),
     gone > 0 && paint('red', `${gone} unreachable`),
     stopped > 0 && paint('red', `${plural(stopped, 'group')} stopped`),
     risky > 0 && paint('yellow', `${plural(risky, 'group')} at risk`),
@@ -87,6 +90,7 @@ export function headline({ nodes, groups, streams, functions, warnings }: Overvi
 export function nodeRows(overview: Overview): readonly Row[] {
   return overview.nodes
     .filter(({ isVisitor }) => !isVisitor)
+    .toSorted((a, b) => Number(a.isClient === true) - Number(b.isClient === true))
     .map((node) => {
       const { name, status, startedAt, rtt, version } = node
       const up = status === 'unreachable' ? '-' : formatDuration(Date.now() - startedAt)
@@ -103,8 +107,8 @@ function stateOf({ status, unreachableSince, problem }: NodeState): Cell {
   }
 }
 
-/** Lists the groups that a node leads or votes in, the streams that it produces, and the functions it serves. */
-function offersOf({ peerId }: NodeState, { groups, streams, functions }: Overview): string {
+/** Lists the groups that a node leads or votes in, the streams that it produces, the functions it serves, and its replicas. */
+function offersOf({ peerId }: NodeState, { groups, streams, functions, clients }: Overview): string {
   const led = groups.filter(({ leader }) => leader === peerId).map(nameOrId)
   const produced = streams.filter(({ producers }) => producers.some((end) => end.peerId === peerId)).map(nameOrId)
   const joined = groups
@@ -113,7 +117,8 @@ function offersOf({ peerId }: NodeState, { groups, streams, functions }: Overvie
   const served = functions.filter(({ handlers }) => handlers.some((end) => end.peerId === peerId)).map(functionTitle)
   const serves = served.length === 0 ? [] : [sanitize(formatList(served))]
   const parts = Object.entries({ leads: led, 'votes in': joined, sends: produced, serves }).filter(([, names]) => names.length > 0)
-  return parts.map(([does, names]) => `${does} ${names.join(', ')}`).join('; ')
+  const used = clients.filter((client) => client.peerId === peerId).map((client) => sanitize(describeClient(client)))
+  return [...parts.map(([does, names]) => `${does} ${names.join(', ')}`), ...used].join('; ')
 }
 
 export function streamRows({ streams }: Overview): readonly Row[] {

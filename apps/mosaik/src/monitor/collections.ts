@@ -13,7 +13,7 @@ export const JOB_STATE_ORDER: readonly (keyof JobCounts)[] = ['delayed', 'waitin
 
 interface Replica {
   readonly by: ObservedNode
-  readonly report: Omit<CollectionReport, 'kind'> & Pick<CollectionState, 'kind' | 'database'>
+  readonly report: Omit<CollectionReport, 'kind'> & Pick<CollectionState, 'kind' | 'database'> & { readonly isOnClient?: boolean }
 }
 
 /**
@@ -25,8 +25,9 @@ export function collectionStates(
   groups: readonly GroupState[],
   nameOf: NameOf,
 ): readonly CollectionState[] {
-  return statesOf(observed, groups, nameOf, ({ collections, databases = [] }) => [
+  return statesOf(observed, groups, nameOf, ({ collections, databases = [], clientOf = [] }) => [
     ...collections,
+    ...clientOf.flatMap(({ collections: own }) => own.map((each) => ({ ...each, isOnClient: true }))),
     ...databases.flatMap(({ id, name, collections: own }) => own.map((each) => ({ ...each, database: { id, name } }))),
   ])
 }
@@ -64,11 +65,12 @@ function statesOf(
   reportsIn: (report: NonNullable<ObservedNode['report']>) => readonly Replica['report'][],
 ): readonly CollectionState[] {
   const byReference = new Map<string, Replica[]>()
+  const onClients = new Map<string, Replica[]>()
   for (const by of observed)
     for (const report of by.report === undefined ? [] : reportsIn(by.report))
-      getOrCreateList(byReference, referenceOf(report)).push({ by, report })
-  const states = Array.from(byReference.values(), (replicas) =>
-    collectionState(replicas, groups.find(({ id }) => id === replicas[0]?.report.group)?.leader, nameOf),
+      getOrCreateList(report.isOnClient === true ? onClients : byReference, report.group + report.id).push({ by, report })
+  const states = Array.from(byReference, ([key, replicas]) =>
+    collectionState(replicas, onClients.get(key) ?? [], groups.find(({ id }) => id === replicas[0]?.report.group)?.leader, nameOf),
   )
   const namesakeKey = (state: CollectionState): string => (state.database === undefined ? state.id : referenceOf(state))
   const namesakes = Map.groupBy(states, namesakeKey)
@@ -86,17 +88,24 @@ export function shapeOf({ kind, definition }: Pick<CollectionState, 'kind' | 'de
   return kind === 'priority-queue' && capacity !== undefined ? `${kind} of capacity ${capacity}` : kind
 }
 
-function collectionState(all: readonly Replica[], leader: PeerId | undefined, nameOf: NameOf): CollectionState {
+/** Of the reports of `clients`, only the definitions count. */
+function collectionState(
+  all: readonly Replica[],
+  clients: readonly Replica[],
+  leader: PeerId | undefined,
+  nameOf: NameOf,
+): CollectionState {
   const isLeaders = ({ by }: Replica): number => Number(by.peerId === leader)
   const [best] = all.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
-  const { same: replicas = [], other = [] } = Object.groupBy(all, ({ report }) =>
+  const { same = [], other = [] } = Object.groupBy([...all, ...clients], ({ report }) =>
     shapeOf(report) === shapeOf(best.report) ? 'same' : 'other',
   )
+  const replicas = same.filter(({ report }) => report.isOnClient !== true)
   const { id, kind, group, size, bytes, writeRate, version, details, database } = best.report
   // Commands that write send this definition's retention. The default one could remove what another node wants to keep.
   // A member of a database that has not opened a queue knows none of its settings.
   const withAny = (...names: readonly string[]): Replica | undefined =>
-    [best, ...replicas].find(({ report }) =>
+    [best, ...same].find(({ report }) =>
       Object.entries(report.definition.options).some(([name, value]) => value !== undefined && names.includes(name)),
     )
   const { definition } = (withAny('retention') ?? (database && withAny('attempts', 'backoff', 'capacity', 'failedRetention')) ?? best)

@@ -1,3 +1,4 @@
+import { summarizeClients, troubleOfClient } from './clients.ts'
 import { isCutShort, shapeOf } from './collections.ts'
 import type { PeerId } from '@mosaik/node'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
@@ -36,7 +37,11 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
   const isWait = ({ text }: { readonly text: string }): number => Number(text.includes(' waits: '))
   const warnings = overview.warnings.toSorted((a, b) => isWait(a) - isWait(b))
   return [
-    reachability(nodes, overview.replaced, now),
+    reachability(
+      nodes.filter(({ isClient }) => isClient !== true),
+      overview.replaced,
+      now,
+    ),
     clocks(nodes),
     versions(nodes),
     ...options(overview),
@@ -44,6 +49,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     ...disks(nodes),
     ...groups(overview.groups, now),
     ...zones(overview.groups),
+    ...clients(overview),
     streams(overview),
     ...warnings.slice(0, WARNINGS).map(({ name, text, count: times, lastAt }): Finding => ({
       check: 'log',
@@ -247,6 +253,18 @@ function zones(all: readonly GroupState[]): readonly Finding[] {
 function zoneCount(members: GroupState['members']): number {
   const replicas = members.filter(({ standing }) => standing === 'voter' || standing === 'learner')
   return new Set(replicas.map(({ zone, peerId }) => zone ?? peerId)).size
+}
+
+function clients({ clients: all }: Overview): readonly Finding[] {
+  const check = 'clients'
+  const troubled = all.filter((client) => troubleOfClient(client) !== undefined)
+  const [first] = troubled
+  const lag = Math.max(0, ...all.map((client) => client.lag ?? 0))
+  if (first === undefined)
+    return all.length === 0 ? [] : [{ check, verdict: 'ok', text: `${summarizeClients(all)}; lag up to ${formatCount(lag)}` }]
+  const text = `not ready or slow: ${formatList(troubled.map(({ name }) => name))}. ${first.name}: ${troubleOfClient(first)}`
+  const help = first.missing === undefined && 'check its event loop and its link, or open its busy collections with copy: false'
+  return [{ check, verdict: 'warning', text, ...(help !== false && { help }) }]
 }
 
 function streams({ streams: all }: Overview): Finding {

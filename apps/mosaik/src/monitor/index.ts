@@ -9,6 +9,6 @@ export type { FetchReport, Monitor, MonitorOptions, RefreshOptions } from './mon
 export { isDropping } from './streams.ts'
 export { shortPeer } from './observed-node.ts'
 export type {
-  CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeStatus, NodeWarning, Overview, Problem, ReplicaState, MemberRole,
+  ClientState, CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeStatus, NodeWarning, Overview, Problem, ReplicaState, MemberRole,
   CallEdge, FunctionEnd, FunctionState, StreamEdge, StreamEnd, StreamState, TimelineEvent,
 } from './types.ts' // prettier-ignore

@@ -1,4 +1,5 @@
 import { createWatch, deadline, MosaikError, type PeerId, sleep, type WaitOptions, type Watch } from '@mosaik/core'
+import { TRANSIENT_TAG } from '@mosaik/core/internal'
 import { type Inspectable, type InspectOptions, type NodeReport, VISITOR_TAG } from '@mosaik/inspect'
 import type { ObservedNode } from './observed-node.ts'
 import { buildOverview } from './overview.ts'
@@ -39,7 +40,7 @@ export interface RefreshOptions extends WaitOptions {
    * A filter that selects the nodes to poll. After the refresh, the overview has no report for the other nodes. By
    * default, all reachable nodes are polled.
    */
-  readonly only?: (node: Pick<ObservedNode, 'peerId' | 'groups' | 'streams' | 'functions'>) => boolean
+  readonly only?: (node: Pick<ObservedNode, 'peerId' | 'groups' | 'streams' | 'functions' | 'isTransient'>) => boolean
 }
 
 /** Maintains an overview of the whole network by polling its nodes. */
@@ -95,6 +96,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
         startedAt,
         unreachableSince,
         isVisitor: entry.hasTag(VISITOR),
+        isTransient: entry.hasTag(TRANSIENT_TAG),
         rtt: unreachableSince === undefined ? (discovery.rtt(peerId) ?? rtt) : undefined,
         drift,
         report: unreachableSince === undefined ? report : undefined,
@@ -177,7 +179,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
  */
 function keepEventLogs(eventLogs: Map<string, NodeEventLog>, found: ReadonlyMap<PeerId, PollResult>): void {
   for (const [peerId, { report, drift = 0 }] of found) {
-    if (report?.history === undefined) continue
+    if (report?.history === undefined || (report.clientOf !== undefined && report.groups.length === 0)) continue
     const run = `${peerId} ${report.node.startedAt}`
     eventLogs.delete(run)
     eventLogs.set(run, { peerId, label: report.node.label, receivedAt: report.at - drift, history: report.history })

@@ -16,6 +16,8 @@ export interface ObservedNode {
   readonly startedAt: number
   readonly unreachableSince: number | undefined
   readonly isVisitor: boolean
+  /** Whether the node may exit at any moment, as a client may. */
+  readonly isTransient?: boolean
   readonly rtt: number | undefined
   readonly drift: number | undefined
   readonly report: NodeReport | undefined

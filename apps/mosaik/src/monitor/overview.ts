@@ -1,4 +1,5 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
+import { clientStates, exitedAmong } from './clients.ts'
 import { collectionStates, databaseStates } from './collections.ts'
 import { functionStates } from './functions.ts'
 import { groupStates } from './groups.ts'
@@ -17,10 +18,13 @@ interface Viewpoint {
 export function buildOverview(
   network: NetworkId,
   at: number,
-  catalog: readonly ObservedNode[],
+  all: readonly ObservedNode[],
   { me, timeline = [] }: Viewpoint = {},
 ): Overview {
-  const visitors = new Set([...catalog.filter(({ isVisitor }) => isVisitor).map(({ peerId }) => peerId), ...(me === undefined ? [] : [me])])
+  const exited = exitedAmong(all)
+  const catalog = all.filter((node) => !exited.has(node))
+  const unlisted = all.filter((node) => node.isVisitor || exited.has(node))
+  const visitors = new Set([...unlisted.map(({ peerId }) => peerId), ...(me === undefined ? [] : [me])])
   const nameInCatalog = namesOf(catalog)
   const groupsInCatalog = groupStates(catalog, nameInCatalog, visitors)
   const successors = findReplacements(catalog, groupsInCatalog)
@@ -36,6 +40,7 @@ export function buildOverview(
     functions: functionStates(observed, nameOf),
     collections: collectionStates(observed, groups, nameOf),
     databases: databaseStates(observed, groups, nameOf),
+    clients: clientStates(observed, nameOf),
     warnings: warningsOf(observed, nameInCatalog),
     replaced: Array.from(successors, ([lost, by]) => ({ name: nameInCatalog(lost.peerId), by: nameInCatalog(by.peerId) })),
     timeline,
@@ -46,7 +51,8 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
   const { peerId, label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem } = observedNode
   const status = unreachableSince !== undefined ? 'unreachable' : report === undefined ? 'silent' : 'up'
   const facts = { label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem }
-  return { peerId, name: nameOf(peerId), status, ...facts }
+  const isClient = observedNode.isTransient === true && (report?.clientOf !== undefined || observedNode.groups.size === 0)
+  return { peerId, name: nameOf(peerId), status, ...facts, ...(isClient && { isClient }) }
 }
 
 /**
@@ -69,7 +75,7 @@ export function findReplacements(
   observed: readonly ObservedNode[],
   groups: readonly GroupState[],
 ): ReadonlyMap<ObservedNode, ObservedNode> {
-  const nodes = observed.filter(({ isVisitor }) => !isVisitor)
+  const nodes = observed.filter(({ isVisitor, isTransient }) => !isVisitor && isTransient !== true)
   const lost = nodes
     .filter(({ unreachableSince }) => unreachableSince !== undefined)
     .toSorted((a, b) => (a.unreachableSince ?? 0) - (b.unreachableSince ?? 0))

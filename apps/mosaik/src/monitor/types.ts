@@ -10,7 +10,8 @@ export interface Overview {
   readonly at: number
   readonly network: NetworkId
   /**
-   * The network's nodes, sorted by name. The list omits the monitoring node, and lost nodes that have been replaced.
+   * The network's nodes, sorted by name. The list omits the monitoring node, lost nodes that have been replaced, and
+   * clients that have exited.
    */
   readonly nodes: readonly NodeState[]
   /**
@@ -24,6 +25,8 @@ export interface Overview {
   readonly collections: readonly CollectionState[]
   /** The databases, with the `kind` `database` and their number of collections as `size`. `collections` has only their largest. */
   readonly databases: readonly CollectionState[]
+  /** One item for each client and database: those that wait or are slow first, then by name. */
+  readonly clients: readonly ClientState[]
   /**
    * All nodes' warnings of the last hour, the latest first. Warnings about waiting for peers or a leader are left out
    * once the wait has ended.
@@ -92,10 +95,29 @@ export interface NodeState {
   readonly drift: number | undefined
   /** Whether the node only inspects the network, as the `mosaik` command does. */
   readonly isVisitor: boolean
+  /** Set if the node is a client that can vote in no group. */
+  readonly isClient?: boolean
   /** The node's report from the latest polling round. */
   readonly report: NodeReport | undefined
   /** The reason why the node has no report. */
   readonly problem: Problem | undefined
+}
+
+/** One node's use of one database as a client. */
+export interface ClientState {
+  readonly peerId: PeerId
+  readonly name: string
+  readonly group: GroupId
+  /** Name of the database. Undefined if the reports withhold it. */
+  readonly database: string | undefined
+  /** The member that serves the client, if any. */
+  readonly replica: { readonly peerId: PeerId; readonly name: string } | undefined
+  /** Number of entries that the replica has applied since its last message to the client. Undefined without the replica's report. */
+  readonly lag: number | undefined
+  /** Size of the messages that wait at the replica, bytes. */
+  readonly queuedBytes: number
+  /** The client's explanation of why it is not ready. */
+  readonly missing: string | undefined
 }
 
 export interface Problem {

@@ -8,7 +8,7 @@ import type { NodeWarning } from './types.ts'
  * once all the node's groups have a leader.
  */
 const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
-const HAS_NO_LEADER = /^(?:group|collection) .* waits: /
+const HAS_NO_LEADER = /^(?:group|collection) .* waits: |: this client waits: /
 
 /**
  * Returns the warnings of all nodes, the latest first. Warnings about waiting for peers or for a leader are left out
@@ -19,7 +19,8 @@ export function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): r
   const all = observed.flatMap(({ peerId, report }) => {
     if (report === undefined) return []
     const hasPeers = report.links.some((link) => members.has(link.peerId))
-    const hasLeaders = report.groups.every(({ leader }) => leader !== undefined)
+    const hasLeaders =
+      report.groups.every(({ leader }) => leader !== undefined) && (report.clientOf ?? []).every(({ missing }) => missing === undefined)
     return report.warnings
       .filter(({ text }) => !(hasPeers && FINDS_NO_PEER.test(text)) && !(hasLeaders && HAS_NO_LEADER.test(text)))
       .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))

@@ -49,6 +49,7 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
       ...each,
       size: collections.filter(({ group }) => group === each.group).length + unreportedCount(each, overview),
     })),
+    clients: overview.clients,
     warnings: warnings.slice(0, MAX_WARNINGS),
     timeline: overview.timeline.map(({ seenBy: _, ...event }) => event),
     trend: trends.recent(),

@@ -5,7 +5,16 @@
 import type { JobInfo } from '@mosaik/collections'
 import type { Alert } from '../monitor/alerts.ts'
 import type { JobCounts } from '../monitor/collections.ts'
-import type { CollectionState, FunctionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../monitor/index.ts'
+import type {
+  ClientState,
+  CollectionState,
+  FunctionState,
+  GroupState,
+  NodeState,
+  NodeWarning,
+  StreamState,
+  TimelineEvent,
+} from '../monitor/index.ts'
 
 /** The state of the whole network at one moment, as the page receives it. */
 export interface PageState {
@@ -23,6 +32,7 @@ export interface PageState {
   readonly functions: readonly PageFunction[]
   readonly collections: readonly CollectionState[]
   readonly databases: readonly CollectionState[]
+  readonly clients: readonly ClientState[]
   readonly warnings: readonly NodeWarning[]
   /** Recent events, the latest first. */
   readonly timeline: readonly Omit<TimelineEvent, 'seenBy'>[]

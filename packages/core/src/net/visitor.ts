@@ -7,3 +7,9 @@
  * @category Internal
  */
 export const VISITOR_TAG = 'mosaik-visitor'
+
+/**
+ * Tag of nodes that may exit at any moment: clients and observers of databases that can vote in no group. Overviews and event
+ * histories do not report them as missing.
+ */
+export const TRANSIENT_TAG = 'mosaik-transient'

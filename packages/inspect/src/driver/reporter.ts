@@ -8,7 +8,7 @@ import type { EventHistory } from '../logic/event-history.ts'
 import { MAX_ITEMS, MAX_REPORT_DETAILS } from '../logic/limits.ts'
 import { withoutCallDetails, withoutGroupNames } from '../logic/withheld-names.ts'
 import type {
-  CollectionReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
+  ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
 } from '../report.ts' // prettier-ignore
 import type { Inspected } from '../types.ts'
 
@@ -37,11 +37,7 @@ export class NodeReporter {
     const { clock } = discovery.endpoint
     const [links, disks] = await Promise.all([this.#links(), this.#disks(groups.describe())])
     const functions = this.#functions()
-    const databases = (collections.describeDatabases?.() ?? []).map(({ largest, ...database }, _, all) => {
-      const limit = Math.floor(MAX_ITEMS.collections / all.length)
-      const listed = largest(limit).map((collection) => this.#collection(collection))
-      return { ...this.#replica(database), collections: listed, ...(listed.length === limit && { isCutShort: true }) }
-    })
+    const { databases, clientOf } = this.#databases()
     const memory = collections.describeMemory?.()
     const warnings = (discovery.endpoint.warnings?.() ?? []).map((warning) => withoutCallDetails(warning, this.#areNamesShown))
     return {
@@ -53,6 +49,7 @@ export class NodeReporter {
       groups: groups.describe().map((group) => this.#group(group)),
       collections: collections.describe().map((collection) => this.#collection(collection)),
       ...(databases.length > 0 && { databases }),
+      ...(clientOf.length > 0 && { clientOf }),
       ...(memory !== undefined && { memory }),
       warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings, groups.describe()),
       disks,
@@ -133,6 +130,24 @@ export class NodeReporter {
       mayLose: voters.up - voters.needed,
       isDurable: store.durable,
     }
+  }
+
+  /** Clients have a list of their own, because release 0.6 takes each item of `databases` for a replica. */
+  #databases(): { readonly databases: DatabaseReport[]; readonly clientOf: ClientReport[] } {
+    const all = this.#node.collections.describeDatabases?.() ?? []
+    const limit = Math.floor(MAX_ITEMS.collections / all.length)
+    const databases: DatabaseReport[] = []
+    const clientOf: ClientReport[] = []
+    for (const { largest, client, ...description } of all) {
+      const database = this.#replica(description)
+      const collections = largest(limit).map((collection) => this.#collection(collection))
+      if (client === undefined) databases.push({ ...database, collections, ...(collections.length === limit && { isCutShort: true }) })
+      else {
+        const missing = client.missing && (this.#named(client.missing) ?? 'it is not ready, and its own log says why')
+        clientOf.push({ name: database.name, group: database.group, replica: client.replica, missing, collections })
+      }
+    }
+    return { databases, clientOf }
   }
 
   #collection(collection: CollectionDescription): CollectionReport {

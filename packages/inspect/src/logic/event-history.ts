@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import { VISITOR_TAG } from '@mosaik/core/internal'
+import { TRANSIENT_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransition } from '@mosaik/raft'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.ts'
@@ -120,7 +120,10 @@ export class EventHistory {
     return this.#topics.nodes.findLast(({ event }) => 'peerId' in event && event.peerId === peerId && event.startedAt === startedAt)
   }
 
-  #addNode(type: NodeEventReport['type'], { peerId, about, startedAt }: PeerEntry, now: number): void {
+  #addNode(type: NodeEventReport['type'], entry: PeerEntry, now: number): void {
+    // Clients come and go, and would push the events of replicas out.
+    if (entry.hasTag(TRANSIENT_TAG)) return
+    const { peerId, about, startedAt } = entry
     add(this.#topics.nodes, { at: now, event: { type, peerId, label: about?.label, startedAt } })
   }
 }

@@ -10,11 +10,14 @@ export const MAX_ITEMS: Readonly<Record<ListName, number>> = {
   groups: 256,
   collections: 256,
   databases: 256,
+  clientOf: 256,
   warnings: 100,
   disks: 16,
 }
 /** Maximum number of peers that a report lists for each stream or function, and of members for each group. */
 export const MAX_REPORT_PEERS = 64
+/** Maximum number of clients that a report lists for each group. */
+export const MAX_REPORT_CLIENTS = 256
 /** Maximum number of lock requests or cursors that a report lists for each collection. */
 export const MAX_REPORT_DETAILS = 64
 export const MAX_REPORT_TEXT = 500
@@ -29,21 +32,26 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
     return items.slice(0, max)
   }
   const peers = Math.floor(share * MAX_REPORT_PEERS)
+  const fewer = (collections: readonly CollectionReport[]): readonly CollectionReport[] =>
+    collections
+      .slice(0, Math.floor(share * collections.length))
+      .map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS)))
   return {
     ...report,
     links: cut('links', report.links),
     streams: cut('streams', report.streams).map((stream) => withFewerPeers(stream, peers)),
     ...(report.functions !== undefined && { functions: cut('functions', report.functions).map((each) => withFewerPeers(each, peers)) }),
-    groups: cut('groups', report.groups).map((group) => withFewerMembers(group, peers)),
+    groups: cut('groups', report.groups).map((group) => withFewerClients(withFewerMembers(group, peers), share)),
     collections: cut('collections', report.collections).map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS))),
     ...(report.databases !== undefined && {
       databases: cut('databases', report.databases).map(({ collections, ...database }) => ({
         ...database,
         ...(share < 1 && { isCutShort: true }),
-        collections: collections
-          .slice(0, Math.floor(share * collections.length))
-          .map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS))),
+        collections: fewer(collections),
       })),
+    }),
+    ...(report.clientOf !== undefined && {
+      clientOf: cut('clientOf', report.clientOf).map((client) => ({ ...client, collections: fewer(client.collections) })),
     }),
     warnings: cut('warnings', report.warnings),
     disks: cut('disks', report.disks),
@@ -79,4 +87,9 @@ function withFewerMembers(group: GroupReport, max: number): GroupReport {
   const isVoter = ({ standing }: GroupReport['members'][number]): boolean => standing === 'voter'
   const members = [...group.members.filter(isVoter), ...group.members.filter((member) => !isVoter(member))]
   return { ...group, members: members.slice(0, max), omittedMembers: Math.max(0, members.length - max) }
+}
+
+function withFewerClients(group: GroupReport, share: number): GroupReport {
+  const clients = group.clients?.toSorted((a, b) => b.queuedBytes - a.queuedBytes).slice(0, Math.floor(share * MAX_REPORT_CLIENTS))
+  return clients === undefined ? group : { ...group, clients }
 }

@@ -6,7 +6,8 @@ import type { GroupId, LoggedWarning } from '@mosaik/core'
  * matches any name, not only those of this node's open groups. That is needed because a warning may be about a group
  * that has since been closed.
  */
-const TITLE = /^(group|(?:the )?collection|database) .*?(?=(?: waits)?: | has a \w+ that | was read after | has no \w+\(\))/
+const TITLE =
+  /^(group|(?:the (?:copy of the )?)?collection|database) .*?(?=(?: waits)?: | was dropped, | has a \w+ that | was read after | has no \w+\(\))/
 
 /**
  * Removes group and collection names from warnings, for a node that is configured not to reveal names. The names of

@@ -1,9 +1,17 @@
 import type { DisplacedText } from '@mosaik/collections'
 import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
 import { MAX_HISTORY } from '../logic/event-history.ts'
-import { MAX_ITEMS, MAX_REPORT_DETAILS, MAX_REPORT_NAME, MAX_REPORT_PEERS, MAX_REPORT_TEXT, withinLimits } from '../logic/limits.ts'
+import {
+  MAX_ITEMS,
+  MAX_REPORT_CLIENTS,
+  MAX_REPORT_DETAILS,
+  MAX_REPORT_NAME,
+  MAX_REPORT_PEERS,
+  MAX_REPORT_TEXT,
+  withinLimits,
+} from '../logic/limits.ts'
 import type {
-  CallCounts, CallPeerReport, CallTraffic, ChannelReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, HistoryEvent, LinkReport,
+  CallCounts, CallPeerReport, CallTraffic, ChannelReport, ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, HistoryEvent, LinkReport,
   MemberReport, NodeFacts, NodeReport, StreamReport, Traffic, WarningReport,
 } from '../report.ts' // prettier-ignore
 import { ReportFields, withoutUndefined } from './fields.ts'
@@ -49,6 +57,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   const functions = report.list('functions', MAX_ITEMS.functions, readFunction)
   const memory = amounts(report.record('memory'), ['used', 'limit'])
   const databases = report.list('databases', MAX_ITEMS.databases, readDatabase)
+  const clientOf = report.list('clientOf', MAX_ITEMS.clientOf, readClient)
   return {
     at,
     node,
@@ -58,6 +67,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     groups: report.list('groups', MAX_ITEMS.groups, readGroup),
     collections: report.list('collections', MAX_ITEMS.collections, readCollection),
     ...(databases.length > 0 && { databases }),
+    ...(clientOf.length > 0 && { clientOf }),
     ...(memory.limit > 0 && { memory }),
     warnings: report.list('warnings', MAX_ITEMS.warnings, readWarning),
     disks: report.list('disks', MAX_ITEMS.disks, readDisk),
@@ -167,6 +177,10 @@ function readGroup(group: ReportFields): GroupReport | undefined {
   const id = group.id('id')
   if (id === undefined) return undefined
   const voters = group.record('voters')
+  const clients = group.list('clients', MAX_REPORT_CLIENTS, (client) => {
+    const peerId = client.peer('peerId')
+    return peerId && { peerId, ...amounts(client, ['lag', 'queuedBytes']) }
+  })
   return {
     id,
     name: group.text('name', MAX_REPORT_NAME),
@@ -183,6 +197,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     mayLose: group.number('mayLose') ?? 0,
     missing: group.text('missing', MAX_REPORT_TEXT),
     isDurable: group.flag('isDurable'),
+    ...(clients.length > 0 && { clients }),
   }
 }
 
@@ -205,6 +220,19 @@ function readDatabase(database: ReportFields): DatabaseReport | undefined {
   const replica = readReplica(database)
   const collections = database.list('collections', MAX_ITEMS.collections, readCollection)
   return replica && { ...replica, collections, ...(database.flag('isCutShort') && { isCutShort: true }) }
+}
+
+function readClient(client: ReportFields): ClientReport | undefined {
+  const group = client.id('group')
+  return (
+    group && {
+      name: client.text('name', MAX_REPORT_NAME),
+      group,
+      replica: client.peer('replica'),
+      missing: client.text('missing', MAX_REPORT_TEXT),
+      collections: client.list('collections', MAX_ITEMS.collections, readCollection),
+    }
+  )
 }
 
 function readCollection(collection: ReportFields): CollectionReport | undefined {
