@@ -1,8 +1,10 @@
-import type { DatabaseDescription } from '@mosaik/collections'
 import { sleep } from '@mosaik/core'
 import type { Network } from './types.ts'
 
 const POLL_MS = 20
+
+/** What the descriptions of collections and of databases have in common. */
+type Described = Omit<ReturnType<NonNullable<Network['collections']['describeDatabases']>>[number], 'largest'>
 
 /**
  * Returns two functions that say why a node is not ready. `awaited` is for `ready()`, and always counts streams that are
@@ -27,7 +29,7 @@ export function createReadiness(
 
 function unreadyReasons({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
   const unready = groups.unready()
-  const behind = (noun: string, all: readonly Omit<DatabaseDescription, 'largest'>[] = []): string[] =>
+  const behind = (noun: string, all: readonly Described[] = []): string[] =>
     all
       .filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
       .map(({ name, options, client }) => {

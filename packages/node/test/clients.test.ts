@@ -35,6 +35,7 @@ it('rejects ready() when a copy does not fit, and is ready once that handle is c
     for (let i = 0; i < 4; i++) await replica.database('shop').writer(Flags).insert(i, 'x'.repeat(400_000))
     const client = await world.node('shop', { client: true, memoryLimit: '1MiB', logger: false, bootstrap: replica.local.addresses })
     const flags = client.database('shop').reader(Flags)
+    await expect(client.database('shop').ready()).rejects.toMatchObject({ code: 'ERR_FULL' })
     await expect(client.ready()).rejects.toMatchObject({ code: 'ERR_FULL', message: expect.stringContaining('copy: false') })
     expect(client.whyNotReady()).toEqual([expect.stringContaining('the copy of the collection flags was dropped')])
     await flags.close()

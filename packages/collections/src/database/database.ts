@@ -130,10 +130,12 @@ export class NodeDatabase extends OpenHandles implements Database {
     warnUnknownOptions(replica.logger, waitNames, options)
     const missing = (): string => `waited for the database ${this.name}; ${replica.log.missing ?? 'it is catching up'}`
     await explained(
-      replica.until(() => this.isOnline, options),
+      replica.until(() => this.isOnline || replica.log.client?.error !== undefined, options),
       options?.signal,
       missing,
     )
+    const error = replica.log.client?.error
+    if (error !== undefined) throw error
   }
 
   list(): readonly CollectionInfo[] {

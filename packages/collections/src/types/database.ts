@@ -67,7 +67,7 @@ export interface Database extends Collections {
     definition: Definition<R, W>,
     options?: OpenOptions & { copy?: Copy },
   ): false extends Copy ? WithoutCopy<W> : W
-  /** Resolves when `isOnline` is true. Rejects with `ERR_CLOSED`, or with the error that has ended the group. */
+  /** Resolves when `isOnline` is true. Rejects with `ERR_CLOSED`, the error that has ended the group, or a dropped copy's `ERR_FULL`. */
   ready(options?: WaitOptions): Promise<void>
   /** Returns the collections of which this node has a copy, by name. A collection exists from its first write, worker or consumer. */
   list(): readonly CollectionInfo[]
