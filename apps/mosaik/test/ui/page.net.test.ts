@@ -270,6 +270,23 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     }
   })
 
+  it('counts clients, lists them on the sheet of their database, and finds them only by search', async () => {
+    const options = { listen: [LISTEN], logger: false, bootstrap: nodes[0]!.local.addresses } as const
+    await using replica = await createNetwork(name, { ...options, replicas: 1, discovery: { about: { label: 'keeper' } } })
+    await using client = await createNetwork(name, { ...options, client: true, discovery: { about: { label: 'web' } } })
+    await Promise.all([replica, client].map((node) => node.database('accounts').ready()))
+    await page.keyboard.press('Escape')
+    await open('group', 'accounts')
+    await page.locator('.sheet', { hasText: '1 client through keeper' }).waitFor()
+    await page.locator('.sheet tr', { hasText: 'web' }).getByText('keeper').waitFor()
+    await page.locator('.figure', { hasText: '1 client' }).waitFor()
+    expect(await page.locator('#nodes a.row', { hasText: 'web' }).count()).toBe(0)
+    await page.getByRole('searchbox').first().fill('web')
+    await page.locator('#nodes a.row', { hasText: 'web' }).waitFor()
+    await page.getByRole('searchbox').first().fill('')
+    await page.keyboard.press('Escape')
+  })
+
   it('has logged no unexpected browser errors', () => {
     // The browser logs each refused request. These two are the edits that came too late.
     expect(complaints).toEqual(Array(2).fill(expect.stringContaining('400 (Bad Request)')))
