@@ -10,7 +10,7 @@
  * @module
  */
 import { EventEmitter } from 'node:events'
-import { type CacheOptions, cacheReader, openStoreMap, type StoreMap, type StoreSource, writeAll } from './shared/store-map.ts'
+import { type CacheOptions, openCache, type StoreMap, type StoreSource, type StoreView, writeAll } from './shared/store-map.ts'
 
 export type { CacheOptions }
 
@@ -43,17 +43,15 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   /** Keyv 5 offers `iterator` only for the dialects that it knows. */
   readonly opts = { dialect: 'redis', url: '' }
   readonly #opened: Promise<StoreMap<unknown>>
-  readonly #read: () => Promise<StoreMap<unknown>>
 
   constructor(source: StoreSource, options: CacheOptions | undefined) {
     super()
-    this.#opened = openStoreMap(source, KIND, options)
-    this.#read = cacheReader(this.#opened, options)
+    this.#opened = openCache(source, KIND, options)
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
     try {
-      return (await this.#read()).get(this.#prefix + key) as Value | undefined
+      return (await this.#read([key])).get(this.#prefix + key) as Value | undefined
     } catch (error) {
       // Keyv 5 turns the rejection into a miss, and reports only the events of its store.
       if (this.listenerCount('error') > 0) this.emit('error', error)
@@ -62,16 +60,16 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   }
 
   async getMany(keys: readonly string[]): Promise<unknown[]> {
-    const store = await this.#read()
+    const store = await this.#read(keys)
     return keys.map((key) => store.get(this.#prefix + key))
   }
 
   async has(key: string): Promise<boolean> {
-    return (await this.#read()).has(this.#prefix + key)
+    return (await this.#read([key])).has(this.#prefix + key)
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    const store = await this.#read()
+    const store = await this.#read(keys)
     return keys.map((key) => store.has(this.#prefix + key))
   }
 
@@ -101,7 +99,11 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
 
   async *iterator(): AsyncGenerator<[string, unknown], void> {
     const prefix = this.#prefix
-    for (const [key, value] of (await this.#read()).map.range({ prefix })) yield [key.slice(prefix.length), value]
+    for await (const [key, value] of (await this.#opened).entries(prefix)) yield [key.slice(prefix.length), value]
+  }
+
+  async #read(keys: readonly string[]): Promise<StoreView<unknown>> {
+    return await (await this.#opened).read(keys.map((key) => this.#prefix + key))
   }
 
   /** No namespace's prefix begins with that of another. */

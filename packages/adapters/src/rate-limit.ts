@@ -63,7 +63,7 @@ export function rateLimitStore(source: StoreSource, options?: ExpressRateLimitOp
   const infoOf = ({ store }: FixedWindows, { count, ttl = 0 }: Hits) =>
     // oxlint-disable-next-line no-restricted-globals -- the time comes from the node's clock
     ({ totalHits: count, resetTime: new Date(store.endpoint.clock.now() + ttl) })
-  const reset = (work: (windows: FixedWindows) => Promise<void>) => logIfFails('the reset of a rate limit', opened.then(work))
+  const reset = (work: (windows: FixedWindows) => Promise<void>) => logIfFails('the reset of a rate limit', opened().then(work))
   return {
     prefix: `${options?.name ?? ''}:${options?.prefix ?? ''}`, // the library tells its limiters apart by this
     init({ windowMs, limit }) {
@@ -73,18 +73,18 @@ export function rateLimitStore(source: StoreSource, options?: ExpressRateLimitOp
       max = typeof count === 'number' && count > 0 ? count : Infinity
     },
     async increment(key) {
-      const windows = await opened
+      const windows = await opened()
       const ms = windowOf(windows, 'windowMs', window)
       return infoOf(windows, await countHit(windows, prefix + key, ms, () => windows.hit(prefix + key, 1, ms, max)))
     },
     async get(key) {
-      const windows = await opened
+      const windows = await opened()
       const hits = await windows.get(prefix + key)
       return hits && infoOf(windows, hits)
     },
     async decrement(key) {
       // Older versions of the library leave a rejection of this call unhandled, which would end the process.
-      const refund = opened.then((windows) => windows.refund(prefix + key, windowOf(windows, 'windowMs', window)))
+      const refund = opened().then((windows) => windows.refund(prefix + key, windowOf(windows, 'windowMs', window)))
       await Promise.allSettled([logIfFails('the refund of a rate limit', refund)])
     },
     // The library declares `resetKey` without a result, so programs do not await it.
@@ -126,7 +126,9 @@ function limitOf({ timeWindow, max, ban }: FastifySettings, third: number, fourt
 export function fastifyRateLimitStore(source: StoreSource, options?: RateLimitOptions): new (settings: object) => FastifyRateLimitStore {
   const opened = openWindows({ factory: 'fastifyRateLimitStore', optionNames: [], instead: { nameSpace: 'name' } }, source, options)
   const run = (done: Counted, work: (windows: FixedWindows) => Promise<Hits | undefined>): void =>
-    void opened.then(work).then((hits) => done(null, { current: hits?.count ?? 0, ttl: hits?.ttl ?? 0 }), done)
+    void opened()
+      .then(work)
+      .then((hits) => done(null, { current: hits?.count ?? 0, ttl: hits?.ttl ?? 0 }), done)
 
   return class MosaikRateLimitStore implements FastifyRateLimitStore {
     readonly #settings: FastifySettings

@@ -38,7 +38,7 @@ const KIND = {
 
 /** Works like `RateLimiterRedis`. The constructor throws `ERR_INVALID_OPTION`. */
 export class RateLimiterMosaik extends StoreAbstract {
-  readonly #opened: Promise<FixedWindows>
+  readonly #opened: () => Promise<FixedWindows>
 
   constructor(options: RateLimiterMosaikOptions) {
     super(options)
@@ -70,7 +70,7 @@ export class RateLimiterMosaik extends StoreAbstract {
     options?: { writtenUpTo?: number },
   ): Promise<Hits> {
     const points = check.number('points', fromText(given))
-    const windows = await this.#opened
+    const windows = await this.#opened()
     if (isForced) return await windows.set(`${key}`, points, ms)
     const limit = options?.writtenUpTo
     return await (limit === undefined ? windows.add(`${key}`, points, ms) : windows.hit(`${key}`, points, ms, limit))
@@ -78,11 +78,11 @@ export class RateLimiterMosaik extends StoreAbstract {
 
   protected async _get(key: string | number): Promise<Hits | undefined> {
     // Old versions of the library take only null for an unknown key.
-    return (await (await this.#opened).get(`${key}`)) ?? (null as never)
+    return (await (await this.#opened()).get(`${key}`)) ?? (null as never)
   }
 
   protected async _delete(key: string | number): Promise<boolean> {
-    return await (await this.#opened).remove(`${key}`)
+    return await (await this.#opened()).remove(`${key}`)
   }
 
   protected _getRateLimiterRes(_key: string, changed: number, { count, ttl = -1 }: Hits): RateLimiterRes {

@@ -74,6 +74,7 @@ const KIND = {
   factory: 'sessionStore',
   name: SESSIONS,
   isUnbounded: true,
+  isStrong: true,
   optionNames: ['ttl', 'touchAfter', 'disableTTL', 'disableTouch'],
   instead: { prefix: 'name', serializer: 'only values that JSON keeps into a session' },
 } as const
@@ -125,7 +126,7 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   get(id: string, done?: Done<unknown>): Promise<unknown> {
     return this.#run(done, async (store) => {
       if (this.generate !== undefined && expressStore === undefined) await loadExpressStore()
-      return JSON.parse((await store.current()).get(id) ?? 'null') as unknown
+      return JSON.parse((await store.read([id])).get(id) ?? 'null') as unknown
     })
   }
 
@@ -136,7 +137,9 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   touch(id: string, session: object, done?: Done): Promise<void> {
     return this.#run(done, async (store) => {
       if (!this.#touches) return
-      const [ttl, left = Infinity] = [this.#ttlOf(store, session), store.ttlOf(id)]
+      // A copy is recent enough, and without `touchAfter` the time left does not matter.
+      const view = store.hasCopy || this.#touchAfter === 0 ? store : await store.read([id])
+      const [ttl, left = Infinity] = [this.#ttlOf(store, session), view.ttlOf(id)]
       // A session that is shorter than `touchAfter` must still be renewed.
       if (Math.abs(ttl - left) >= Math.min(this.#touchAfter, ttl / 2)) await store.expire(id, ttl)
     })
@@ -165,17 +168,19 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   }
 
   length(done?: Done<number>): Promise<number> {
-    return this.#run(done, async (store) => (await store.current()).keys().reduce((count) => count + 1, 0))
+    return this.#run(done, async (store) => (await store.keys()).length)
   }
 
   ids(done?: Done<string[]>): Promise<string[]> {
-    return this.#run(done, async (store) => [...(await store.current()).keys()])
+    return this.#run(done, (store) => store.keys())
   }
 
   all(done?: Done<object[]>): Promise<object[]> {
-    return this.#run(done, async (store) =>
-      Array.from((await store.current()).keys(), (id) => ({ ...(JSON.parse(store.map.get(id) as string) as object), id })),
-    )
+    return this.#run(done, async (store) => {
+      const sessions: object[] = []
+      for await (const [id, text] of store.entries()) sessions.push({ ...(JSON.parse(text) as object), id })
+      return sessions
+    })
   }
 
   regenerate(request: unknown, given?: Done): void {

@@ -9,11 +9,12 @@
  *
  * @module
  */
+import type { MapReader } from '@mosaik/collections'
 import { check } from '@mosaik/core'
 import { callUser } from '@mosaik/core/internal'
 import type { Driver, WatchCallback } from 'unstorage'
 import { KEEP_MARK } from './shared/store-limits.ts'
-import { type CacheOptions, cacheReader, fromText, openStoreMap, type StoreMap, type StoreSource, writeAll } from './shared/store-map.ts'
+import { type CacheOptions, fromText, openCache, type StoreSource, writeAll } from './shared/store-map.ts'
 
 /** The default `name` is `unstorage`. */
 export interface UnstorageOptions extends CacheOptions {
@@ -26,8 +27,8 @@ const KIND = { factory: 'unstorageDriver', name: 'unstorage', optionNames: ['rea
 /** Creates a driver for a bounded cache that every replica holds. Throws `ERR_INVALID_OPTION`. */
 export function unstorageDriver(source: StoreSource, options?: UnstorageOptions): Driver {
   const defaultTtl = check.number<number>('ttl', fromText(options?.ttl ?? undefined), { min: 0, default: 0 })
-  const opened = openStoreMap<unknown>(source, KIND, options)
-  const read = cacheReader(opened, options)
+  const opened = openCache(source, KIND, options)
+  const read = async (keys: readonly string[]) => await (await opened).read(keys)
   const watches = new Set<AbortController>()
   const set = async (key: string, value: unknown, given?: { ttl?: number }): Promise<void> => {
     const seconds = fromText(given?.ttl ?? defaultTtl) || undefined
@@ -38,15 +39,16 @@ export function unstorageDriver(source: StoreSource, options?: UnstorageOptions)
     name: 'mosaik',
     options,
     flags: { ttl: true },
-    hasItem: async (key) => (await read()).has(key),
-    getItem: async (key) => itemOf((await read()).get(key)),
-    getItems: (items) => read().then((store) => items.map(({ key }) => ({ key, value: itemOf(store.get(key)) }))),
-    getItemRaw: async (key) => rawItemOf((await read()).get(key)),
+    hasItem: async (key) => (await read([key])).has(key),
+    getItem: async (key) => itemOf((await read([key])).get(key)),
+    getItems: (items) =>
+      read(items.map(({ key }) => key)).then((store) => items.map(({ key }) => ({ key, value: itemOf(store.get(key)) }))),
+    getItemRaw: async (key) => rawItemOf((await read([key])).get(key)),
     getMeta: async (key) => {
-      const ms = (await read()).ttlOf(key)
+      const ms = (await read([key])).ttlOf(key)
       return ms === undefined ? {} : { ttl: Math.ceil(ms / 1_000) }
     },
-    getKeys: async (base) => [...(await read()).keys(base)],
+    getKeys: async (base) => await (await opened).keys(base),
     setItem: set,
     setItemRaw: set,
     setItems: async (items, common) => void (await writeAll(items, (item) => set(item.key, item.value, { ...common, ...item.options }))),
@@ -54,8 +56,11 @@ export function unstorageDriver(source: StoreSource, options?: UnstorageOptions)
     clear: async (base) => await (await opened).clear(base),
     watch: async (report) => {
       const [store, watch] = [await opened, new AbortController()]
+      const map = await store.copy()
       watches.add(watch)
-      callUser('the watch of unstorage', () => follow(store, report, watch.signal).finally(() => watches.delete(watch)))
+      callUser('the watch of unstorage', () =>
+        follow(map, new Set(store.localKeys('')), report, watch.signal).finally(() => watches.delete(watch)),
+      )
       return () => watch.abort()
     },
     dispose: () => watches.forEach((watch) => watch.abort()),
@@ -71,8 +76,7 @@ function itemOf(value: unknown): string | null {
 }
 
 /** Reports the changes of all replicas. After a gap, it reports every key that may have changed. */
-async function follow({ map }: StoreMap<unknown>, report: WatchCallback, signal: AbortSignal): Promise<void> {
-  const known = new Set(map.keys())
+async function follow(map: MapReader<string, unknown>, known: Set<string>, report: WatchCallback, signal: AbortSignal): Promise<void> {
   const changed = (key: string, exists: boolean): void => {
     if (key === KEEP_MARK) return
     if (exists) known.add(key)

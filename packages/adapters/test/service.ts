@@ -8,6 +8,8 @@ export interface Service {
   /** The warnings and errors of all nodes. */
   readonly logged: readonly string[]
   pass(ms: number): Promise<void>
+  /** Starts a further node, and does not wait for it. */
+  start(options: SimNodeOptions): Promise<Network>
 }
 
 /** Returns a test that runs `body` on simulated replicas with the database `app`. */
@@ -17,9 +19,11 @@ export function onService(options: SimNodeOptions & { replicas: number }, body: 
     const [nodes, logged]: [Network[], string[]] = [[], []]
     const note = (...parts: unknown[]): void => void logged.push(format(...parts))
     const logger = { debug() {}, info() {}, warn: note, error: note }
-    while (nodes.length < options.replicas)
-      nodes.push(await world.node('app', { ...options, logger, bootstrap: nodes[0]?.local.addresses ?? [] }))
+    const start = (own: SimNodeOptions) => world.node('app', { ...own, logger, bootstrap: nodes[0]?.local.addresses ?? [] })
+    while (nodes.length < options.replicas) nodes.push(await start(options))
     await world.run(Promise.all(nodes.map((node) => node.database('app').ready())))
-    await world.run(() => body({ world, nodes, logged, pass: (ms) => new Promise((resolve) => void world.clock.after(ms, resolve)) }))
+    await world.run(() =>
+      body({ world, nodes, logged, start, pass: (ms) => new Promise((resolve) => void world.clock.after(ms, resolve)) }),
+    )
   }
 }

@@ -13,18 +13,22 @@ import { createAdapter } from '../src/socket.io.ts'
 import { unstorageDriver } from '../src/unstorage.ts'
 import { balanced } from './replicas.ts'
 
-/** Runs `body` with what `create` returns for each of three simulated replicas, the leader first. */
-const onReplicas = (create, body) => async () => {
+/** Runs `body` with what `create` returns for each of three simulated replicas, the leader first, or for three clients of those. */
+const onNodes = (role, create, body) => async () => {
   await using world = simWorld({ seed: 1, latency: { min: 1, max: 5 } })
-  const nodes = []
-  while (nodes.length < 3) nodes.push(await world.node('app', { replicas: 3, logger: false, bootstrap: nodes[0]?.local.addresses ?? [] }))
-  await world.run(Promise.all(nodes.map((node) => node.database('app').ready())))
-  nodes.sort((a, b) => b.database('app').group.isLeader - a.database('app').group.isLeader)
+  const replicas = []
+  const start = (options) => world.node('app', { ...options, logger: false, bootstrap: replicas[0]?.local.addresses ?? [] })
+  while (replicas.length < 3) replicas.push(await start({ replicas: 3 }))
+  await world.run(Promise.all(replicas.map((node) => node.database('app').ready())))
+  replicas.sort((a, b) => b.database('app').group.isLeader - a.database('app').group.isLeader)
+  const nodes = role === 'replicas' ? replicas : []
+  while (nodes.length < 3) nodes.push(await start({ client: true }))
   const all = nodes.map((node) => create(node.database('app'), node))
   const pass = (ms) => new Promise((resolve) => world.clock.after(ms, resolve))
   await world.run(Promise.all(nodes.map((node) => node.ready())))
-  await world.run(() => body(all, { world, nodes, pass, map: (name) => nodes[0].database('app').reader(defineMap(name)) }))
+  await world.run(() => body(all, { world, nodes, pass, map: (name) => replicas[0].database('app').reader(defineMap(name)) }))
 }
+const ROLES = ['replicas', 'clients']
 
 it('refuses a wrong source at once, and a failed promise at each call', async () => {
   expect(() => sessionStore({ streams: {} })).toThrow('sessionStore needs network.database(name)')
@@ -48,7 +52,8 @@ it('waits for the first leader of a node that has just started', async () => {
 
 it(
   'gives a burst of writes more time than a single one',
-  onReplicas(
+  onNodes(
+    'replicas',
     (db) => keyvStore(db),
     async ([store], { world, nodes }) => {
       for (const node of nodes.slice(1)) world.shapePath(nodes[0], node, { bandwidth: 400_000 })
@@ -59,12 +64,12 @@ it(
   ),
 )
 
-describe('sessions', () => {
+describe.each(ROLES)('sessions on %s', (role) => {
   const create = (db) => sessionStore(db, { ttl: '1m', touchAfter: '10s' })
 
   it(
     'are read strongly, and fail quickly on a replica that is cut off',
-    onReplicas(create, async (all, { world, nodes }) => {
+    onNodes(role, create, async (all, { world, nodes }) => {
       const store = balanced(all)
       for (let n = 0; n < 12; n++) {
         await store.set('id', { n })
@@ -79,7 +84,7 @@ describe('sessions', () => {
 
   it(
     'are renewed once in touchAfter, and stay ended after a logout',
-    onReplicas(create, async (all, { pass, map }) => {
+    onNodes(role, create, async (all, { pass, map }) => {
       const [store, left] = [balanced(all), []]
       await store.set('id', {})
       for (let i = 0; i < 4; i++) {
@@ -98,12 +103,12 @@ describe('sessions', () => {
   )
 })
 
-describe('unstorage', () => {
+describe.each(ROLES)('unstorage on %s', (role) => {
   const create = (db) => createStorage({ driver: unstorageDriver(db, { ttl: 10, maxEntries: 3 }) })
 
   it(
     'counts seconds, and serves a replica that is cut off until then',
-    onReplicas(create, async ([a, , c], { world, nodes, pass }) => {
+    onNodes(role, create, async ([a, , c], { world, nodes, pass }) => {
       await a.setItems([
         { key: 'page:\ud83d', value: { n: 1 } },
         { key: 'pages', value: 2, options: { ttl: 60 } },
@@ -119,7 +124,7 @@ describe('unstorage', () => {
 
   it(
     'watches the writes and evictions of other replicas, and a drop',
-    onReplicas(create, async ([a, b], { nodes, pass }) => {
+    onNodes(role, create, async ([a, b], { nodes, pass }) => {
       const events = []
       await b.set('a', 1)
       await b.watch((...event) => events.push(event.join(' ')))
@@ -134,7 +139,7 @@ describe('unstorage', () => {
   )
 })
 
-describe('a rate limit', () => {
+describe.each(ROLES)('a rate limit on %s', (role) => {
   const create = (options) => (db) => {
     const store = rateLimitStore(db, options)
     store.init({ windowMs: 60_000, limit: 20 })
@@ -148,7 +153,7 @@ describe('a rate limit', () => {
 
   it(
     'is exact, writes nothing for a flood, and starts again',
-    onReplicas(create(), async (all, { pass, map }) => {
+    onNodes(role, create(), async (all, { pass, map }) => {
       expect(await admitted(balanced(all), pass)).toBe(20)
       expect(map('rate-limits').get('rl:ip')).toBe(23)
       for (let i = 0; i < 20; i++) await all[0].decrement('ip')
@@ -167,7 +172,7 @@ describe('a rate limit', () => {
 
   it(
     'errs by at most a batch, and goes on alone when it is cut off',
-    onReplicas(create({ batch: 100 }), async (all, { world, nodes, pass }) => {
+    onNodes(role, create({ batch: 100 }), async (all, { world, nodes, pass }) => {
       const began = world.now
       expect(await admitted(balanced(all), pass)).toBeOneOf([20, 21, 22, 23, 24])
       expect(world.now - began).toBeCloseTo(100 * 20, -1)
@@ -180,7 +185,7 @@ describe('a rate limit', () => {
   const flexible = (db) => new RateLimiterMosaik({ storeClient: db, points: 2, duration: 10, blockDuration: 60, keyPrefix: '' })
   it(
     'of rate-limiter-flexible blocks, and shares penalties',
-    onReplicas(flexible, async (all) => {
+    onNodes(role, flexible, async (all) => {
       const limiter = balanced(all)
       expect(await limiter.consume(7)).toMatchObject({ remainingPoints: 1, isFirstInDuration: true })
       await expect(limiter.consume(7, 2)).rejects.toMatchObject({ consumedPoints: 3, msBeforeNext: 60_000 })
@@ -194,39 +199,43 @@ describe('a rate limit', () => {
   )
 })
 
-it(
-  'graphqlPubSub delivers to all replicas, and takes triggers literally',
-  onReplicas(
-    (_, node) => graphqlPubSub(node),
-    async ([a, b], { pass }) => {
-      const [heard, iterator] = [[], a.asyncIterableIterator(['', 'post.*'])]
-      const first = iterator.next()
-      const id = await b.subscribe('post.*', (payload) => heard.push(payload))
-      await a.publish('post.added', 1)
-      await a.publish('post.*', { at: new Date(0) })
-      await pass(50)
-      b.unsubscribe(id)
-      await a.publish('post.*', 3)
-      await pass(50)
-      expect([(await first).value, ...heard]).toEqual(Array(2).fill({ at: '1970-01-01T00:00:00.000Z' }))
-    },
-  ),
-)
+describe.each(ROLES)('on %s', (role) => {
+  it(
+    'graphqlPubSub delivers to all replicas, and takes triggers literally',
+    onNodes(
+      role,
+      (_, node) => graphqlPubSub(node),
+      async ([a, b], { pass }) => {
+        const [heard, iterator] = [[], a.asyncIterableIterator(['', 'post.*'])]
+        const first = iterator.next()
+        const id = await b.subscribe('post.*', (payload) => heard.push(payload))
+        await a.publish('post.added', 1)
+        await a.publish('post.*', { at: new Date(0) })
+        await pass(50)
+        b.unsubscribe(id)
+        await a.publish('post.*', 3)
+        await pass(50)
+        expect([(await first).value, ...heard]).toEqual(Array(2).fill({ at: '1970-01-01T00:00:00.000Z' }))
+      },
+    ),
+  )
 
-it(
-  'Socket.IO knows the other replicas of a new namespace at once, and stops waiting for one that has gone',
-  onReplicas(
-    (_, node) => new Server({ adapter: createAdapter(node) }),
-    async (all, { nodes, pass }) => {
-      all[1].of('/new').on('who', (answer) => answer('b'))
-      await pass(1_000)
-      expect(await all[0].of('/new').serverSideEmitWithAck('who')).toEqual(['b'])
-      expect(await all[2].of('/new').adapter.serverCount()).toBe(3)
-      const unanswered = all[0].of('/new').serverSideEmitWithAck('who')
-      await pass(100)
-      await nodes[2].close()
-      expect(await unanswered).toEqual(['b'])
-      await Promise.all(nodes.map((node) => node.close()))
-    },
-  ),
-)
+  it(
+    'Socket.IO knows the other replicas of a new namespace at once, and stops waiting for one that has gone',
+    onNodes(
+      role,
+      (_, node) => new Server({ adapter: createAdapter(node) }),
+      async (all, { nodes, pass }) => {
+        all[1].of('/new').on('who', (answer) => answer('b'))
+        await pass(1_000)
+        expect(await all[0].of('/new').serverSideEmitWithAck('who')).toEqual(['b'])
+        expect(await all[2].of('/new').adapter.serverCount()).toBe(3)
+        const unanswered = all[0].of('/new').serverSideEmitWithAck('who')
+        await pass(100)
+        await nodes[2].close()
+        expect(await unanswered).toEqual(['b'])
+        await Promise.all(nodes.map((node) => node.close()))
+      },
+    ),
+  )
+})

@@ -1,5 +1,5 @@
 import type { MapWriter } from '@mosaik/collections'
-import { type Logger, MosaikError } from '@mosaik/core'
+import { type Clock, type Logger, MosaikError } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
 
 /**
@@ -15,8 +15,12 @@ const MIN_BYTES = 512
 const POOL_SHARE = 1 / 2
 /** Share of the node's memory limit from which a cache that may not evict refuses new keys. */
 const REFUSING_SHARE = 3 / 4
+/** Time after which a client's write asks the replica for its room again, ms. */
+const ROOM_MS = 100
 
 type AnyMap = MapWriter<string, unknown>
+type Limiter = ReturnType<NonNullable<AnyMap['takeLimits']>>
+export type Access<V> = ReturnType<NonNullable<MapWriter<string, V>['storeAccess']>>
 type Limits = readonly [entries: number, bytes: number]
 
 /** What a store does about the size of its Map, around each write that may add to it. */
@@ -25,15 +29,16 @@ export interface SizePolicy {
 }
 
 /** Marks the Map, so that no store limits it. The definition of `map` lifts the limits that it has. */
-export function keepEntries(map: AnyMap): SizePolicy {
+export function keepEntries(map: AnyMap, access: Access<unknown>): SizePolicy {
   let marking: Promise<unknown> | undefined
   const done = (): void => (marking = undefined)
   // If the mark fails, the write behind it reports the cause, and the next one tries again.
   const mark = (): void => void (marking ??= map.insert(KEEP_MARK, '{}').then(done, done))
+  access.follow(KEEP_MARK)
   mark()
   return {
     write(_key, send) {
-      if (!map.has(KEEP_MARK)) mark()
+      if (!access.has(KEEP_MARK)) mark()
       return send()
     },
   }
@@ -48,21 +53,27 @@ export interface BoundedStore {
   /** Whether the Map's name alone shows that another store keeps its entries there. */
   readonly isReserved: boolean
   readonly logger: Logger
+  readonly clock: Clock
   call(): { timeout: number }
 }
 
-/** Sets a store's limits after its writes, when this replica has seen any mark that came before them. */
+/** Sets a store's limits after its writes, when this node has seen any mark that came before them. */
 export class StoreLimits implements SizePolicy {
-  readonly #map: AnyMap
+  readonly #access: Access<unknown>
   readonly #store: BoundedStore
-  readonly #limiter: ReturnType<NonNullable<AnyMap['takeLimits']>>
+  readonly #limiter: Limiter
   #sending: Promise<unknown> | undefined
+  /** On a client: the last room of its replica, the pending request for it, and the monotonic time of the last request. */
+  #fetchedRoom: ReturnType<Limiter['room']>
+  #fetching: Promise<unknown> | undefined
+  #fetchedAt = -Infinity
 
-  constructor(map: AnyMap, store: BoundedStore) {
-    this.#map = map
+  constructor(map: AnyMap, access: Access<unknown>, store: BoundedStore) {
+    this.#access = access
     this.#store = store
     this.#limiter = (map as Required<AnyMap>).takeLimits()
-    // An idle cache may hold more than this node allows it.
+    access.follow(KEEP_MARK)
+    // An idle cache may hold more than the replicas allow it.
     if (store.maxBytes === 'default')
       map.when.online().then(
         () => this.#shrink(),
@@ -72,29 +83,50 @@ export class StoreLimits implements SizePolicy {
 
   async write<R>(key: string, send: () => Promise<R>): Promise<R> {
     const { factory, name } = this.#store
+    const access = this.#access
     try {
-      if (this.#isShared && !this.#map.has(key) && this.#limiter.room(0).usedShare >= REFUSING_SHARE)
+      const fetching = this.#fetchRoom(ROOM_MS)
+      const isRefusing = this.#isShared && (this.#room?.usedShare ?? 0) >= REFUSING_SHARE
+      if (isRefusing && !(access.hasCopy ? access.has(key) : (await access.fetch([key], this.#store.call()))[0]))
         throw new MosaikError(
           'ERR_FULL',
           `${factory} may not evict from the Map ${name}, and leaves the last quarter of memoryLimit to other data; give this store another name`,
         )
       const result = await send()
+      if (fetching !== undefined) await fetching
       if (this.#sending !== undefined) await this.#sending
       const wanted = this.#wanted()
       if (wanted !== undefined) await this.#send(wanted)
       return result
     } catch (error) {
-      if (MosaikError.is(error, 'ERR_FULL')) this.#shrink()
+      if (MosaikError.is(error, 'ERR_FULL')) void this.#shrink()
       throw error
     }
   }
 
   get #isShared(): boolean {
-    return this.#store.isReserved || this.#map.has(KEEP_MARK)
+    return this.#store.isReserved || this.#access.has(KEEP_MARK)
+  }
+
+  get #room(): ReturnType<Limiter['room']> {
+    return this.#limiter.room(DEFAULT_MAX_BYTES) ?? this.#fetchedRoom
+  }
+
+  /** On a client, asks for the room unless it has done so within `ms`. After a failure, the last room stays. */
+  #fetchRoom(ms: number): Promise<unknown> | undefined {
+    const { fetchRoom } = this.#limiter
+    if (fetchRoom === undefined || this.#fetching !== undefined) return this.#fetching
+    const now = this.#store.clock.monotonic()
+    if (now - this.#fetchedAt < ms) return undefined
+    this.#fetchedAt = now
+    const settle = (room: ReturnType<Limiter['room']>): void => void ([this.#fetchedRoom, this.#fetching] = [room, undefined])
+    return (this.#fetching = fetchRoom(DEFAULT_MAX_BYTES, this.#store.call()).then(settle, () => settle(this.#fetchedRoom)))
   }
 
   /** Only lowers a limit that the Map has, which needs no knowledge of the latest marks. */
-  #shrink(): void {
+  async #shrink(): Promise<void> {
+    const fetching = this.#fetchRoom(0)
+    if (fetching !== undefined) await fetching
     const [wanted, [, bytes]] = [this.#wanted(), this.#limiter.current()]
     if (wanted !== undefined && bytes < Infinity && wanted[1] < bytes) void this.#send(wanted)
   }
@@ -125,7 +157,9 @@ export class StoreLimits implements SizePolicy {
    */
   #defaultBytes(current: number): number {
     const { factory, name, logger } = this.#store
-    const { limit, others } = this.#limiter.room(DEFAULT_MAX_BYTES)
+    const room = this.#room
+    if (room === undefined) return Math.min(current, DEFAULT_MAX_BYTES)
+    const { limit, others } = room
     const bytes = Math.max(MIN_BYTES, Math.floor((limit * POOL_SHARE - others) / 2))
     if (bytes >= DEFAULT_MAX_BYTES) return DEFAULT_MAX_BYTES
     if (bytes < limit / 128)

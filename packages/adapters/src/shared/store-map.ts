@@ -1,7 +1,7 @@
-import { type Collections, defineMap, type MapOptions, type MapWriter } from '@mosaik/collections'
+import { type Collections, defineMap, type MapOptions, type MapReader, type MapWriter } from '@mosaik/collections'
 import { check, type Duration, type Endpoint, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import { callUser } from '@mosaik/core/internal'
-import { KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
+import { type Access, KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
 
 /** A database, `network.collections`, or a promise of either. */
 export type StoreSource = Collections | PromiseLike<Collections>
@@ -23,7 +23,7 @@ export interface AdapterOptions {
 
 /** The options of a cache. */
 export interface CacheOptions extends AdapterOptions {
-  /** A `local` read (the default) may miss another replica's latest write. A `strong` one asks a majority. */
+  /** A `local` read (the default) may miss another replica's latest write. A `strong` one asks a majority, and a client then keeps no copy. */
   reads?: 'local' | 'strong'
 }
 
@@ -32,6 +32,8 @@ export interface StoreKind {
   readonly factory: string
   readonly name: string
   readonly isUnbounded?: true
+  /** Whether every read is strong, so that a client needs no copy. */
+  readonly isStrong?: boolean
   readonly optionNames: readonly string[]
   /** What to write in place of an option of the Redis package. */
   readonly instead: Readonly<Record<string, string>>
@@ -63,15 +65,20 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
       )
     const names = ['name', 'timeout', 'maxEntries', 'maxBytes', ...kind.optionNames].map((each) => [each, true])
     const { endpoint } = collections
-    const { logger } = endpoint
+    const { logger, clock } = endpoint
     warnUnknownOptions(logger, optionNames(kind.factory, Object.fromEntries(names), kind.instead), options)
-    const map = collections.writer(definition)
+    // Only a database has clients. On a replica, the store reads the local state with or without this option.
+    const isFetched = kind.isStrong === true && 'fetchList' in collections
+    const map = collections.writer(definition, (isFetched ? { copy: false } : {}) as object)
+    const access = (map as Required<typeof map>).storeAccess()
     const call = (pending = 0): { timeout: number } => ({
       timeout: ms ?? (map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) + Math.min(BURST_MS.max, BURST_MS.each * pending),
     })
     const isReserved = name === SESSIONS && kind.name !== SESSIONS
-    const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, isReserved, logger, call } as const
-    return new StoreMap(map, endpoint, call, isBounded ? new StoreLimits(map, bounded) : keeps ? keepEntries(map) : undefined)
+    const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, isReserved, logger, clock, call } as const
+    const size = isBounded ? new StoreLimits(map, access, bounded) : keeps ? keepEntries(map, access) : undefined
+    const openCopy = (): MapReader<string, V> => (isFetched ? collections.reader(definition) : map)
+    return new StoreMap({ map, access, endpoint, isStrong: kind.isStrong === true, size, call, openCopy })
   }
   // Without a promise, the Map opens before the caller can await `network.ready()`.
   const opened = isThenable(source) ? Promise.resolve(source).then(open) : Promise.resolve(open(source))
@@ -83,10 +90,10 @@ export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T
   return typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function'
 }
 
-/** Returns a function that resolves to the Map once it may be read. */
-export function cacheReader<V>(opened: Promise<StoreMap<V>>, options: CacheOptions | undefined): () => Promise<StoreMap<V>> {
+/** Like `openStoreMap`, with the option `reads`. */
+export function openCache(source: StoreSource, kind: StoreKind, options: CacheOptions | undefined): Promise<StoreMap<unknown>> {
   const reads = check.oneOf('reads', options?.reads, ['local', 'strong'] as const, { default: 'local' })
-  return reads === 'local' ? () => opened : async () => await (await opened).current()
+  return openStoreMap(source, { ...kind, isStrong: reads === 'strong' }, options)
 }
 
 /** Logs the failure of a call whose promise a library or a program may drop, which would end the process. Returns `call`. */
@@ -110,29 +117,55 @@ export function lasting(ms: number | undefined): { ttl?: number } {
   return ms === undefined ? {} : { ttl: Math.min(Math.ceil(ms), MAX_TTL_MS) }
 }
 
+interface StoreMapInit<V> {
+  readonly map: MapWriter<string, V>
+  readonly access: Access<V>
+  readonly endpoint: Endpoint
+  readonly isStrong: boolean
+  readonly size: SizePolicy | undefined
+  readonly call: (pending: number) => { timeout: number }
+  readonly openCopy: () => MapReader<string, V>
+}
+
+/** The synchronous reads of some keys, which are given as the library has them. */
+export interface StoreView<V> {
+  get(key: string): V | undefined
+  has(key: string): boolean
+  ttlOf(key: string): number | undefined
+}
+
 /**
  * A Map that behaves as the libraries expect of Redis: an entry is gone when its time is over, even on a replica that is
- * cut off, and a key may be any text.
+ * cut off, and a key may be any text. Its own synchronous reads need a copy.
  */
-export class StoreMap<V> {
+export class StoreMap<V> implements StoreView<V> {
+  /** It is for writes, since it may have been opened without a copy. */
   readonly map: MapWriter<string, V>
   readonly endpoint: Endpoint
-  readonly #call: (pending: number) => { timeout: number }
+  readonly #init: StoreMapInit<V>
+  readonly #access: Access<V>
   readonly #size: SizePolicy | undefined
+  #copy: MapReader<string, V> | undefined
   /** Number of unfinished calls of `write`. */
   #pending = 0
   readonly #finished = (): void => void this.#pending--
 
-  constructor(map: MapWriter<string, V>, endpoint: Endpoint, call: (pending: number) => { timeout: number }, size: SizePolicy | undefined) {
-    this.map = map
-    this.endpoint = endpoint
-    this.#call = call
-    this.#size = size
+  constructor(init: StoreMapInit<V>) {
+    this.map = init.map
+    this.endpoint = init.endpoint
+    this.#init = init
+    this.#access = init.access
+    this.#size = init.size
+  }
+
+  /** False on a client that keeps no copy, or whose copy has not arrived or was dropped. */
+  get hasCopy(): boolean {
+    return this.#access.hasCopy
   }
 
   /** The options of a call. */
   get call(): { timeout: number } {
-    return this.#call(this.#pending)
+    return this.#init.call(this.#pending)
   }
 
   /** Every write that may add an entry goes through this method. `send` gets the key as the Map has it. */
@@ -144,26 +177,68 @@ export class StoreMap<V> {
     return written
   }
 
-  async current(): Promise<this> {
+  async current(): Promise<void> {
     await this.map.when.current(this.call)
-    return this
   }
 
-  ttlOf(key: string): number | undefined {
-    return this.map.ttlOf(storedKey(key))
+  /** Resolves with a handle once its copy has arrived. Rejects with `ERR_OFFLINE`, or `ERR_FULL` if it does not fit. */
+  async copy(): Promise<MapReader<string, V>> {
+    this.#copy ??= this.#init.openCopy()
+    if (!this.hasCopy) await this.current()
+    this.#access.assertCopy()
+    return this.#copy
   }
 
-  get(key: string): V | undefined {
-    return this.ttlOf(key) === 0 ? undefined : this.map.get(storedKey(key))
-  }
-
-  has(key: string): boolean {
-    return this.ttlOf(key) !== 0 && this.map.has(storedKey(key))
+  /** Resolves with a view of `keys`. Without a copy it fetches them, which is a strong read. */
+  async read(keys: readonly string[]): Promise<StoreView<V>> {
+    if (await this.#isLocal()) return this
+    const fetched = await this.#access.fetch(keys.map(storedKey), this.call)
+    const entries = new Map(keys.map((key, at) => [key, fetched[at]]))
+    const has = (key: string): boolean => entries.get(key) !== undefined && entries.get(key)?.ttl !== 0
+    return { has, get: (key) => (has(key) ? entries.get(key)?.value : undefined), ttlOf: (key) => entries.get(key)?.ttl }
   }
 
   /** Decodes no value. */
-  keys(prefix: string = ''): IteratorObject<string> {
-    return this.map.keys().filter((key) => key.startsWith(prefix) && key !== KEEP_MARK && this.ttlOf(key) !== 0)
+  async keys(prefix: string = ''): Promise<string[]> {
+    if (await this.#isLocal()) return this.localKeys(prefix)
+    const keys: string[] = []
+    for await (const [key] of this.#scan(prefix, false)) keys.push(key)
+    return keys
+  }
+
+  async *entries(prefix: string = ''): AsyncGenerator<[string, V], void> {
+    if (!(await this.#isLocal())) return yield* this.#scan(prefix, true)
+    for (const key of this.localKeys(prefix)) {
+      this.#access.assertCopy()
+      if (this.has(key)) yield [key, this.get(key) as V]
+    }
+  }
+
+  localKeys(prefix: string): string[] {
+    return [...this.#access.keys().filter((key) => key.startsWith(prefix) && key !== KEEP_MARK && this.ttlOf(key) !== 0)]
+  }
+
+  ttlOf(key: string): number | undefined {
+    return this.#access.ttlOf(storedKey(key))
+  }
+
+  get(key: string): V | undefined {
+    return this.ttlOf(key) === 0 ? undefined : this.#access.get(storedKey(key))
+  }
+
+  has(key: string): boolean {
+    return this.ttlOf(key) !== 0 && this.#access.has(storedKey(key))
+  }
+
+  /** Resolves with whether the copy can serve a read now. */
+  async #isLocal(): Promise<boolean> {
+    if (this.hasCopy && this.#init.isStrong) await this.current()
+    return this.hasCopy
+  }
+
+  async *#scan(prefix: string, hasValues: boolean): AsyncGenerator<[string, V], void> {
+    for await (const { key, value, ttl } of this.#access.scan(storedKey(prefix), hasValues, this.call))
+      if (key !== KEEP_MARK && ttl !== 0) yield [key, value as V]
   }
 
   /** A `ttl` of 0 or less removes the entry. */

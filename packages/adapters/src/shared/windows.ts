@@ -35,17 +35,18 @@ const MAX_LOCAL = 65_536
 /** Number of keys at which a batch is sent early. */
 const MAX_BATCH = 1_024
 
+/** Returns a function that resolves with the windows once they can count. */
 export function openWindows(
   kind: Omit<StoreKind, 'name'>,
   source: StoreSource,
   options: RateLimitOptions | undefined,
-): Promise<FixedWindows> {
+): () => Promise<FixedWindows> {
   const batch = check.duration('batch', options?.batch, { max: '1m', default: 0 })
   const opened = openStoreMap<number>(source, { ...kind, name: 'rate-limits', optionNames: ['batch', ...kind.optionNames] }, options).then(
     (store) => new FixedWindows(store, batch),
   )
   opened.catch(() => {}) // every call reports it
-  return opened
+  return () => opened.then((windows) => windows.ready())
 }
 
 /** Counts hits by key. A window begins with the first hit and lasts `ms`, or for ever if that is 0. */
@@ -55,10 +56,18 @@ export class FixedWindows {
   readonly #local = new Map<string, LocalHits>()
   /** The keys of the next batch. */
   readonly #due = new Set<string>()
+  #firstWait: Promise<unknown> | undefined
 
   constructor(store: StoreMap<number>, batch: number) {
     this.store = store
     this.#batch = batch
+  }
+
+  /** Waits for a client's copy. With batches it does so only once, and then counts alone, like a replica that is cut off. */
+  ready(): this | Promise<this> {
+    const { store } = this
+    if (store.hasCopy) return this
+    return (this.#batch === 0 ? store.copy() : (this.#firstWait ??= store.copy().catch(() => {}))).then(() => this)
   }
 
   /** Counts hits. Once the key has exceeded `limit`, they are no longer written, so a flood costs nothing. */

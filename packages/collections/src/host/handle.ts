@@ -258,7 +258,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     const { replica } = this.#context
     this.#assertOpen()
     if (replica.part?.hasCopy !== false) await replica.log.read(options)
-    const answer = replica.part?.hasCopy === false ? await replica.part.ask(question, options) : remote.answer?.(replica.state, question)
+    const answer =
+      replica.part?.hasCopy === false ? await replica.part.ask(question, options) : remote.answer?.(replica.state, question, replica.now)
     this.#assertOpen()
     return answer as A
   }

@@ -45,6 +45,8 @@ export interface ClientSide {
   release(slot: object): void
   /** Resolves with the replica's `list()`, after a strong read. */
   list(options: CallOptions | undefined): Promise<CanonicalValue>
+  /** Resolves with the replica's `MemoryBudget.roomOf`. */
+  room(slot: object, maxBytes: number, options: CallOptions): Promise<CanonicalValue>
 }
 
 /**

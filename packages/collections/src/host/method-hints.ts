@@ -2,7 +2,18 @@
 const WRITES =
   /^(?:acquire|add|append|clear|compareExchange|consume|delete|expire|extend|increment|insert|pop|push|put|remove|seek|set|shift|swap|transaction|truncate|tryAcquire|unshift|update|write)/
 /** The members of a writer's class that programs do not call. */
-const NOT_WRITES = ['writable', 'constructor', 'drain', 'needsLease', 'restoreItems', 'beforeWrite', 'submit', 'takeLimits', 'windDown']
+const NOT_WRITES = [
+  'writable',
+  'constructor',
+  'drain',
+  'needsLease',
+  'restoreItems',
+  'beforeWrite',
+  'submit',
+  'takeLimits',
+  'storeAccess',
+  'windDown',
+]
 
 /**
  * Calls `report` when a program accesses a write method that the collection handle does not have, such as `insert` on a

@@ -11,8 +11,8 @@ const CBOR_TEXT = 3
  * leases hold, and a summary of the collection's settings. The kind's drivers run on it as they do on the whole state.
  */
 export interface KindRemote<State> {
-  /** Responds to a question of a `fetch` method, on a node that has the whole state. */
-  answer?(state: State, question: CanonicalValue): CanonicalValue
+  /** Responds to a question of a `fetch` method, on a node that has the whole state. `now` is the replicated time, ms. */
+  answer?(state: State, question: CanonicalValue, now: number): CanonicalValue
   /** Starts to report the changes of one client's excerpt. */
   track?(state: State, client: ExcerptClient): ExcerptTracker
   /** Returns the client's end of `track`. `isUsed` says whether the client still needs a key. */

@@ -108,6 +108,10 @@ export class ClientLog implements CollectionLog, ClientSide {
     return this.#client.ask([null, null] satisfies Question, options)
   }
 
+  room(slot: Slot, maxBytes: number, options: CallOptions): Promise<CanonicalValue> {
+    return this.#client.ask([slot.address, null, maxBytes] satisfies Question, options)
+  }
+
   compare(version: Version): 'reached' | 'ahead' | 'never' {
     const order = this.#lineages.compare(version, { lineage: this.lineage, index: this.applied })
     return order === 'reached' && this.#holdings.isLoading ? 'ahead' : order

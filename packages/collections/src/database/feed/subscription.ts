@@ -93,13 +93,14 @@ export class ClientSubscription implements Subscription {
   }
 
   answer(given: CanonicalValue): CanonicalValue {
-    const [address, question] = given as Question
+    const [address, question, maxBytes] = given as Question
     const { slots } = this.#state
     if (address === null) return listOf(slots).map((info) => ({ ...info, version: info.version ?? null }))
     const slot = slots.at(address)
     const refusal = slots.mismatchOf(slot)
     if (refusal !== undefined) throw new MosaikError('ERR_MACHINE_MISMATCH', refusal.refused)
-    return COLLECTION_KINDS[slot.kind].remote?.answer?.(slot.machine.state, question) ?? null
+    if (maxBytes !== undefined) return { ...this.#feeds.host.memory.roomOf(slot.machine, maxBytes) }
+    return COLLECTION_KINDS[slot.kind].remote?.answer?.(slot.machine.state, question, this.#feeds.host.root.now) ?? null
   }
 
   take(hasRoom: boolean): CanonicalValue | undefined {

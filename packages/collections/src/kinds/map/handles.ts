@@ -1,4 +1,13 @@
-import { callSite, check, type Duration, MosaikError, type OptionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
+import {
+  callSite,
+  type CanonicalValue,
+  check,
+  type Duration,
+  MosaikError,
+  type OptionNames,
+  type WaitOptions,
+  warnUnknownOptions,
+} from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../../host/log.ts'
 import type { Replica } from '../../host/replica.ts'
@@ -6,6 +15,7 @@ import { Contention } from './driver/contention.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
 import { type GivenLimits, MapLimitSender } from './driver/limits.ts'
 import { undoRevivals } from './driver/revivals.ts'
+import { storeAccess, ttlIn } from './driver/store-access.ts'
 import { TRANSACTION, type TransactionCall, Transactions } from '../../host/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from './logic/key-range.ts'
 import { findKeyText, keyOfText } from '../../logic/keys/key-text.ts'
@@ -17,7 +27,7 @@ import { type MapEntries, NEVER } from './machine/entries.ts'
 import { within } from './machine/tree-map.ts'
 import type { CollectionCommand } from '../../machine/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../../types/index.ts'
-import type { MapLimiter } from './types.ts'
+import type { MapLimiter, MapStoreAccess } from './types.ts'
 import { attachInput, checkVersion, CollectionHandle, type HandleContext, ofWrite } from '../../host/handle.ts'
 import {
   callOptionsOf,
@@ -85,10 +95,7 @@ export class MapReaderHandle<K, V>
   }
 
   ttlOf(key: K): number | undefined {
-    const { key: element, tree, time } = this.state
-    const text = findKeyText(element, key, tree)
-    const timer = text === undefined ? undefined : time.timers.get(text)
-    return timer && Math.max(0, Math.min(timer.ms, Math.ceil((timer.due ?? Infinity) - this.replica.now)))
+    return ttlIn(this.state, key, this.replica)
   }
 
   range(range?: KeyRange<K> & { reverse?: boolean; limit?: number }): Iterable<[K, V]> {
@@ -142,7 +149,7 @@ export class MapReaderHandle<K, V>
 
   #valueOf([, bytes]: FetchedEntry): V {
     const { state } = this.replica.machine
-    return state.value.copy(receivedValue(state, bytes))
+    return state.value.copy(receivedValue(state, bytes as Uint8Array))
   }
 
   watch(options?: KeyRange<K> & { since?: Version } & WaitOptions): AsyncIterable<MapEvent<K, V>> {
@@ -291,6 +298,10 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
       }
       return this.#transact(run, undefined, this.known(TRANSACTION, options))
     })
+  }
+
+  storeAccess(): MapStoreAccess<K, V> {
+    return storeAccess(this.replica, (question, options) => this.ask(mapRemote as KindRemote<unknown>, question as CanonicalValue, options))
   }
 
   takeLimits(): MapLimiter {

@@ -13,7 +13,11 @@ export type MapQuestion =
   | readonly [type: 'keys', keys: readonly (readonly string[])[]]
   | readonly [type: 'range', from: string, to: string, isReverse: boolean, limit: number]
   | readonly [type: 'sample', limit: number]
-export type FetchedEntry = readonly [text: string, value: Uint8Array]
+  | readonly [type: 'page', from: string, to: string, hasValues: boolean]
+export type FetchedEntry = readonly [text: string, value: Uint8Array | null, ttl?: number]
+
+/** A page ends with the entry that takes it to this size. Each entry counts as its key and value plus `each`. */
+const PAGE_BYTES = { total: 256 * 1024, each: 32 }
 
 type MapChange =
   | readonly [type: 'entry', text: string, cause: Cause, value: Uint8Array | null, ttl: number, lease: string | null]
@@ -21,19 +25,37 @@ type MapChange =
   | readonly [type: 'limits', entries: number, bytes: number]
 
 export const mapRemote: KindRemote<Entries> = {
-  answer: (state, question) => answerMap(state, question as MapQuestion),
+  answer: (state, question, now) => answerMap(state, question as MapQuestion, now) as CanonicalValue,
   track: (state, client) => new MapTracker(state, client),
   excerpt: mapExcerpt,
 }
 
-function answerMap({ tree, value }: Entries, question: MapQuestion): (FetchedEntry | null)[] {
+/** Returns the ms that an entry's timer has left. It has no `due` until it has started. */
+export function timeLeft({ ms, due }: { readonly ms: number; readonly due?: number | undefined }, now: number): number {
+  return Math.max(0, Math.min(ms, Math.ceil((due ?? Infinity) - now)))
+}
+
+function answerMap({ tree, value, time }: Entries, question: MapQuestion, now: number): (FetchedEntry | null)[] {
   const counted = fetchBudget()
-  const entryOf = ([text, stored]: [string, unknown]): FetchedEntry => [text, counted(canonical(value.dataOf(stored)))]
   if (question[0] === 'sample')
     return Iterator.from(tree.entries())
       .take(question[1])
       .map(([text, stored]): FetchedEntry => [text, standIn(value.dataOf(stored))])
       .toArray()
+  const entryOf = ([text, stored]: [string, unknown]): FetchedEntry => {
+    const bytes = question[0] === 'page' && !question[3] ? null : counted(canonical(value.dataOf(stored)))
+    const timer = time.timers.get(text)
+    return timer === undefined ? [text, bytes] : [text, bytes, timeLeft(timer, now)]
+  }
+  if (question[0] === 'page') {
+    const page: FetchedEntry[] = []
+    let bytes = 0
+    for (const entry of within(tree, { from: question[1], to: question[2] }, false).map(entryOf)) {
+      page.push(entry)
+      if ((bytes += entry[0].length + (entry[1]?.length ?? 0) + PAGE_BYTES.each) >= PAGE_BYTES.total) break
+    }
+    return page
+  }
   if (question[0] === 'range') {
     const [, from, to, isReverse, limit] = question
     return within(tree, { from, to }, isReverse).take(limit).map(entryOf).toArray()

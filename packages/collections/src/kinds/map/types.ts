@@ -167,13 +167,47 @@ export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends M
    * @internal
    */
   takeLimits?(): MapLimiter
+  /** @internal */
+  storeAccess?(): MapStoreAccess<K, V>
+}
+
+/**
+ * The reads of an adapter's store. Its local reads show whatever this node holds, without an error or a warning.
+ *
+ * @internal
+ */
+export interface MapStoreAccess<K, V> {
+  /** Whether this node holds the whole Map. A replica always does. */
+  readonly hasCopy: boolean
+  /** Throws `ERR_OFFLINE` or `ERR_FULL` unless `hasCopy`. */
+  assertCopy(): void
+  get(key: K): V | undefined
+  has(key: K): boolean
+  keys(): MapIterator<K>
+  ttlOf(key: K): number | undefined
+  /** Makes this node hold the key even without a copy, for as long as the Map is open. */
+  follow(key: K): void
+  fetch(keys: readonly K[], options: CallOptions): Promise<(StoreEntry<K, V> | undefined)[]>
+  /** Fetches the entries with a prefix in pages, each of which is a strong read. */
+  scan(prefix: string, hasValues: boolean, options: CallOptions): AsyncIterable<StoreEntry<K, V>>
+}
+
+/** @internal */
+export interface StoreEntry<K, V> {
+  readonly key: K
+  readonly value: V | undefined
+  /** The result of `ttlOf`. */
+  readonly ttl: number | undefined
 }
 
 /** @internal */
 export interface MapLimiter {
   /** The Map's `maxEntries` and `maxBytes` on this replica. */
   current(): readonly [entries: number, bytes: number]
-  room(maxBytes: number): MapRoom
+  /** The room on this node. Undefined on a client, whose memory says nothing about that of the replicas. */
+  room(maxBytes: number): MapRoom | undefined
+  /** The room on a client's replica. Undefined on a replica. */
+  readonly fetchRoom: ((maxBytes: number, options: CallOptions) => Promise<MapRoom>) | undefined
   /** Sets the limits, and evicts the excess. Never rejects. */
   set(limits: readonly [entries: number, bytes: number], options: CallOptions): Promise<void>
 }

@@ -26,10 +26,12 @@ export class MapLimitSender<K, V> {
   /** Lets the caller manage the limits. It is for a definition without limits, and turns off the warning about that. */
   handOver(): MapLimiter {
     const replica = this.#replica
+    const { client } = replica.log
     this.#hasWarned = true
     return {
       current: () => replica.machine.state.limits,
-      room: (maxBytes) => replica.host.memory.roomOf(replica.machine, maxBytes),
+      room: (maxBytes) => (client === undefined ? replica.host.memory.roomOf(replica.machine, maxBytes) : undefined),
+      fetchRoom: client && (async (maxBytes, options) => (await client.room(replica.slot as object, maxBytes, options)) as never),
       set: (limits, options) => this.#set(limits, options),
     }
   }

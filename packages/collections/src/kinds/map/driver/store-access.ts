@@ -1,0 +1,52 @@
+import type { CallOptions } from '@mosaik/raft'
+import type { Replica } from '../../../host/replica.ts'
+import { findKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
+import { intervalOf } from '../logic/key-range.ts'
+import type { MapEntries } from '../machine/entries.ts'
+import { type FetchedEntry, type MapQuestion, receivedValue, timeLeft } from '../remote.ts'
+import type { MapStoreAccess, StoreEntry } from '../types.ts'
+
+type Fetch = (question: MapQuestion, options: CallOptions) => Promise<(FetchedEntry | null)[]>
+
+/** See `MapReader.ttlOf`. */
+export function ttlIn<K, V>({ key: element, tree, time }: MapEntries<K, V>, key: K, replica: { readonly now: number }): number | undefined {
+  const text = findKeyText(element, key, tree)
+  const timer = text === undefined ? undefined : time.timers.get(text)
+  return timer && timeLeft(timer, replica.now)
+}
+
+export function storeAccess<K, V>(replica: Replica<MapEntries<K, V>>, fetch: Fetch): MapStoreAccess<K, V> {
+  const textsOf = (key: K): string[] =>
+    [findKeyText(replica.machine.state.key, key, { has: () => true })].filter((text) => text !== undefined)
+  const entryOf = ([text, bytes, ttl]: FetchedEntry): StoreEntry<K, V> => {
+    const { state } = replica.machine
+    return {
+      key: state.key.valueOf(keyOfText(text)),
+      value: bytes === null ? undefined : state.value.copy(receivedValue(state, bytes)),
+      ttl,
+    }
+  }
+  return {
+    get hasCopy() {
+      return replica.part?.hasCopy !== false
+    },
+    assertCopy: () => replica.part?.assertCopy(),
+    get: (key) => replica.state.get(key),
+    has: (key) => replica.state.has(key),
+    keys: () => replica.state.keys(),
+    ttlOf: (key) => ttlIn(replica.state, key, replica),
+    follow: (key) => textsOf(key).forEach((text) => replica.part?.follow(text)),
+    fetch: async (keys, options) =>
+      (await fetch(['keys', keys.map(textsOf)], options)).map((found) => (found ? entryOf(found) : undefined)),
+    async *scan(prefix, hasValues, options) {
+      const { from: first, to } = intervalOf({ prefix })
+      for (let from = first; ;) {
+        const page = (await fetch(['page', from, to, hasValues], options)) as FetchedEntry[]
+        const last = page.at(-1)
+        if (last === undefined) return
+        yield* page.map(entryOf)
+        from = `${last[0]}\0`
+      }
+    },
+  }
+}
