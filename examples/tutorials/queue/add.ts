@@ -3,8 +3,8 @@ import { Jobs } from './jobs.ts'
 
 await using network = await createNetwork('my-queue', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 
-// An observer writes without a vote, so the others do not wait for this program after it has ended.
-const jobs = network.database('shop', { preference: 'observer' }).writer(Jobs)
+// A client is not a replica, so it loads no jobs, and the workers do not wait for it after it has ended.
+const jobs = network.database('shop', { client: true }).writer(Jobs, { copy: false })
 
 for (const name of process.argv.slice(2)) {
   const { result: isNew } = await jobs.add({ seconds: 2 }, { id: name })
