@@ -11,12 +11,13 @@ function expectUnnoticed(steps: Record<string, Figures>, ...names: string[]) {
   }
 }
 
+// It also runs 'examples/service/shop.ts', 'examples/service/worker.ts' and 'examples/service/send-mail.ts'.
 describeInLab("the service of 'examples/service/server.ts' loses no acknowledged write", () => {
   test.for(sized(['memory'], ['memory', 'disks']))('behind one DNS name, with %s', { timeout: TIMEOUT }, async (storage, context) => {
     const { steps } = await play(context, 'kubernetes.ts', storage)
     expectUnnoticed(steps, 'start', 'rolling release', 'scale to five', 'scale to three', 'backup', 'after the restore')
-    // Only the requests that the killed replica was serving fail: at most one of each client.
-    expect(steps['kill -9']!.failures.length).toBeLessThanOrEqual(4)
+    // The web pods resend their calls through another replica.
+    expect(steps['kill -9']!.failures).toEqual([])
     latencyBound(steps['kill -9']!.longestMs, 3_000 / TIME_FACTOR)
   })
 })

@@ -3,7 +3,7 @@ WORKDIR /app
 
 COPY package.json mosaik-0.6.0.tgz ./
 RUN npm install --omit=dev && npm cache clean --force && install -d -o node -g node /data
-COPY server.ts ./
+COPY *.ts ./
 
 # The path lets `exec` find the command `mosaik`. A container has no other processes to look for.
 ENV NODE_ENV=production PATH=/app/node_modules/.bin:$PATH MOSAIK_ZERO_CONFIG=off MOSAIK_NETWORK_ID=shop

@@ -1,17 +1,40 @@
-# Three replicas in memory. Compose resolves the name `shop` to the addresses of all of them.
+# Three replicas in memory, and their clients. Compose resolves the name `shop` to the addresses of all replicas.
 # `docker compose up` replaces replicas without waiting for the new ones, which can lose a state in memory: see the README.
+x-variables: &variables
+  MOSAIK_BOOTSTRAP: shop:4001
+  MOSAIK_NETWORK_SECRET: ${MOSAIK_NETWORK_SECRET:?set it to the output of openssl rand -hex 32}
+
+x-container: &container
+  build: .
+  mem_limit: 512M
+  environment: *variables
+  restart: unless-stopped
+  stop_grace_period: 25s
+
 services:
   shop:
-    build: .
-    deploy:
-      replicas: 3
-      resources:
-        limits: { memory: 512M }
+    <<: *container
+    command: [mosaik, serve, shop, --metrics, '0.0.0.0:9090']
+    deploy: { replicas: 3 }
     environment:
-      MOSAIK_BOOTSTRAP: shop:4001
-      MOSAIK_NETWORK_SECRET: ${MOSAIK_NETWORK_SECRET:?set it to the output of openssl rand -hex 32}
+      <<: *variables
       MOSAIK_REPLICAS: '3'
+  web:
+    <<: *container
+    deploy: { replicas: 2 }
+    environment:
+      <<: *variables
+      MOSAIK_CLIENT: 'true'
     ports:
       - 127.0.0.1:3000-3009:3000
-    restart: unless-stopped
-    stop_grace_period: 25s
+  worker:
+    <<: *container
+    command: [node, worker.ts]
+    healthcheck: { disable: true }
+  # `docker compose run --rm send-mail` runs the script.
+  send-mail:
+    <<: *container
+    command: [node, send-mail.ts, hello]
+    profiles: [scripts]
+    restart: 'no'
+    healthcheck: { disable: true }

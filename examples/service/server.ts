@@ -4,34 +4,23 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import Fastify from 'fastify'
-import { createNetwork, defineFunction, defineMap, defineWorkQueue, healthHandler, MosaikError } from 'mosaik'
+import { createNetwork, defineFunction, healthHandler, MosaikError } from 'mosaik'
 import { z } from 'zod'
+import { Logins, Mails, Order, Orders, Requests } from './shop.ts'
 
-// A loose object keeps the fields that a later release adds.
-const Order = z.looseObject({
-  item: z.string(),
-  quantity: z.number().int().positive(),
-  priority: z.number().default(0),
-})
-const Orders = defineMap('orders', { key: z.string(), value: Order })
-const Logins = defineMap<string, { customer: string }>('logins')
-const Requests = defineMap<string, number>('requests')
-const Mails = defineWorkQueue<{ subject: string }>('mails', {}, { attempts: 10 })
-const Reports = defineWorkQueue<null>('reports')
 const Status = defineFunction<null, { pid: number; orders: number }>('status')
 
 const app = Fastify({ logger: { level: 'warn' }, return503OnClosing: false })
 const network = await createNetwork('shop', {
   zeroConfig: 'machine', // finds the other processes on a laptop, or under pm2
-  env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET, MOSAIK_REPLICAS, MOSAIK_DATA_DIR
+  env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET and MOSAIK_CLIENT, or the variables of a replica
   closeOnSignal: { drain },
 })
 const db = network.database('shop')
-const orders = db.writer(Orders)
-const logins = db.writer(Logins)
-const requests = db.writer(Requests)
-const mails = db.writer(Mails)
-const reports = db.writer(Reports)
+const orders = db.writer(Orders) // a client copies this Map, and reads it locally
+const logins = db.writer(Logins, { copy: false }) // and holds nothing of these three
+const requests = db.writer(Requests, { copy: false })
+const mails = db.writer(Mails, { copy: false })
 
 network.functions.serve(Status, () => ({ pid: process.pid, orders: orders.size }))
 const status = network.functions.caller(Status)
@@ -62,13 +51,13 @@ app.post('/login', async ({ headers }, reply) => {
 })
 
 app.get('/login', async ({ headers }, reply) => {
-  // A transaction sees a login that another replica has just written. A plain `get` could miss it.
-  const { result: login } = await logins.transaction((tx) => tx.get(headers.authorization?.replace('Bearer ', '') ?? ''))
+  // A fetch is a strong read, so it sees a login that another server has just written.
+  const login = await logins.fetch(headers.authorization?.replace('Bearer ', '') ?? '')
   return login ?? reply.code(404).send({ error: 'no such login' })
 })
 
-// Any replica answers for all of them, by calling the function on each.
-app.get('/replicas', async () => Object.fromEntries(await status.callAll(null, { timeout: '2s' })))
+// Any server answers for all of them, by calling the function on each.
+app.get('/servers', async () => Object.fromEntries(await status.callAll(null, { timeout: '2s' })))
 
 app.get('/orders', () => Object.fromEntries(orders))
 
@@ -106,10 +95,6 @@ await once(probes, 'listening')
 // pm2 starts one process at a time, but a new service needs all three.
 setTimeout(() => db.group.lineage === undefined && process.send?.('ready'), 5_000).unref()
 await network.ready()
-
-mails.work(({ data }) => console.log(`mail: ${data.subject}`), { concurrency: 8 }) // call your mail service here
-reports.work(({ id }) => console.log(`report ${id}: ${orders.size} orders`))
-await reports.schedule('daily', { cron: '0 7 * * *', timeZone: 'Europe/Berlin' }, null)
 
 const { address: host } = probes.address() as AddressInfo // every interface, with IPv6 if the machine has it
 await app.listen({ host, port: Number(process.env['PORT'] ?? 3000) })

@@ -1,4 +1,4 @@
-# The state is in memory, and survives as long as one replica runs. Apply this file or statefulset.yaml, not both.
+# The replicas. Their state is in memory, and survives as long as one replica runs. Apply this file or statefulset.yaml, not both.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -35,6 +35,7 @@ spec:
       containers:
         - name: shop
           image: shop:1.0.0
+          command: [mosaik, serve, shop, --metrics, '0.0.0.0:9090']
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 512Mi } # the collections may take a quarter of what exceeds 128 MiB
@@ -51,7 +52,6 @@ spec:
               valueFrom:
                 secretKeyRef: { name: shop, key: network-secret }
           ports:
-            - { name: http, containerPort: 3000 }
             - { name: health, containerPort: 9090 }
           readinessProbe:
             httpGet: { path: /readyz, port: health }
@@ -60,6 +60,3 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             timeoutSeconds: 5
-          lifecycle:
-            preStop:
-              exec: { command: [sleep, '5'] } # until the load balancers have dropped this pod

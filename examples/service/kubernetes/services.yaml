@@ -1,4 +1,4 @@
-# Replicas find each other by this name. It must list them before they are ready, because they need each other to become ready.
+# Every process finds the replicas by this name. It must list them before they are ready, because they need each other for that.
 apiVersion: v1
 kind: Service
 metadata:
@@ -16,7 +16,7 @@ kind: Service
 metadata:
   name: shop
 spec:
-  selector: { app: shop }
+  selector: { app: shop-web }
   ports:
     - { name: http, port: 80, targetPort: http }
 ---

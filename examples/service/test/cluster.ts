@@ -16,12 +16,23 @@ const VARIABLES = {
   MOSAIK_ZERO_CONFIG: 'off',
   MOSAIK_NETWORK_ID: 'shop',
   MOSAIK_BOOTSTRAP: 'shop-peers:4001',
-  MOSAIK_REPLICAS: '3',
   MOSAIK_NETWORK_SECRET: 'a secret that only this test knows',
 }
 
+const NODE = [process.execPath, '--conditions=@mosaik/source']
+const MOSAIK = join(ROOT, 'apps/mosaik/src/main.ts')
+/** The program and the further variables of each kind of pod. */
+const ROLES = {
+  replica: [[MOSAIK, 'serve', 'shop', '--metrics', '0.0.0.0:9090'], { MOSAIK_REPLICAS: '3' }],
+  web: [['server.ts'], { MOSAIK_CLIENT: 'true' }],
+  worker: [['worker.ts'], {}],
+} as const
+
+export type Role = 'replica' | 'web' | 'worker'
+
 export interface Pod {
   readonly name: string
+  readonly role: Role
   readonly address: string
   readonly dataDir: string | undefined
   readonly child: ChildProcess
@@ -59,8 +70,12 @@ export class Cluster {
     return pod && `http://${pod.address}:3000`
   }
 
-  /** Starts the service of `project` at a new address, and resolves when its readiness probe passes. */
-  async start(project: string, dataDir?: string): Promise<Pod> {
+  podsOf(role: Role): Pod[] {
+    return [...this.pods].filter((pod) => pod.role === role)
+  }
+
+  /** Starts a pod of `project` at a new address, and resolves when its readiness probe passes. A worker has none. */
+  async start(role: Role, project: string, dataDir?: string): Promise<Pod> {
     const name = `shop-${++this.#started}`
     const address = `10.77.0.${this.#started + 1}`
     run(`ip netns add ${name}; ip link add ${name} type veth peer name eth0 netns ${name}; ip link set ${name} master pods up
@@ -77,13 +92,13 @@ export class Cluster {
       `hostname ${name}; exec "$@"`,
       '-',
     ]
-    const program = [process.execPath, '--conditions=@mosaik/source', 'server.ts']
-    const child = spawn('ip', ['netns', 'exec', name, ...container, ...program], { cwd: project, env: environment(dataDir) })
+    const program = [...NODE, ...ROLES[role][0]]
+    const child = spawn('ip', ['netns', 'exec', name, ...container, ...program], { cwd: project, env: environment(role, dataDir) })
     for (const output of [child.stdout, child.stderr]) output.on('data', (text) => this.log.push(`${name}: ${text}`))
-    const pod: Pod = { name, address, dataDir, child, exited: once(child, 'exit'), isServing: false }
+    const pod: Pod = { name, role, address, dataDir, child, exited: once(child, 'exit'), isServing: false }
     this.pods.add(pod)
-    await eventually(() => send('GET', `http://${address}:9090/readyz`))
-    pod.isServing = true
+    if (role !== 'worker') await eventually(() => send('GET', `http://${address}:9090/readyz`))
+    pod.isServing = role === 'web'
     return pod
   }
 
@@ -98,7 +113,7 @@ export class Cluster {
     run(`ip link delete ${pod.name}; ip netns delete ${pod.name}`)
   }
 
-  /** Drops the traffic from the other pods to this one, but not that of clients. Returns a function that restores it. */
+  /** Drops the traffic from the other pods to this one, but not that of the load. Returns a function that restores it. */
   cutOff({ address }: Pod): () => void {
     const others = [...this.pods].filter((other) => other.address !== address)
     const route = (verb: string): void => others.forEach(({ name }) => run(`ip -n ${name} route ${verb} blackhole ${address}`))
@@ -106,17 +121,21 @@ export class Cluster {
     return () => route('delete')
   }
 
-  /** Runs the command `mosaik` inside a pod with the variables of its service, as `kubectl exec` does. */
-  async mosaik(pod: Pod, ...words: string[]): Promise<string> {
-    const program = [process.execPath, '--conditions=@mosaik/source', join(ROOT, 'apps/mosaik/src/main.ts')]
-    const command = ['netns', 'exec', pod.name, ...program, ...words]
-    return (await promisify(execFile)('ip', command, { env: environment(pod.dataDir), timeout: 90_000 })).stdout
+  mosaik(pod: Pod, ...words: string[]): Promise<string> {
+    return this.exec(pod, MOSAIK, ...words)
+  }
+
+  /** Runs a program inside a pod with the variables of its service, as `kubectl exec` does. */
+  async exec(pod: Pod, ...words: string[]): Promise<string> {
+    const command = ['netns', 'exec', pod.name, ...NODE, ...words]
+    return (await promisify(execFile)('ip', command, { env: environment(pod.role, pod.dataDir), timeout: 90_000 })).stdout
   }
 
   #answer(bytes: Buffer): Buffer {
     const { id, questions = [] } = dns.decode(bytes)
-    const isKnown = questions[0]?.name === SERVICE_NAME && this.pods.size > 0
-    const pods = isKnown && questions[0]?.type === 'A' ? [...this.pods] : []
+    const replicas = this.podsOf('replica')
+    const isKnown = questions[0]?.name === SERVICE_NAME && replicas.length > 0
+    const pods = isKnown && questions[0]?.type === 'A' ? replicas : []
     const answers = pods.map(({ address }) => ({ type: 'A' as const, name: SERVICE_NAME, ttl: 5, data: address }))
     const NAME_ERROR = 3
     return dns.encode({
@@ -129,6 +148,6 @@ export class Cluster {
   }
 }
 
-function environment(dataDir: string | undefined): NodeJS.ProcessEnv {
-  return { ...process.env, ...VARIABLES, ...(dataDir !== undefined && { MOSAIK_DATA_DIR: dataDir }) }
+function environment(role: Role, dataDir: string | undefined): NodeJS.ProcessEnv {
+  return { ...process.env, ...VARIABLES, ...ROLES[role][1], ...(dataDir !== undefined && { MOSAIK_DATA_DIR: dataDir }) }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Cluster } from './cluster.ts'
 import type { Pod } from './cluster.ts'
-import { checkLogins, checkRateLimit, checkReplicas, checkReports, eventually, Load, send } from './load.ts'
+import { checkLogins, checkRateLimit, checkReports, checkServers, eventually, Load, send } from './load.ts'
 import type { Orders } from './load.ts'
 import { createProject, deploy } from './project.ts'
 
@@ -18,9 +18,10 @@ const [oldRelease, newRelease] = ([1, 2] as const).map((release) => {
 }) as [string, string]
 const cluster = new Cluster(directory)
 const load = new Load(cluster.pick)
-const pods = (): Pod[] => [...cluster.pods]
+const pods = (): Pod[] => cluster.podsOf('replica')
+const webPods = (): Pod[] => cluster.podsOf('web')
 const start = (project: string, disks: string[]): Promise<Pod[]> =>
-  Promise.all(disks.map((disk) => cluster.start(project, hasDisks ? join(directory, disk) : undefined)))
+  Promise.all(disks.map((disk) => cluster.start('replica', project, hasDisks ? join(directory, disk) : undefined)))
 
 /** Stops pods. The load balancer drops them first, as it does while the manifests' `preStop` hook waits. */
 async function terminate(leaving: readonly Pod[]): Promise<void> {
@@ -32,9 +33,10 @@ async function terminate(leaving: readonly Pod[]): Promise<void> {
 async function roll(): Promise<void> {
   for (const pod of pods().toReversed()) {
     if (hasDisks) await terminate([pod])
-    await cluster.start(newRelease, pod.dataDir)
+    await cluster.start('replica', newRelease, pod.dataDir)
     if (!hasDisks) await terminate([pod])
   }
+  for (const pod of webPods()) await cluster.start('web', newRelease).then(() => terminate([pod]))
 }
 
 async function killLeader(): Promise<void> {
@@ -46,31 +48,31 @@ async function killLeader(): Promise<void> {
   }
   const leader = await eventually(() => Promise.any(pods().map(leads)))
   await cluster.stop(leader, 'SIGKILL')
-  await cluster.start(newRelease, leader.dataDir)
+  await cluster.start('replica', newRelease, leader.dataDir)
 }
 
 async function restartAll(): Promise<void> {
   const stopped = pods()
   await terminate(stopped)
-  await Promise.all(stopped.map(({ dataDir }) => cluster.start(newRelease, dataDir)))
+  await Promise.all(stopped.map(({ dataDir }) => cluster.start('replica', newRelease, dataDir)))
 }
 
-/** Checks that a replica which lacks a login waits for it, instead of responding with 404. */
-async function checkLaggingReplica(): Promise<void> {
-  const [lagging, other] = pods() as [Pod, Pod]
+/** Checks that a web pod which is cut off waits for a login, instead of responding with 404. */
+async function checkCutOffServer(): Promise<void> {
+  const [lagging, other] = webPods() as [Pod, Pod]
   const heal = cluster.cutOff(lagging)
   const created = await send('POST', `http://${other.address}:3000/login`, undefined, { 'x-customer': 'kim' })
   const { token } = JSON.parse(created) as { token: string }
   const read = fetch(`http://${lagging.address}:3000/login`, { headers: { authorization: `Bearer ${token}` } })
-  await Promise.race([read, delay(500)]) // a replica that does not wait responds within this time
+  await Promise.race([read, delay(500)]) // a pod that does not wait responds within this time
   heal()
   assert.deepEqual(await (await read).json(), { customer: 'kim' })
 }
 
-/** Stops the load, and checks every replica's copy. */
+/** Stops the load, and checks every web pod's copy. */
 async function verify(): Promise<number> {
   await load.stop()
-  const copies = pods().map(({ address }) =>
+  const copies = webPods().map(({ address }) =>
     eventually(async () => {
       const orders = JSON.parse(await send('GET', `http://${address}:3000/orders`)) as Orders
       assert.equal(orders['order-1']?.priority, 0, 'an order of release 1 has the default of the new field')
@@ -82,7 +84,10 @@ async function verify(): Promise<number> {
 
 try {
   const backup = join(directory, 'shop.backup')
-  await start(oldRelease, ['0', '1', '2'])
+  await Promise.all([
+    start(oldRelease, ['0', '1', '2']),
+    ...(['web', 'web', 'worker'] as const).map((role) => cluster.start(role, oldRelease)),
+  ])
   await load.during('start', () => load.start())
   await eventually(async () => checkReports(cluster.log.join('')))
   await load.during('rolling release', roll)
@@ -94,18 +99,22 @@ try {
   await load.during('backup', () => cluster.mosaik(pods()[0] as Pod, 'backup', backup))
   await verify()
   await eventually(async () => load.checkMails(cluster.log.join('')))
-  await eventually(() => checkReplicas(cluster.pick))
+  await cluster.exec(pods()[0] as Pod, join(newRelease, 'send-mail.ts'), 'from the script')
+  await eventually(async () => assert.match(cluster.log.join(''), /mail: from the script$/m))
+  await eventually(() => checkServers(cluster.pick))
   await checkRateLimit(cluster.pick)
   await checkLogins(cluster.pick)
-  await checkLaggingReplica()
+  await checkCutOffServer()
 
-  await Promise.all(pods().map((pod) => cluster.stop(pod, 'SIGKILL')))
-  const [first] = await start(newRelease, ['new-0', 'new-1', 'new-2'])
+  await terminate(cluster.podsOf('worker'))
+  await Promise.all([...cluster.pods].map((pod) => cluster.stop(pod, 'SIGKILL')))
+  const [[first]] = await Promise.all([start(newRelease, ['new-0', 'new-1', 'new-2']), cluster.start('web', newRelease)])
   await cluster.mosaik(first as Pod, 'restore', backup)
   rewind()
   await verify()
   await load.during('after the restore', () => load.start())
   const acknowledged = await verify()
+  await terminate(webPods())
   await terminate(pods())
   console.log(JSON.stringify({ acknowledged, steps: load.steps, log: cluster.log }))
 } catch (error) {

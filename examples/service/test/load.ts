@@ -33,7 +33,7 @@ export function send(method: string, url: string, body?: object, extraHeaders?: 
   })
 }
 
-/** Throws unless the replicas, taking turns, together accept 100 requests of one customer and refuse the next ones. */
+/** Throws unless the servers, taking turns, together accept 100 requests of one customer and refuse the next ones. */
 export async function checkRateLimit(pick: () => string | undefined): Promise<void> {
   const customer = randomUUID()
   const ask = (): Promise<string> => send('GET', `${pick()}/orders`, undefined, { 'x-customer': customer })
@@ -41,19 +41,19 @@ export async function checkRateLimit(pick: () => string | undefined): Promise<vo
   for (let i = 0; i < 3; i++) await assert.rejects(ask, /^Error: 429 /)
 }
 
-/** Throws unless one replica reports the status of three replicas, which all have the same orders. */
-export async function checkReplicas(pick: () => string | undefined): Promise<void> {
-  const replicas = JSON.parse(await send('GET', `${pick()}/replicas`)) as Record<string, { value?: { orders: number } }>
+/** Throws unless one server reports the status of two servers, which both have the same orders. */
+export async function checkServers(pick: () => string | undefined): Promise<void> {
+  const servers = JSON.parse(await send('GET', `${pick()}/servers`)) as Record<string, { value?: { orders: number } }>
   const orders = Object.keys(JSON.parse(await send('GET', `${pick()}/orders`)) as Orders).length
   assert.deepEqual(
-    Object.values(replicas).map(({ value }) => value?.orders),
-    [orders, orders, orders],
+    Object.values(servers).map(({ value }) => value?.orders),
+    [orders, orders],
   )
 }
 
 /**
- * Throws unless each login can be read from the next replica at once. The reads name no customer, because the wait for
- * the rate limit's write would give that replica time to catch up.
+ * Throws unless each login can be read from the next server at once. The reads name no customer, because the wait for
+ * the rate limit's write would give that server time to catch up.
  */
 export async function checkLogins(pick: () => string | undefined): Promise<void> {
   const read = async (token: string): Promise<unknown> => {
@@ -71,7 +71,7 @@ export async function checkLogins(pick: () => string | undefined): Promise<void>
   assert.equal(await read('unknown'), 404)
 }
 
-/** Throws unless the replicas' output has at least two scheduled reports, and none of them twice. */
+/** Throws unless the worker's output has at least two scheduled reports, and none of them twice. */
 export function checkReports(output: string): void {
   const ids = Array.from(output.matchAll(/report (\S+): \d+ orders$/gm), ([, id]) => id)
   assert.ok(ids.length >= 2, `only ${ids.length} reports have run`)
@@ -107,7 +107,7 @@ export class Load implements AsyncDisposable {
   #acknowledged = 0
   #orders = 0
 
-  /** @param pick the load balancer: returns the URL of a replica, or undefined if none is ready */
+  /** @param pick the load balancer: returns the URL of a server, or undefined if none is ready */
   constructor(pick: () => string | undefined) {
     this.#pick = pick
   }
@@ -164,7 +164,7 @@ export class Load implements AsyncDisposable {
     return this.#acknowledged
   }
 
-  /** Throws unless the replicas' output has a mail for every acknowledged order. */
+  /** Throws unless the worker's output has a mail for every acknowledged order. */
   checkMails(output: string): void {
     const mailed = new Set(Array.from(output.matchAll(/mail: order (\S+) is confirmed$/gm), ([, id]) => id))
     for (const [id, [least]] of this.#bounds) assert.ok(least === 0 || mailed.has(id), `no mail was sent for ${id}`)
@@ -187,7 +187,7 @@ export class Load implements AsyncDisposable {
       const [a, b] = this.#bounds.get(id) ?? [0, 0]
       this.#bounds.set(id, [a + least, b + most])
     }
-    const url = this.#pick() ?? assert.fail('no replica is ready')
+    const url = this.#pick() ?? assert.fail('no server is ready')
     raise(0, 1)
     await to(url)
     raise(1, 0)

@@ -12,15 +12,21 @@ export function createProject(directory: string): void {
   mkdirSync(join(directory, 'node_modules'), { recursive: true })
   symlinkSync(ROOT, join(directory, 'node_modules/mosaik'))
   for (const name of ['fastify', 'zod']) symlinkSync(realpathSync(join(ROOT, 'node_modules', name)), join(directory, 'node_modules', name))
-  for (const name of ['package.json', 'ecosystem.config.cjs']) copyFileSync(join(SERVICE, name), join(directory, name))
+  for (const name of ['package.json', 'ecosystem.config.cjs', 'server.ts', 'send-mail.ts'])
+    copyFileSync(join(SERVICE, name), join(directory, name))
 }
 
 /**
- * Writes a release of the service into a project. Release 2 is `server.ts`. Release 1 lacks the field `priority`, and
+ * Writes a release of the service into a project. Release 2 is the example. Release 1 lacks the field `priority`, and
  * schedules its report every second.
  */
 export function deploy(directory: string, release: 1 | 2): void {
-  const source = readFileSync(join(SERVICE, 'server.ts'), 'utf8')
-  assert.ok(source.includes(NEW_FIELD) && source.includes(DAILY))
-  writeFileSync(join(directory, 'server.ts'), release === 2 ? source : source.replace(NEW_FIELD, '').replace(DAILY, "{ every: '1s' }"))
+  for (const [name, text, former] of [
+    ['shop.ts', NEW_FIELD, ''],
+    ['worker.ts', DAILY, "{ every: '1s' }"],
+  ] as const) {
+    const source = readFileSync(join(SERVICE, name), 'utf8')
+    assert.ok(source.includes(text))
+    writeFileSync(join(directory, name), release === 2 ? source : source.replace(text, former))
+  }
 }
