@@ -11,13 +11,22 @@ export function usesOrders(seed: string): boolean {
   return usesDatabase(seed) && Number(seed) % 4 === 3
 }
 
-/** Opens a collection for writing. */
-export type Opener = <W>(definition: Definition<unknown, W>) => W
+/** The first seed that has clients. Tests and mutations have recorded lower ones without them. */
+export const FIRST_CLIENT_SEED = 5_001
+
+/** Whether some processes of a seed are clients of its database. */
+export function usesClients(seed: string): boolean {
+  return usesDatabase(seed) && Number(seed) >= FIRST_CLIENT_SEED && Number(seed) % 8 < 4
+}
+
+/** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
+export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 
 /** Returns the opener of standalone collections, or of those in the database `database`. */
-export function openerOf(network: Network, database: string | false, options: OpenOptions): Opener {
+export function openerOf(network: Network, database: string | false, options: OpenOptions & { readonly client?: boolean }): Opener {
   if (database === false) return (definition) => network.collections.writer(definition, options)
   const { leaseTimeout, ...ofGroup } = options
   const home = network.database(database, ofGroup)
-  return (definition) => home.writer(definition, leaseTimeout === undefined ? {} : { leaseTimeout })
+  return (definition, { copy } = { copy: true }) =>
+    home.writer(definition, { ...(leaseTimeout !== undefined && { leaseTimeout }), ...(!copy && ({ copy } as object)) })
 }

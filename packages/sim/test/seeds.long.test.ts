@@ -32,6 +32,7 @@ const KEPT = {
     2083, // after a fork, the earlier of two runs of a job ends last
     3179, // a merge brings the completion of a running job, and frees its key
   ],
+  topic: [5001], // clients with and without copies
   functions: [456], // a process stands still past the timeout of its close
   operations: [
     ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
@@ -44,7 +45,7 @@ const KEPT = {
     5582, // the uncommitted entries of a member that moves to another lineage hold a merge
     6506, // a member closes with unmerged state in a lineage that has ended for a third one, whose only member is dead
   ],
-  releases: [108, 115, 120, 182, 316, 825], // in 108, a long disk failure makes the liveness probe restart a pod
+  releases: [108, 115, 120, 182, 316, 825, 5003], // in 108, a long disk failure makes the liveness probe restart a pod; 5003 has clients
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
 const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter((seed) => isFleet(String(seed)))

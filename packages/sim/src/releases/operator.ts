@@ -1,4 +1,5 @@
 import type { MapWriter } from '@mosaik/node'
+import { usesClients } from '../form.ts'
 import { describePlan } from '../operations/plan.ts'
 import { ReleasesOracle } from './oracle.ts'
 import type { PlatformOperation, ReleaseEpisode, Rollout, SecondFault, ServiceRelease } from './plan.ts'
@@ -28,7 +29,8 @@ export class ReleaseOperator {
 
   /** Returns how long the service took to settle after the last episode. */
   async play(): Promise<number> {
-    const { service, episodes } = this.#run.plan
+    const { seed, service, episodes } = this.#run.plan
+    if (usesClients(seed)) await this.#platform.startClients()
     for (let i = 0; i < service.replicas; i++) await this.#platform.create(this.#release)
     let settledInMs = await this.#settle()
     for (const episode of episodes) settledInMs = await this.#playEpisode(episode)

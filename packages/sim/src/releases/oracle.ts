@@ -41,10 +41,11 @@ export class ReleasesOracle {
           if (!this.#busy.has(handle)) this.#write(map, handle).catch(run.surprise)
         }
       }
+      for (const { orders } of platform.clients) if (!this.#busy.has(orders)) this.#write('orders', orders).catch(run.surprise)
     })
   }
 
-  /** Waits until every running pod has written to each of its Maps. */
+  /** Waits until every running pod and client has written to each of its Maps. */
   async expectWrites(): Promise<void> {
     const since = this.#run.now
     await this.#run.reach('majority-writes', RESUME_MS, () =>
@@ -60,7 +61,8 @@ export class ReleasesOracle {
     if (this.mayNeedRecovery) for (const write of this.#writes) write.isOrphaned = true
     const due = this.#writes.filter(({ key, isOrphaned }) => !isOrphaned || processes.some(({ copy }) => copy.keys.has(key)))
     await this.#run.reach('writes-stay', RESUME_MS, () =>
-      this.#findProblem((handle, name) => {
+      this.#findProblem((handle, name, hasCopy) => {
+        if (!hasCopy) return undefined
         const lost = due.filter(({ map, key }) => map === name && !handle.has(key))
         return lost.length === 0 ? undefined : `lacks ${lost.length} writes, from "${lost[0]?.key}" to "${lost.at(-1)?.key}"`
       }),
@@ -70,12 +72,16 @@ export class ReleasesOracle {
     this.mayNeedRecovery = false
   }
 
-  #findProblem(problemOf: (handle: Handle, map: string) => string | undefined): string | undefined {
+  #findProblem(problemOf: (handle: Handle, map: string, hasCopy: boolean) => string | undefined): string | undefined {
     for (const { name, process } of this.#platform.pods) {
       for (const [map, handle] of process?.maps ?? []) {
-        const problem = problemOf(handle, map)
+        const problem = problemOf(handle, map, true)
         if (problem !== undefined) return `${map} on ${name} ${problem}`
       }
+    }
+    for (const { name, orders, copies } of this.#platform.clients) {
+      const problem = problemOf(orders, 'orders', copies !== undefined)
+      if (problem !== undefined) return `orders on ${name} ${problem}`
     }
     return undefined
   }
@@ -97,6 +103,8 @@ export class ReleasesOracle {
     const run = this.#run
     const { pods, processes } = this.#platform
     const { replicas } = run.plan.service
+    for (const { copies } of this.#platform.clients)
+      copies?.check(processes.flatMap(({ network, isClosing }) => (isClosing ? [] : network.database('shop'))))
     for (const { copy, network } of processes) copy.hasState ||= network.isReady
     // A volume counts as a copy of the state only while its pod uses it.
     for (const { release, volume } of pods) volume.hasState &&= release.hasDataDir

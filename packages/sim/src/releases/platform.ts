@@ -3,6 +3,7 @@ import { defineMap, fileLog, healthFetchHandler, networkOn, secretKey } from '@m
 import type { MapWriter, Network } from '@mosaik/node'
 import { openerOf, usesDatabase } from '../form.ts'
 import { printingLogger } from '../operations/cluster.ts'
+import { type ServiceClient, startClient } from './clients.ts'
 import type { ServiceRelease } from './plan.ts'
 import type { ReleasesRun } from './run.ts'
 import { StateCopy, Volume } from './volume.ts'
@@ -39,6 +40,7 @@ export interface Pod {
 export class PodPlatform {
   /** Includes the pods that are terminating or down. */
   pods: readonly Pod[] = []
+  readonly clients: ServiceClient[] = []
   /** Every node that has run. */
   readonly networks: Network[] = []
   /** For each peer id, the latest pod that has had it. */
@@ -62,6 +64,12 @@ export class PodPlatform {
 
   get processes(): PodProcess[] {
     return this.pods.flatMap((pod) => pod.process ?? [])
+  }
+
+  /** Starts a client with a copy and one without. The pods that start later know their addresses. */
+  async startClients(): Promise<void> {
+    for (const copy of [true, false]) this.clients.push(await startClient(this.#run, copy))
+    this.networks.push(...this.clients.map(({ network }) => network))
   }
 
   createVolume(): Volume {
@@ -96,7 +104,7 @@ export class PodPlatform {
     this.#separate(pod, endpoint)
     const disk = hasDataDir ? pod.volume.mount(endpoint.clock) : undefined
     const network = await networkOn(endpoint, {
-      discovery: { bootstrap: this.processes.flatMap((other) => other.network.local.addresses) },
+      discovery: { bootstrap: [...this.processes, ...this.clients].flatMap((other) => other.network.local.addresses) },
       existing: pod.isJoinOnly,
       ...(hasReplicas ? { replicas: run.plan.service.replicas } : { quorum: run.majority }),
       ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk, ...(hasScanner && { segmentBytes: 4_096 }) }) } }),

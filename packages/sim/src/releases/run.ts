@@ -1,5 +1,6 @@
 import { simWorld } from '@mosaik/node/testing'
 import type { SimWorld } from '@mosaik/node/testing'
+import { COPY_COUNTS, COPY_RULES } from '../copies.ts'
 import { createDraw } from '../draw.ts'
 import type { Draw } from '../draw.ts'
 import type { RunOptions } from '../outcome.ts'
@@ -15,6 +16,7 @@ const RULES = {
   'one-lineage': 'with `replicas: N`, a second lineage needs N members beside a majority of N (NetworkOptions.replicas)',
   'sound-disks-work': 'a busy file does not fail a store (docs/reference/groups.md, a failing disk)',
   'failures-show': 'a failed store shows in the series that the alert MosaikGroupFailed reads (docs/reference/metrics.md)',
+  ...COPY_RULES,
   'no-surprises': 'calls fail only with a MosaikError, and no rejection is unhandled',
 } as const
 
@@ -34,6 +36,7 @@ const COUNTS = [
   'busy files',
   'restarts by the liveness probe',
   'writes in permitted forks',
+  ...COPY_COUNTS,
 ] as const
 
 /** The simulation of one seed: the simulated network and the log. */

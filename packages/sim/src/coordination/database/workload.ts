@@ -1,9 +1,13 @@
 import { mapWatch } from '@mosaik/core'
 import {
   type Database,
+  defineCell,
   defineLocks,
   defineMap,
+  definePriorityQueue,
+  defineSet,
   defineTopic,
+  defineVec,
   defineWorkQueue,
   type MapWriter,
   MosaikError,
@@ -33,6 +37,13 @@ const numbers = (name: string) => defineMap<string, number>(name)
 const Mails = defineWorkQueue<number>('mails', {}, { capacity: 4, attempts: 1_000, backoff: { initial: 100, max: 100 } })
 const Ledger = defineTopic<string>('ledger')
 const Locks = defineLocks('locks')
+/** The kinds that no transaction here uses. Seeds with clients write to them too, so that their copies are compared. */
+const OTHER_KINDS = {
+  vec: defineVec<number>('vec'),
+  set: defineSet<number>('set'),
+  cell: defineCell<number>('cell'),
+  queue: definePriorityQueue<number, number, number>('queue'),
+}
 const TENANTS = ['tenant a', 'tenant b'].map(numbers)
 
 interface Shop {
@@ -63,8 +74,11 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     return this.#run.counts['merges'] as number
   }
 
-  open(open: Opener): Numbers {
-    const shop = { open, checking: open(numbers('checking')), savings: open(numbers('savings')), mails: open(Mails), ledger: open(Ledger) }
+  open(open: Opener, copy: boolean): Numbers {
+    const [checking, savings] = [open(numbers('checking'), { copy }), open(numbers('savings'), { copy })]
+    const shop = { open, checking, savings, mails: open(Mails, { copy }), ledger: open(Ledger, { copy }) }
+    if (this.#run.plan.clients.length > 0)
+      for (const definition of [Locks, ...TENANTS, ...Object.values(OTHER_KINDS)]) open<unknown>(definition)
     this.#shops.set(shop.checking, shop)
     return shop.checking
   }
@@ -75,15 +89,19 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     const locks = shop.open(Locks)
     this.#databases.set(member.handle, db)
     for (const tenant of TENANTS) shop.open(tenant) // an open handle keeps its machine across a drop
-    mapWatch(db.group.position, () => member.isRunning && this.#checkState(member, shop))
+    if (member.hasCopy) mapWatch(db.group.position, () => member.isRunning && this.#checkState(member, shop))
     member.repeat(1_500, () => this.#transfer(member, db, shop))
     member.repeat(3_000, () => this.#useTenant(member, db, shop))
+    if (this.#run.plan.clients.length > 0) member.repeat(2_000, () => this.#useOtherKind(member, db, shop))
     member.repeat(3_000, async () => {
       const lock = await member.call('tryAcquire', () => locks.tryAcquire('x').catch(ignore('ERR_TIMEOUT')))
       if (lock.type !== 'returned' || lock.value === undefined) return
       await using held = lock.value
       const epoch = this.#epoch
-      const turns = shop.checking.get(`turns ${epoch}`) ?? 0
+      const key = `turns ${epoch}`
+      const read = member.hasCopy ? { value: shop.checking.get(key) } : await member.call('fetch', () => shop.checking.fetch(key))
+      if (!('value' in read)) return
+      const turns = read.value ?? 0
       await member.sleep(member.draw.pick([0, 50, 3_000]))
       await this.#guarded(member, db, 'writes under a lock', (tx) => {
         tx.holds(held)
@@ -106,7 +124,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
 
   async #transfer(member: Member, db: Database, { open, checking, savings, mails, ledger }: Shop): Promise<void> {
     const [epoch, id, amount] = [this.#epoch, `${++this.#ids}`, member.draw.int(1, 9)]
-    await using receipts = open(numbers(`receipts ${member.lineage?.slice(0, 6)}`))
+    await using receipts = open(numbers(`receipts ${member.lineage?.slice(0, 6)}`), { copy: member.hasCopy })
     const body = (tx: Transaction): void => {
       tx.in(checking).insert(`sum ${epoch}`, (tx.in(checking).get(`sum ${epoch}`) ?? 0) - amount)
       tx.in(savings).increment(`sum ${epoch}`, amount)
@@ -146,6 +164,20 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     this.#run.count('drops')
   }
 
+  async #useOtherKind(member: Member, db: Database, { open }: Shop): Promise<void> {
+    const [{ vec, set, cell, queue }, n] = [OTHER_KINDS, member.draw.int(0, 9)]
+    const writes: (() => Promise<unknown>)[] = [
+      () => open(vec).pushBack(n),
+      () => open(vec).popFront(),
+      () => open(set).insert(n),
+      () => open(set).remove(n),
+      () => open(cell).set(n),
+      () => open(queue).insert(n % 3, n, n),
+      () => db.drop(member.draw.pick<Parameters<Database['drop']>[0]>([vec, set, cell, queue])),
+    ]
+    await member.call('a write to another kind', member.draw.pick(writes))
+  }
+
   #checkState({ name, handle }: Member, { checking, savings, mails }: Shop): void {
     const epoch = this.#epoch
     const of = (map: Numbers, key: string): number => map.get(`${key} ${epoch}`) ?? 0
@@ -164,7 +196,8 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     agree('holders-are-current', 'the count under the lock and its writes', of(checking, 'turns'), of(savings, 'turns'))
   }
 
-  unfinished({ handle }: Member): string | undefined {
+  unfinished({ handle, isClient }: Member): string | undefined {
+    if (isClient) return undefined
     const { completed: _, ...open } = (this.#shops.get(handle) as Shop).mails.counts
     if (Object.values(open).some(Boolean)) return `jobs are left: ${JSON.stringify(open)}`
     const left = this.#databases
@@ -176,10 +209,9 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
 
   stateOf(handle: Numbers): unknown {
     const { open, savings } = this.#shops.get(handle) as Shop
-    const sizes = this.#databases
-      .get(handle)
-      ?.list()
-      .map(({ name, entries }) => [name, entries])
+    // A client lists only its copies.
+    const listed = this.#run.plan.clients.length > 0 ? [] : this.#databases.get(handle)?.list()
+    const sizes = listed?.map(({ name, entries }) => [name, entries])
     return [sizes, [...handle], [...savings], TENANTS.map((tenant) => [...open(tenant)])]
   }
 

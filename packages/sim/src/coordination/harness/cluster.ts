@@ -1,6 +1,7 @@
 import { format } from 'node:util'
 import type { Logger } from '@mosaik/core'
-import { type Collection, fileLog, networkOn } from '@mosaik/node'
+import { type Collection, fileLog, MosaikError, networkOn } from '@mosaik/node'
+import { CopyOracle } from '../../copies.ts'
 import { type Opener, openerOf } from '../../form.ts'
 import { checkDerivedState } from './derived-state.ts'
 import { CHECK_MS, type MachineClock } from './interruptions.ts'
@@ -15,10 +16,13 @@ const PROMPT_CLOSE_MS = 60_000
 
 /** The clients and the oracle of one kind of collection. */
 export interface KindWorkload<Handle extends Collection<unknown> = Collection<unknown>> {
-  open(open: Opener): Handle
+  /** Whether the kind refuses `copy: false`. */
+  readonly needsCopy?: boolean
+  /** Opens the collections that stay open. `copy` is false on a client without copies. */
+  open(open: Opener, copy: boolean): Handle
   /** Starts the clients of a new process. */
   start(member: CoordinationMember<Handle>): void
-  /** Checks the invariants. It is called every `CHECK_MS` with the running processes. */
+  /** Checks the invariants. It is called every `CHECK_MS` with the running processes that can read. */
   check?(members: readonly CoordinationMember<Handle>[]): void
   /** Whether the collection serves its clients, so that a fault would meet some work. Default: true. */
   isReady?(): boolean
@@ -26,7 +30,7 @@ export interface KindWorkload<Handle extends Collection<unknown> = Collection<un
   sabotage?(member: CoordinationMember<Handle>, harm: (victim: CoordinationMember) => void): Promise<void>
   /** Describes work that is not finished yet, if there is any. It is called after the clients have stopped. */
   unfinished?(member: CoordinationMember<Handle>): string | undefined
-  /** Returns a replica's state, which must become the same on all members. */
+  /** Returns a process's state, which must become the same on all that can read. */
   stateOf(handle: Handle): unknown
   /** Checks the final state. */
   conclude?(member: CoordinationMember<Handle>): void
@@ -34,10 +38,11 @@ export interface KindWorkload<Handle extends Collection<unknown> = Collection<un
 
 /** Starts and ends the processes, and tells `Interruptions` how the group is doing. */
 export class CoordinationCluster {
-  /** The newest process in each place. The places of the observers come last. */
+  /** The newest process in each place. The voters come first, then the observers, and then the clients. */
   readonly members: CoordinationMember[] = []
   readonly #run: CoordinationRun
   readonly #workload: KindWorkload
+  readonly #copies = new WeakMap<CoordinationMember, CopyOracle>()
   readonly #lineages = new Set<string>()
   /** The processes that may vote, and that had the whole state when the group was last steady. */
   #keepers: readonly CoordinationMember[] = []
@@ -76,20 +81,46 @@ export class CoordinationCluster {
     const bootstrap = this.members.flatMap((other, i) => (i === place ? [] : other.endpoint.addresses))
     const network = await networkOn(endpoint, { discovery: { bootstrap } })
     checkDerivedState(run, name, network)
+    const wantsCopy = plan.clients[place - plan.voters - plan.observers]
+    const [isClient, hasCopy] = [wantsCopy !== undefined, wantsCopy !== false || this.#workload.needsCopy === true]
     const open = openerOf(network, run.isInDatabase && 'shop', {
       leaseTimeout: plan.leaseMs,
       retention: { entries: plan.logEntries },
-      ...(plan.storage === 'disk' && { storage: fileLog('/log', { disk: world.disk(`n${place}`).mount({ clock: endpoint.clock }) }) }),
+      ...(plan.storage === 'disk' &&
+        !isClient && { storage: fileLog('/log', { disk: world.disk(`n${place}`).mount({ clock: endpoint.clock }) }) }),
       ...(plan.quorum !== undefined && { quorum: plan.quorum }),
-      ...(place >= plan.voters && { preference: 'observer' as const }),
+      ...(isClient ? { client: true } : place >= plan.voters && { preference: 'observer' as const }),
     })
-    const handle = this.#workload.open(open)
-    const member = new CoordinationMember(run, name, network, handle)
+    const copies = isClient ? new CopyOracle(run, name, network.database('shop')) : undefined
+    let isOpening = true
+    const handle = this.#workload.open((definition, options) => {
+      const opened = open(definition, options)
+      if (isOpening && options?.copy !== false) copies?.handles.set(definition.name, opened as Collection<unknown>)
+      return opened
+    }, hasCopy)
+    isOpening = false
+    const member = Object.assign(new CoordinationMember(run, name, network, handle), { isClient, hasCopy })
     this.members[place] = member
     member.spawn(() => this.#followEvents(member))
+    if (copies !== undefined) return this.#startClient(member, copies)
     member.spawn(async () => {
       for await (const { type } of handle.changes()) if (type === 'reset' && member.mergedAt < 0) run.count('snapshots installed')
     })
+    this.#startWorkload(member)
+  }
+
+  #startClient(member: CoordinationMember, copies: CopyOracle): void {
+    this.#run.count(member.hasCopy ? 'clients with copies' : 'clients without copies')
+    this.#copies.set(member, copies)
+    member.spawn(async () => {
+      for (const handle of copies.handles.values())
+        await handle.when.online().catch((error: unknown) => MosaikError.is(error, 'ERR_CLOSED') || Promise.reject(error))
+      if (member.isRunning) this.#startWorkload(member)
+    })
+  }
+
+  #startWorkload(member: CoordinationMember): void {
+    member.isStarted = true
     this.#workload.start(member)
   }
 
@@ -150,17 +181,20 @@ export class CoordinationCluster {
     const led = new Set(leaders.filter((leader) => !leader.hasStoodStill).map(({ lineage }) => lineage))
     if (led.size > 1 && !this.#isForked) run.count('forks')
     this.#isForked = led.size > 1
-    this.#workload.check?.(running)
+    const replicas = running.flatMap(({ isClient, network }) => (isClient || run.plan.clients.length === 0 ? [] : network.database('shop')))
+    for (const member of running) this.#copies.get(member)?.check(replicas)
+    this.#workload.check?.(running.filter(({ hasCopy, isStarted }) => hasCopy && isStarted))
   }
 
   /** Describes why the members do not agree yet, if they do not. */
   disagreement(): string | undefined {
-    const offline = this.members.find(({ handle }) => !handle.isOnline)
+    const offline = this.members.find(({ handle, isStarted }) => !handle.isOnline || !isStarted)
     if (offline !== undefined) return `${offline.name} is offline: ${offline.handle.group.status().missing ?? 'it has not caught up'}`
     if (!this.#run.interruptions.isSteady) return 'the members follow different leaders'
-    const states = this.members.map(({ handle }) => JSON.stringify(this.#workload.stateOf(handle)))
+    const readers = this.members.filter(({ hasCopy }) => hasCopy)
+    const states = readers.map(({ handle }) => JSON.stringify(this.#workload.stateOf(handle)))
     const odd = states.findIndex((state) => state !== states[0])
-    return odd < 0 ? undefined : `${this.members[0]?.name} shows ${states[0]}, but ${this.members[odd]?.name} shows ${states[odd]}`
+    return odd < 0 ? undefined : `${readers[0]?.name} shows ${states[0]}, but ${readers[odd]?.name} shows ${states[odd]}`
   }
 
   #drawClock(place: number): MachineClock {

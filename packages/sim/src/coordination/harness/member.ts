@@ -20,6 +20,12 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   readonly network: Network
   readonly handle: Handle
   readonly draw: Draw
+  /** Whether the process is a client of the database. */
+  isClient = false
+  /** False for a client that opens its collections with `copy: false`, if their kind allows that. */
+  hasCopy = true
+  /** Whether the workload runs on the process. On a client it begins when the copies have arrived. */
+  isStarted = false
   state: 'running' | 'closing' | 'closed' | 'killed' = 'running'
   awakeSince = 0
   /** False once the process closes with a timeout that a handler may exceed. */
@@ -104,14 +110,14 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
    * about once in `gapMs`, so a larger group makes the simulation no busier.
    */
   repeat(gapMs: number, step: () => Promise<unknown>): void {
-    const { voters, observers } = this.#run.plan
+    const { voters, observers, clients } = this.#run.plan
     const client = { gapMs, wake: () => {} }
     this.#clients.add(client)
     this.spawn(async () => {
       while (this.#run.isWorking) {
         await new Promise<void>((resolve) => {
           client.wake = resolve
-          this.endpoint.clock.after(this.draw.around(gapMs * (voters + observers)), resolve)
+          this.endpoint.clock.after(this.draw.around(gapMs * (voters + observers + clients.length)), resolve)
         })
         if (!this.isRunning || !this.#run.isWorking) break
         await step()

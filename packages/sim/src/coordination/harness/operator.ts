@@ -50,6 +50,7 @@ export class CoordinationOperator {
     else if (episode === 'roll') await this.#roll()
     else if (episode === 'step') await Promise.all([this.#step(this.#victim()), this.#step(this.#victim())])
     else if (episode === 'block' || episode === 'crash') await this.#sabotage(episode)
+    else if (episode === 'moves') await this.#moveClients()
     else if (episode === 'stop') await this.#stopAll()
     else await this.#chaos()
   }
@@ -142,6 +143,19 @@ export class CoordinationOperator {
     if (this.#workload.sabotage === undefined) harm(member)
     else await this.#workload.sabotage(member, harm)
     await Promise.all(faults)
+  }
+
+  /** Breaks the links of all clients a few times while calls are in flight, so that they continue at other replicas. */
+  async #moveClients(): Promise<void> {
+    const { members } = this.#cluster
+    for (let round = 0; round < 4; round++) {
+      for (const client of members.filter(({ isClient }) => isClient)) {
+        const replica = client.network.collections.describeDatabases?.()[0]?.client?.replica
+        for (const member of members) if (member.endpoint.id === replica) this.#faults.breakConnection(client, member)
+      }
+      await Promise.all([this.#stir(), this.#interrupt(IN_FLIGHT_MS)])
+      await this.#stir()
+    }
   }
 
   async #roll(): Promise<void> {

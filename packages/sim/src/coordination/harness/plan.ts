@@ -28,13 +28,15 @@ const EPISODES = [
 const LAST_EPISODES = ['block', 'crash', 'stop'] as const
 
 /** One operation or fault. The system recovers from each before the next begins. */
-export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number]
+export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number] | 'moves'
 
 export interface CoordinationPlan {
   /** Number of processes that may vote. */
   readonly voters: number
   /** Number of processes that write too, but join as observers. */
   readonly observers: number
+  /** For each process that is a client of the database, whether it holds copies. */
+  readonly clients: readonly boolean[]
   readonly storage: 'memory' | 'disk'
   /** If set, more than half of the processes that may vote. */
   readonly quorum: number | undefined
@@ -47,17 +49,22 @@ export interface CoordinationPlan {
   readonly clocksAgree: boolean
 }
 
-export function drawCoordinationPlan(draw: Draw, nodes: number | undefined): CoordinationPlan {
+export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, hasClients: boolean): CoordinationPlan {
   const voters = nodes ?? draw.pick([2, 3, 3, 3, 3, 4, 5])
   return {
     voters,
     observers: voters < 4 && draw.chance(0.4) ? 1 : 0,
+    clients: hasClients ? draw.under('clients').pick([[true], [true, true], [true, false], [true, false], [true, false, false]]) : [],
     storage: draw.pick(['memory', 'memory', 'disk']),
     quorum: draw.chance(0.35) ? Math.floor(voters / 2) + 1 : undefined,
     leaseMs: draw.pick([1_000, 3_000, 6_000, 6_000, 10_000]),
     logEntries: draw.pick([4, 16, 256]),
     maxLatencyMs: draw.pick([2, 5, 20]),
-    episodes: [...Array.from({ length: 3 }, () => draw.pick(EPISODES)), draw.pick(LAST_EPISODES)],
+    episodes: [
+      ...(hasClients ? (['moves'] as const) : []),
+      ...Array.from({ length: 3 }, () => draw.pick(EPISODES)),
+      draw.pick(LAST_EPISODES),
+    ],
     clocksAgree: draw.chance(0.5),
   }
 }

@@ -1,5 +1,5 @@
 import { createDraw } from '../../draw.ts'
-import { usesDatabase } from '../../form.ts'
+import { usesClients, usesDatabase } from '../../form.ts'
 import { describePlan } from '../../operations/plan.ts'
 import type { RunOptions, SeedOutcome, WorldName } from '../../outcome.ts'
 import { CoordinationCluster, type KindWorkload } from './cluster.ts'
@@ -22,7 +22,7 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
   kind: CoordinationWorld<Rule, Count>,
 ): (seed: string, options?: RunOptions) => Promise<SeedOutcome> {
   return async (seed, options = {}) => {
-    const run = new CoordinationRun(kind, createDraw(`${kind.name} ${seed}`), options)
+    const run = new CoordinationRun(kind, createDraw(`${kind.name} ${seed}`), options, usesClients(seed))
     run.isInDatabase = kind.name === 'database' || usesDatabase(seed)
     const workload = kind.createWorkload(run)
     const cluster = new CoordinationCluster(run, workload)
@@ -32,9 +32,9 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
 
 /** Returns how long the members took to agree after the last fault, in ms. */
 async function play(run: CoordinationRun, cluster: CoordinationCluster, workload: KindWorkload): Promise<number> {
-  const { voters, observers, episodes, leaseMs } = run.plan
+  const { voters, observers, clients, episodes, leaseMs } = run.plan
   const operator = new CoordinationOperator(run, cluster, workload)
-  for (let place = 0; place < voters + observers; place++) await cluster.start(place, false)
+  for (let place = 0; place < voters + observers + clients.length; place++) await cluster.start(place, false)
   run.every(CHECK_MS, () => cluster.observe())
   await operator.converge()
   let healedInMs = 0

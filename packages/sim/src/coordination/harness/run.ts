@@ -1,4 +1,5 @@
 import { simWorld, type SimWorld } from '@mosaik/core/testing'
+import { COPY_COUNTS, COPY_RULES } from '../../copies.ts'
 import type { Draw } from '../../draw.ts'
 import { FAULT_COUNTS } from '../../node-faults.ts'
 import type { RunOptions } from '../../outcome.ts'
@@ -19,6 +20,7 @@ const SHARED_RULES = {
   'work-ends': 'without faults, all work that was begun is finished (docs/consistency.md)',
   'replicas-converge': 'without faults, all replicas come online and have the same state (docs/consistency.md)',
   'derived-state': "a state machine's indexes and sums follow from its entries and timers (Agenda, JobIndex, DatabaseState.memory)",
+  ...COPY_RULES,
   'nobody-fails': 'no member emits diverged or failed (docs/consistency.md)',
   'no-surprises': 'calls fail only as their documentation says, no error is logged, and no rejection is unhandled',
 } as const
@@ -42,6 +44,7 @@ const SHARED_COUNTS = [
   'snapshots installed',
   'calls with an unknown outcome',
   'checks of derived state',
+  ...COPY_COUNTS,
 ] as const
 
 /** The rules and counts of one kind of collection, without the shared ones. */
@@ -65,10 +68,10 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   /** The largest error that any wall clock has had, in ms. */
   clockErrorMs = 0
 
-  constructor({ rules, counts }: KindRulebook<Rule, Count>, draw: Draw, options: RunOptions) {
+  constructor({ rules, counts }: KindRulebook<Rule, Count>, draw: Draw, options: RunOptions, hasClients: boolean) {
     super({ rules: { ...SHARED_RULES, ...rules }, counts: [...SHARED_COUNTS, ...counts] }, STORY_LINES, options)
     this.draw = draw
-    this.plan = drawCoordinationPlan(draw.under('plan'), options.nodes)
+    this.plan = drawCoordinationPlan(draw.under('plan'), options.nodes, hasClients)
     this.world = simWorld({ seed: draw.int(0, 2 ** 32), latency: { min: 1, max: this.plan.maxLatencyMs }, traceLines: 0 })
     this.interruptions = new Interruptions(this)
     this.count('runs on disks', Number(this.plan.storage === 'disk'))

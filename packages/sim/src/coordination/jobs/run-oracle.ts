@@ -68,7 +68,7 @@ export class RunOracle {
     if (length > concurrency) this.#run.violate('workers-work', `a worker on ${member.name} runs ${length} jobs`)
     // A merge may bring the completion of a job that runs here. As after a removal, its key is then free at once.
     for (const other of this.#workers.flatMap((each) => [...each.running])) {
-      const { state, result } = member.handle.get(other.job.id) ?? {}
+      const { state, result } = (member.hasCopy ? member.handle.get(other.job.id) : undefined) ?? {}
       const completing = state === 'completed' ? other.job.runs.find(({ number }) => number === result) : undefined
       if (completing !== undefined && this.#run.interruptions.hasForkedSince(completing.at)) this.#holdings.end(other)
     }
@@ -142,7 +142,7 @@ export class RunOracle {
       run.violate('attempts-count', `${text} starts after ${counted.length} runs, although it has ${options.attempts} attempts`)
     if (previous?.outcome === 'running' && interruptions.isFullStop(previous.member.endedAt) && attempt > previous.attempt + 1)
       run.violate('outages-cost-one-attempt', `${text} follows attempt ${previous.attempt}, during which all processes were killed`)
-    if (options.key !== undefined && job.retries === 0 && !member.hasStoodStill) this.#checkKey(start)
+    if (options.key !== undefined && job.retries === 0 && !member.hasStoodStill && member.hasCopy) this.#checkKey(start)
   }
 
   /** Checks that the jobs that were added earlier with the same key are finished. */

@@ -34,17 +34,17 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     run.log(`capacity: ${this.#capacity}`)
   }
 
-  open(open: Opener): ScriptQueue {
+  open(open: Opener, copy: boolean): ScriptQueue {
     const settings = { capacity: this.#capacity, attempts: SCHEDULED_ATTEMPTS, backoff: { initial: BACKOFF_MS, factor: 2, jitter: 0 } }
-    return open(defineWorkQueue<JobScript, number>('jobs', {}, settings))
+    return open(defineWorkQueue<JobScript, number>('jobs', {}, settings), { copy })
   }
 
   start(member: JobsMember): void {
     const { handle, draw } = member
-    this.#states.start(member)
+    if (member.hasCopy) this.#states.start(member)
     this.#work(member)
     member.repeat(3_500, () => Promise.all(Array.from({ length: draw.pick([1, 1, 4]) }, () => this.#add(member))))
-    member.repeat(5_000, () => this.#tidy(member))
+    if (member.hasCopy) member.repeat(5_000, () => this.#tidy(member))
     member.spawn(async () => {
       const end = await member.call('schedule', () => handle.schedule('regular', { every: EVERY_MS }, SCHEDULED))
       if (end.type === 'returned') this.#states.scheduled()
@@ -75,7 +75,9 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   }
 
   unfinished(member: JobsMember): string | undefined {
-    const job = [...member.handle.jobs()].find(({ state, data }) => state !== 'completed' && state !== 'failed' && !data.isScheduled)
+    const job = [...(member.hasCopy ? member.handle.jobs() : [])].find(
+      ({ state, data }) => state !== 'completed' && state !== 'failed' && !data.isScheduled,
+    )
     const wait = [...this.#waits].find((each) => each.member === member)
     return job ? `${member.name} shows ${job.id} as ${job.state}` : wait && `result(${wait.id}) on ${member.name} has not ended`
   }

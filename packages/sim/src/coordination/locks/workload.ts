@@ -10,6 +10,7 @@ type Member = CoordinationMember<LocksWriter>
 
 /** Clients that compete for two locks with short holds, and for one that elects a leader. */
 class LocksWorkload implements KindWorkload<LocksWriter> {
+  readonly needsCopy = true
   readonly #run: LocksRun
   readonly #oracle: LockOracle
 

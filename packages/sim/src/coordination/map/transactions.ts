@@ -49,6 +49,7 @@ export class TransactionFeature implements MapFeature {
     const { draw } = member
     this.#steps.set(member, [])
     member.repeat(1_500, () => Promise.all(Array.from({ length: draw.pick([1, 1, 3]) }, () => this.#write(member))))
+    if (!member.hasCopy) return member.repeat(1_500, () => this.#fetch(member))
     member.repeat(1_500, () => this.#read(member))
     member.spawn(async () => {
       for await (const change of member.handle.changes()) {
@@ -120,7 +121,11 @@ export class TransactionFeature implements MapFeature {
   }
 
   /** Makes one call. Its result is a value that the call has written, and is missing if it has written nothing. */
-  async #send({ handle, draw }: MapMember, method: string, call: RegisterCall): Promise<Committed<number | undefined> | undefined> {
+  async #send(
+    { handle, draw, hasCopy }: MapMember,
+    method: string,
+    call: RegisterCall,
+  ): Promise<Committed<number | undefined> | undefined> {
     const [key, other, third] = draw.some(KEYS, 3) as [string, string, string]
     const attempt = (reads: Iterable<[string, number | undefined]>): number => this.#newValue(this.#begin(call, reads), key)
     if (method === 'update') return handle.update(key, (value) => attempt([[key, value]]))
@@ -144,7 +149,7 @@ export class TransactionFeature implements MapFeature {
       }
       return handle.transaction(body).catch((error: unknown) => (error === REFUSAL ? undefined : Promise.reject(error)))
     }
-    const expected = handle.get(key)
+    const expected = hasCopy ? handle.get(key) : await handle.fetch(key)
     const value = attempt(call.isPlain ? [] : [[key, expected]])
     const { version, result } = await (call.isPlain ? handle.insert(key, value) : handle.compareExchange(key, expected, value))
     return { version, result: result === false ? undefined : value }
@@ -180,6 +185,19 @@ export class TransactionFeature implements MapFeature {
       if (!steps.slice(oldest).some(({ after }) => keys.every((key, i) => after.get(key) === result[i])))
         run.violate('reads-are-current', `${member.name} read ${keys.join()} as ${result.join()} after index ${floor} was acknowledged`)
     })
+  }
+
+  /** Reads two keys without a copy, and checks that no member had seen either value replaced before the call. */
+  async #fetch(member: MapMember): Promise<void> {
+    const run = this.#run
+    const [{ handle, draw }, gone] = [member, new Set(this.#gone)]
+    const keys = draw.some(KEYS, 2)
+    const end = await member.call(`fetch of ${keys.join()}`, async () =>
+      draw.chance(0.5) ? handle.fetchMany(keys) : (await handle.transaction((tx) => keys.map((key) => tx.get(key)))).result,
+    )
+    if (end.type !== 'returned' || run.interruptions.hasForkedSince(0)) return
+    if (end.value.some((value) => value !== undefined && gone.has(value)))
+      run.violate('reads-are-current', `${member.name} fetched ${keys.join()} as ${end.value.join()}, which had been replaced`)
   }
 
   #onDisplaced(member: MapMember, key: string, kept: number | undefined, value: number): void {

@@ -19,12 +19,12 @@ class MapWorkload implements KindWorkload<MapWriter<string, number>> {
     this.#watches = new MapWatches(run, (step) => this.#features.forEach((feature) => feature.onStep(step)))
   }
 
-  open(open: Opener): MapWriter<string, number> {
-    return open(defineMap<string, number>('map'))
+  open(open: Opener, copy: boolean): MapWriter<string, number> {
+    return open(defineMap<string, number>('map'), { copy })
   }
 
   start(member: MapMember): void {
-    this.#watches.start(member)
+    if (member.hasCopy) this.#watches.start(member)
     for (const feature of this.#features) feature.start(member)
   }
 

@@ -24,13 +24,14 @@ class TopicWorkload implements KindWorkload<TopicWriter<number>> {
     run.log(`retention: ${JSON.stringify(this.#retention)}`)
   }
 
-  open(open: Opener): TopicWriter<number> {
-    return open(defineTopic<number>('topic', undefined, { retention: this.#retention }))
+  open(open: Opener, copy: boolean): TopicWriter<number> {
+    return open(defineTopic<number>('topic', undefined, { retention: this.#retention }), { copy })
   }
 
   start(member: TopicMember): void {
     const { draw } = member
     member.repeat(1_200, () => Promise.all(Array.from({ length: draw.pick([1, 1, 4]) }, () => this.#append(member))))
+    if (!member.hasCopy) return
     member.spawn(() => this.#read(member))
     for (const cursor of this.#cursors) this.#consume(member, cursor)
     member.spawn(async () => {
@@ -47,7 +48,8 @@ class TopicWorkload implements KindWorkload<TopicWriter<number>> {
     for (const cursor of this.#cursors) cursor.check(reader, members)
   }
 
-  unfinished({ handle, name }: TopicMember): string | undefined {
+  unfinished({ handle, name, hasCopy }: TopicMember): string | undefined {
+    if (!hasCopy) return undefined
     const behind = this.#cursors.find((cursor) => Math.max(handle.cursors.get(cursor.name) ?? 0, handle.start) < handle.end)
     return behind && `on ${name}, the cursor ${behind.name} is at ${handle.cursors.get(behind.name)}, and the log ends at ${handle.end}`
   }
