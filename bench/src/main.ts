@@ -33,6 +33,7 @@ import { orderBook } from './rows/orderbook.ts'
 import { scale } from './rows/scale.ts'
 import { adapters } from './rows/adapters.ts'
 import { asDeployed } from './rows/service.ts'
+import { simulatedClients } from './rows/simulated-clients.ts'
 import { syncing } from './rows/sync.ts'
 import { withResults } from './readme.ts'
 import { failed, markdown, progress } from './table.ts'
@@ -75,6 +76,7 @@ const allBenches: readonly Bench[] = [
   adapters,
   largeState,
   databases,
+  simulatedClients,
   starting,
   idling,
   syncing,
