@@ -1,4 +1,6 @@
+import { FIRST_CLIENT_SEED } from '../form.ts'
 import { FIRST_FLEET_SEED } from '../releases/fleets/plan.ts'
+import { CLIENT_MUTATIONS } from './clients.ts'
 import { COLLECTIONS_FAULTS } from './collections.ts'
 import { JOBS_FAULTS, LOCKS_FAULTS, MAP_FAULTS, TOPIC_FAULTS } from './coordination.ts'
 import { DATABASE_FAULTS } from './database.ts'
@@ -24,4 +26,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...JOBS_FAULTS.map((fault) => ({ ...fault, world: 'jobs' as const })),
   ...TOPIC_FAULTS.map((fault) => ({ ...fault, world: 'topic' as const })),
   ...PRESSURE_FAULTS.map((fault) => ({ ...fault, world: 'pressure' as const, from: 1_001 })),
+  ...CLIENT_MUTATIONS.map((mutation) => ({ ...mutation, from: FIRST_CLIENT_SEED })),
 ]
