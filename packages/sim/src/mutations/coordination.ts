@@ -13,8 +13,8 @@ export const MAP_FAULTS: readonly Fault[] = [
   {
     name: 'read-only-transaction-is-local',
     file: 'collections/src/host/transactions.ts',
-    find: 'if (!progress.isConfirmed) {',
-    replacement: 'if (!progress.isConfirmed && attempt.hasWrites) {',
+    find: 'if (!progress.isConfirmed && !attempt.isStopped) {',
+    replacement: 'if (!progress.isConfirmed && !attempt.isStopped && attempt.hasWrites) {',
     invariant: 'reads-are-current',
     seed: 2,
   },
