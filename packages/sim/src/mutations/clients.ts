@@ -55,9 +55,9 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     file: 'collections/src/database/feed/recent-records.ts',
     find: 'record.index > index &&',
     replacement: 'record.index >= index &&',
-    world: 'database',
-    invariant: 'exactly-once',
-    seed: 5001,
+    world: 'map',
+    invariant: 'watches-tell-all',
+    seed: 5009,
   },
   {
     name: 'resent-call-gets-a-new-number',
