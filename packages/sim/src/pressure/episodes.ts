@@ -187,9 +187,10 @@ async function throttledDisks(stage: Stage): Promise<void> {
   const { run, service, load } = stage
   const [dataBytes, bandwidth] = [10 * run.plan.service.retentionBytes, 3 * run.plan.service.retentionBytes]
   const writer = anyOf(stage, service.running)
-  const count = await load.storeAll(writer, dataBytes)
   const disks = service.running.map(({ name }) => run.world.disk(name))
-  const bound = volumeFor(run, dataBytes)
+  // On an ample volume, what an earlier episode has removed may stay for two hours.
+  const bound = volumeFor(run, dataBytes) + Math.max(...disks.map((disk) => disk.used))
+  const count = await load.storeAll(writer, dataBytes)
   for (const disk of disks) disk.shape({ size: AMPLE_BYTES, bandwidth })
   const end = run.now + 90_000
   const outcomes = await load.overwrite(writer, count, 0.4 * bandwidth, () => {
