@@ -55,6 +55,7 @@ export class SlotReplicas {
     this.#options = options
     root.state.slots.onAdded = (to) =>
       COLLECTION_KINDS[to.kind].withoutReplica?.(root, to.machine.state, (command) => host.submit(Object.assign(command, { to })))
+    host.startDuties = () => root.state.touched.forEach((slot) => this.#review(slot))
     root.onReplaced(() => (this.#status = []))
     root.listen(() => this.#wake())
     root.signal.addEventListener('abort', () => {

@@ -1,5 +1,5 @@
 import { closedError, type Endpoint } from '@mosaik/core'
-import type { CallOptions } from '@mosaik/raft'
+import type { CallOptions, LineageId } from '@mosaik/raft'
 import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { LocksState } from '../kinds/locks/state.ts'
 import type { CollectionGroup } from '../types/collection.ts'
@@ -40,6 +40,7 @@ export class Host<State> implements ReplicaHost {
   /** Undefined if the state machine has no timers, or this node is not a member. */
   readonly ticks: TickDriver | undefined
   readonly leaseDuties: Map<string | undefined, LeaseDuties> = new Map()
+  startDuties: (() => void) | undefined
   isReplaying: boolean
   hasMoved = false
   isRewound = false
@@ -121,7 +122,9 @@ export class Host<State> implements ReplicaHost {
     let lineage: CollectionLog['lineage']
     let applied = 0
     log.wakeups.listen(() => {
-      this.hasMoved = lineage !== undefined && lineage !== log.lineage
+      const hasLeft = lineage !== undefined && lineage !== log.lineage
+      // A client is sent its excerpts again on each link, so only the ancestry shows whether its lineage has ended.
+      this.hasMoved = hasLeft && (log.client === undefined || log.compare({ lineage: lineage as LineageId, index: applied }) === 'never')
       this.isRewound = log.applied < applied
       this.isReplaying = !log.isCaughtUp && (this.isReplaying || this.isRewound || this.hasMoved)
       this.isEarly &&= !log.isCaughtUp

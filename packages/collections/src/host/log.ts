@@ -18,6 +18,8 @@ export interface LocalPart {
   readonly isOnline: boolean
   /** Whether the state is the whole collection. */
   readonly hasCopy: boolean
+  /** The `ERR_FULL` that reads throw, if the copy was dropped. */
+  readonly dropped: Error | undefined
   /** Throws `ERR_OFFLINE` while the copy has not arrived, and `ERR_FULL` if it was dropped. */
   assertCopy(): void
   /** Whether the state is current for this key. */

@@ -72,6 +72,8 @@ export interface ReplicaHost {
   readonly slots: HostedSlots | undefined
   /** The duties of the collections that have any, by `LeaseRecord.owner`. */
   readonly leaseDuties: Map<string | undefined, LeaseDuties>
+  /** Makes `leaseDuties` current. A database otherwise starts the replica of a collection only at the end of a wakeup. */
+  readonly startDuties: (() => void) | undefined
   /** See `TickDriver`. */
   readonly ticks: { readonly now: number; saveTime(): Promise<void> | undefined; timersStarted(): Promise<void> | undefined } | undefined
   /** Whether the log's lineage changed at its latest wakeup (`hasMoved`), and whether its applied index fell (`isRewound`). */

@@ -195,6 +195,11 @@ export class Replica<State> {
     return refusal && new MosaikError('ERR_MACHINE_MISMATCH', refusal.refused)
   }
 
+  /** The error that ends the loops which read the whole collection. */
+  get unreadable(): Error | undefined {
+    return this.mismatch ?? this.part?.dropped
+  }
+
   /** Number of times that the collection has been dropped while this replica ran. */
   get drops(): number {
     this.#noteDrop()
@@ -363,11 +368,11 @@ export class Replica<State> {
   }
 
   /**
-   * Like `until`, for a program's read loop. It also resolves on a `mismatch`, so that the next read throws. If one write wakes
+   * Like `until`, for a program's read loop. It also resolves on `unreadable`, so that the next read throws. If one write wakes
    * many loops, they yield to the event loop in between, so that timers and the network keep running.
    */
   async untilReadable(holds: () => boolean, wait: WaitOptions): Promise<void> {
-    await this.#wakeups.until(() => this.mismatch !== undefined || holds(), wait)
+    await this.#wakeups.until(() => this.unreadable !== undefined || holds(), wait)
     if (this.#woken.at !== this.#wakeups.value) this.#woken = { at: this.#wakeups.value, count: 0 }
     if (++this.#woken.count > MAX_UNMEASURED) await timeSlice(this.clock).next()
   }
@@ -448,7 +453,7 @@ export class Replica<State> {
       this.#isMeasureDue = true
       this.#measure()
     }
-    if (this.#isReplaced) this.#publishReset(this.version)
+    if (this.#isReplaced && this.part?.hasCopy !== false) this.#publishReset(this.version)
     if (this.#readers > 0) this.#publishMismatch()
     const cause = this.#replacement
     if (cause === undefined) return
@@ -459,10 +464,10 @@ export class Replica<State> {
   }
 
   #publishMismatch(): void {
-    const { mismatch } = this
-    if (mismatch === undefined) return
+    const { unreadable } = this
+    if (unreadable === undefined) return
     this.#changes.publish(() => {
-      throw mismatch
+      throw unreadable
     })
   }
 

@@ -16,7 +16,9 @@ it(
     const db = await world.client()
     const flags = db.writer(Flags)
     expect(() => flags.get('beta')).toThrow(expect.objectContaining(failure('ERR_OFFLINE')))
+    const first = flags.watch()[Symbol.asyncIterator]().next()
     await flags.insert('dark', false)
+    expect((await first).value.entries).toMatchObject([{ key: 'beta' }])
     expect([...flags]).toEqual([
       ['beta', true],
       ['dark', false],
@@ -147,9 +149,11 @@ it(
     const [leader] = await world.replicas()
     const db = await world.client({}, { total: 1_000_000 })
     const [orders, flags] = [db.writer(Orders), db.writer(Flags)]
+    const watched = Array.fromAsync(orders.watch(), ({ type }) => type).catch(({ code }) => code)
     await flags.insert('a', 1)
     for (let i = 0; i < 12; i++) await orders.insert(i, 'x'.repeat(100_000))
     expect(() => orders.get(0)).toThrow(expect.objectContaining({ code: 'ERR_FULL', message: expect.stringContaining('copy: false') }))
+    expect(await watched).toBe('ERR_FULL')
     expect([db.isOnline, flags.get('a'), (await orders.fetch(11)).length]).toEqual([false, 1, 100_000])
     expect((await leader.fetchList()).at(-1).entries).toBe(12)
   }),

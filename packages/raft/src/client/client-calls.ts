@@ -123,6 +123,11 @@ export class ClientCalls {
     if (this.#waiting.length > 0) this.#context.wake()
   }
 
+  /** An opening may have been lost with the former leader. */
+  leaderChanged(): void {
+    this.#opening = { at: -Infinity, pause: REOPEN_MS.min }
+  }
+
   linkEnded(): void {
     for (const call of this.#numbered.values()) call.isDoubtful = true
     this.#sendAgain()
@@ -175,7 +180,7 @@ export class ClientCalls {
   #sendAgain(): void {
     this.#inFlight.clear()
     this.#inFlightBytes = 0
-    this.#opening = { at: -Infinity, pause: REOPEN_MS.min }
+    this.leaderChanged()
     this.#refill(() => true)
   }
 

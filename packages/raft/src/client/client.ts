@@ -318,6 +318,7 @@ export class GroupClient {
     if (leader === this.view.leader.value) return
     if (leader !== undefined && this.#hasWarned) this.#init.logger.info('the replica %s serves this client', this.#link?.peerId)
     this.#hasWarned = false
+    for (const calls of this.#lanes) calls.leaderChanged()
     this.view.leaderChanged(leader)
     this.view.events.publish({ type: 'leader', leader, term: this.term })
   }

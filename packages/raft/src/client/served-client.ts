@@ -145,7 +145,9 @@ export class ServedClient implements CallingClient, FeedClient {
       const isSame = lineage === view.lineage
       if (!isSame && lineage !== null && !mayLeave) return this.drop("it is in another Raft log (lineage) than this client's data")
       this.#lineage = view.lineage
-      const from = isSame && index !== null && count(index, 'index') <= view.position.value.index ? index : undefined
+      const { parent, fork } = this.#member.state?.lineage ?? {}
+      const shared = isSame ? view.position.value.index : parent === lineage ? (fork?.index ?? -1) : -1
+      const from = index !== null && count(index, 'index') <= shared ? index : undefined
       this.#subscription = this.#source.subscribe(this, feed, from)
     }
     // Notices refer to the hello, so they wait behind it. The strong read keeps the client from going back in time.

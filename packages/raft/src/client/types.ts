@@ -19,7 +19,7 @@ export interface FeedSource {
   admit(command: Uint8Array, needsRoom: boolean): void
   /** Returns a promise if the replies to the latest writes must wait. It never rejects. */
   beforeReplies(): Promise<void> | undefined
-  /** Begins a feed. `from` is the index that the client has applied, if its state belongs to this member's lineage. */
+  /** Begins a feed. `from` is the index that the client has applied, if this member's log includes the client's state. */
   subscribe(client: FeedClient, hello: CanonicalValue, from: Index | undefined): Subscription
 }
 

@@ -49,11 +49,14 @@ class HeldSlot implements LocalPart {
     return this.copy?.isReadable === true
   }
 
+  get dropped(): Error | undefined {
+    return this.tooLarge === undefined ? undefined : new MosaikError('ERR_FULL', this.tooLarge)
+  }
+
   assertCopy(): void {
     if (this.hasCopy) return
-    if (this.tooLarge !== undefined) throw new MosaikError('ERR_FULL', this.tooLarge)
     const message = `the collection ${this.slot.name} cannot be read yet, because its copy has not arrived; await network.ready() or when.online() first, or use fetch()`
-    throw new MosaikError('ERR_OFFLINE', message)
+    throw this.dropped ?? new MosaikError('ERR_OFFLINE', message)
   }
 
   holds(key: string): boolean {

@@ -127,6 +127,7 @@ export class LeaseExpiry {
     const { group, clock, host } = this.#replica
     const { term } = group
     if (group.position.value.term !== term) return
+    if (this.#outage.term !== term) host.startDuties?.()
     if (this.#outage.term !== term) for (const duties of host.leaseDuties.values()) duties.afterOutage()
     this.#outage = { term, endedAt: clock.monotonic() }
   }

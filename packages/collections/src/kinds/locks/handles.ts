@@ -37,9 +37,9 @@ export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<
     const ended = new AbortController()
     const wake = (): void => {
       if (this.closed.aborted) return
-      const { mismatch } = this.replica
-      if (mismatch === undefined) return wakeups.set(wakeups.value + 1)
-      wakeups.close(mismatch)
+      const { unreadable } = this.replica
+      if (unreadable === undefined) return wakeups.set(wakeups.value + 1)
+      wakeups.close(unreadable)
       this.#wakeups = undefined
       ended.abort()
     }

@@ -100,10 +100,10 @@ export class MapReaderHandle<K, V>
 
   range(range?: KeyRange<K> & { reverse?: boolean; limit?: number }): Iterable<[K, V]> {
     const given = this.known(RANGE, check.options('range', range))
-    const { key, value, tree } = this.state
     const interval = this.ordered(intervalOf(given))
     const isReverse = check.boolean('reverse', given.reverse, { default: false })
     const limit = given.limit === Infinity ? Infinity : check.integer('limit', given.limit, { min: 0, default: Infinity })
+    const { key, value, tree } = this.state
     const now = tree.clone()
     const copied = ([text, stored]: [string, Stored<V>]): [K, V] => [key.valueOf(keyOfText(text)), value.copy(stored)]
     return { [Symbol.iterator]: () => within(now, interval, isReverse).take(limit).map(copied) }

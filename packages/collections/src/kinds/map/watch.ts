@@ -56,7 +56,8 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     this.#pace = new ReaderPace(replica.clock)
     this.#since = since
     if (since !== undefined && init.hasEvicted) this.#evictedAt = since.index + 1
-    if (since === undefined) {
+    // Before its copy has arrived, a client would report an empty Map. Without a queue, the first event is a `reset` of a later state.
+    if (since === undefined && replica.part?.hasCopy !== false) {
       this.#initial = { tree: this.#entries.tree.clone(), version: replica.version }
       this.#queue = new ChangeQueue()
     } else this.#resume()
@@ -74,10 +75,10 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     const pause = this.#pace.pause(this.#hasEvent())
     if (pause !== undefined) await pause
     while (!signal.aborted) {
-      const { mismatch } = this.#init.replica
-      if (mismatch !== undefined) {
+      const { unreadable } = this.#init.replica
+      if (unreadable !== undefined) {
         this.#end()
-        throw mismatch
+        throw unreadable
       }
       if (this.#listing !== undefined) {
         await Promise.allSettled([this.#listing])
@@ -119,6 +120,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   }
 
   readonly #hasEvent = (): boolean => {
+    if (this.#init.replica.part?.hasCopy === false) return false
     this.#resume()
     return this.#since === undefined && ((this.#initial ?? this.#evicting) !== undefined || this.#queue?.writes !== 0)
   }

@@ -182,6 +182,7 @@ export class TopicConsumer<T> implements WorkLoop {
     const { replica, cursor, number } = this.#init
     await this.#untilFree()
     if (this.#isClosing) return
+    replica.part?.assertCopy()
     const lease = (this.#lease = this.#init.takeLease())
     const { lineage } = replica.log
     const limits = { timeout: NO_TIMEOUT_MS, signal: lease.signal }

@@ -71,7 +71,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
         if (slice.isOver) await slice.next()
         signal.throwIfAborted()
         if (replica.mayShowDropped) await replica.until(() => !replica.mayShowDropped, { signal })
-        if (replica.mismatch !== undefined) throw replica.mismatch
+        if (replica.unreadable !== undefined) throw replica.unreadable
         if (hasLeftLineage()) await replica.reaches(version, { signal })
         if (isRestored()) throw restoredError(replica.name, position, replica.drops !== drops)
         if (hasCaughtUp() || position < state.log.end) [restore, drops] = [state.lastRestore, replica.drops]
