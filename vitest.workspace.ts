@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config'
 import { recycledForks } from './tools/test/pool.ts'
 import { SlowestFirst } from './tools/test/sequencer.ts'
 import { slowestFiles } from './tools/test/slowest-files.ts'
-import { filesInBothForms, filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
+import { filesInForm, filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
 import { TIME_FACTOR } from './tools/test/time.ts'
 
 // Node loads the tests and the sources itself, as it does for programs. That is faster than Vite's module runner.
@@ -56,7 +56,9 @@ export default defineConfig({
       project('system', PROJECTS.system, 2, 2),
       project('campaign', PROJECTS.campaign, 3, 1),
       // These projects repeat files of the others, so they exist only when they are asked for.
-      ...(process.argv.join(' ').match(/--project[ =]database/) ? [simulated('database', filesInBothForms(), { FORM: 'database' })] : []),
+      ...['database', 'client'].flatMap((form) =>
+        process.argv.join(' ').match(`--project[ =]${form}`) ? [simulated(form, filesInForm(form), { FORM: form })] : [],
+      ),
       ...(isAskedFor('full-size') ? [project('full-size', sizedFiles(), 4, 1, { FULL_SIZE: '1' })] : []),
       ...(isAskedFor('latency') ? [project('latency', filesWithLatencyBounds(), 5, 1, { FULL_SIZE: '1', LATENCY_BOUNDS: '1' })] : []),
     ],

@@ -23,10 +23,14 @@ export function sizedFiles(): string[] {
   return tests.filter((path) => /^import .*\bsized\b.*\/time\.ts'$/m.test(read(path)))
 }
 
-/** Returns the tests of how collections behave. The project `database` runs them again, with the collections in databases. */
-export function filesInBothForms(): string[] {
+/** Returns the tests of how collections behave. The projects `database` and `client` run them again, in those forms. */
+export function filesInForm(form: string): string[] {
+  // These files are about what members hand over and report in a merge, in which a client has no part.
+  const ofMembers = /\/(?:contribution|displaced)\.test/
   // `time.test.ts` defines a kind of its own, which no database knows.
-  return PROJECTS.deterministic.filter((path) =>
-    /^packages\/collections\/test\/(?:group|jobs|map)\/(?!time\.)|\/every-command\./.test(path),
+  return PROJECTS.deterministic.filter(
+    (path) =>
+      /^packages\/collections\/test\/(?:group|jobs|map)\/(?!time\.)|\/every-command\./.test(path) &&
+      !(form === 'client' && ofMembers.test(path)),
   )
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { defineCell, defineMap, defineOnce } from '../../src/index.ts'
 import type { Change } from '../../src/index.ts'
-import { IN_DATABASE } from '../forms.ts'
+import { IN_DATABASE, ON_CLIENT } from '../forms.ts'
 import { CollectionWorld } from './world.ts'
 
 const consensus = 'fast'
@@ -42,7 +42,8 @@ describe('handles of one collection on a node', () => {
     const closing = first.close()
     if (IN_DATABASE) await world.run(closing) // the database closes after its last handle
     const second = a!.collections.reader(Ages)
-    expect(second.size).toBe(0)
+    if (ON_CLIENT) expect(() => second.size).toThrow('cannot be read yet')
+    else expect(second.size).toBe(0)
     await world.run(closing)
     await world.together(stays, second)
     expect(second.get('ada')).toBe(36)

@@ -3,7 +3,7 @@ import type { LogStore } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { defineMap } from '../../src/index.ts'
 import type { Change, Version } from '../../src/index.ts'
-import { IN_DATABASE } from '../forms.ts'
+import { IN_DATABASE, ON_CLIENT } from '../forms.ts'
 import { CollectionWorld, errorOf, outcome } from './world.ts'
 
 const Prices = defineMap<string, number>('prices', undefined, { consensus: { preset: 'fast', recoveryTimeout: '5s' } })
@@ -115,6 +115,7 @@ describe('a sole member with a log on disk', () => {
     world.crash(kept)
     disk.cutPower()
     survivor = (await world.restart(kept)).collections.writer(Prices, { storage: storage() })
+    if (ON_CLIENT) return // a new client, like a new member, knows only the parent of its lineage
     const reached = new Set<number>()
     versions.forEach((version, i) => void survivor.when.reaches(version).then(() => reached.add(i)))
     await world.until(

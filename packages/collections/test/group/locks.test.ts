@@ -66,6 +66,7 @@ describe('acquire', () => {
     await using world = new CollectionWorld('amnesia')
     const [{ locks, node }] = await members(world, 1)
     const first = await world.run(locks.acquire('x'))
+    await world.pass(1) // a restart takes time
     const again = (await world.restart(node)).collections.writer(Locks)
     expect((await world.run(again.acquire('x'))).token).toBeGreaterThan(first.token)
   })

@@ -15,6 +15,7 @@ describe('a write that is under way', () => {
       () => 'five votes',
     )
     const led = writers.findIndex(({ group }) => group.isLeader)
+    await world.run(writers[led]!.insert('a', 0)) // a client sends nothing before its session is open
     world.partition(nodes[led]!)
     const write = errorOf(writers[led]!.insert('a', 1, { timeout: '2s' }))
     const error = await world.run(write)

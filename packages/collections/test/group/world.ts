@@ -8,7 +8,7 @@ import { createGroups } from '@mosaik/raft'
 import type { Groups, JoinOptions } from '@mosaik/raft'
 import { createCollections } from '../../src/index.ts'
 import type { Collection, Collections } from '../../src/index.ts'
-import { inForm } from '../forms.ts'
+import { inForm, ON_CLIENT, ownClient } from '../forms.ts'
 
 /** One run of a node, with all layers up to its collections. */
 export interface Node {
@@ -102,8 +102,9 @@ export class CollectionWorld implements AsyncDisposable {
   async #started(endpoint: Endpoint, retention?: NodeOptions['retention'], memory?: NodeOptions['memory']): Promise<Node> {
     const bootstrap = this.nodes.slice(0, MAX_BOOTSTRAP).flatMap((node) => node.endpoint.addresses.slice(0, 1))
     const discovery = await createDiscovery(endpoint, { bootstrap })
+    const clients = ON_CLIENT ? ownClient(discovery) : undefined
     const groups = createGroups(discovery)
-    const collections = inForm(createCollections(retention === undefined ? groups : keeping(groups, retention), memory))
+    const collections = inForm(createCollections(retention === undefined ? groups : keeping(groups, retention), memory), clients)
     const node: Node = { id: endpoint.id, endpoint, discovery, groups, collections }
     this.nodes.push(node)
     return node

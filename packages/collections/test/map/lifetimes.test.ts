@@ -1,5 +1,6 @@
 import { fileLog } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
+import { ON_CLIENT } from '../forms.ts'
 import { CollectionWorld, type Node, outcome } from '../group/world.ts'
 import { alone, brief, collected, counted, fork, Numbers, trio } from './maps.ts'
 
@@ -275,7 +276,7 @@ describe('a merge of two lineages', () => {
     await world.pass(30_000)
     await merge()
     for (const map of three.maps) expect(Object.fromEntries(map)).toEqual({ both: 1, n: 111, new: 1, renewed: 1, torn: 2, written: 2 })
-    expect(changes.at(-1)).toMatchObject({ type: 'reset', displaced: [{ key: 'both', kept: 1, value: 2 }] })
+    expect(changes.at(-1)).toMatchObject({ type: 'reset', ...(!ON_CLIENT && { displaced: [{ key: 'both', kept: 1, value: 2 }] }) })
     await world.pass(45_000)
     expect(ours.size).toBe(6)
     await world.pass(16_000)
@@ -294,7 +295,7 @@ describe('a merge of two lineages', () => {
     await merge()
     await world.pass(10_000)
     expect(three.maps.map(keysOf)).toEqual(Array(3).fill('ours theirs'))
-    expect(events).toHaveLength(1)
+    expect(events.map(({ type }) => type)).toEqual(ON_CLIENT ? ['reset', 'reset'] : ['reset']) // a merge replaces a client's copies
     await world.run(theirs.close())
     await world.pass(100)
     expect(keysOf(ours)).toBe('ours')

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { defineMap, type MapReader, type Version } from '../../src/index.ts'
+import { ON_CLIENT } from '../forms.ts'
 import { CollectionWorld, outcome } from '../group/world.ts'
 import { alone, brief, collected, fork, Numbers, trio } from './maps.ts'
 
@@ -118,8 +119,9 @@ describe('watch', () => {
     const lists = [version, old.version, foreign].map((since) => collected(reader.watch({ since })))
     await world.run(reader.when.online())
     await world.pass(10)
-    expect(lists[0]!.map(brief)).toEqual(['write n:2>3'])
-    expect(lists.map((list) => [list[0]?.type, list.at(-1)?.entries[0]?.value])).toEqual([['write', 3], ['reset', 3], ['reset', 3]]) // prettier-ignore
+    // A client begins with a snapshot of the present state.
+    expect(lists[0]!.map(brief)).toEqual([ON_CLIENT ? 'reset n:->3' : 'write n:2>3'])
+    expect(lists.map((list) => [list[0]?.type, list.at(-1)?.entries[0]?.value])).toEqual([[ON_CLIENT ? 'reset' : 'write', 3], ['reset', 3], ['reset', 3]]) // prettier-ignore
   })
 
   it('resets on the side of a fork that ends, and on the other only where the merge has changed the range', async () => {
@@ -134,7 +136,7 @@ describe('watch', () => {
     const { version } = await world.run(theirs.insert('a', 2))
     await merge()
     expect(changed!.map(brief)).toEqual(['reset', 'reset a:->2'])
-    expect(unchanged!.map(brief)).toEqual(['reset', 'write b:->1'])
+    expect(unchanged!.map(brief)).toEqual(['reset', 'write b:->1', ...(ON_CLIENT ? ['reset b:->1'] : [])])
     expect(ended!.filter(({ type }) => type === 'reset').length).toBeGreaterThan(1)
     expect(ended!.at(-1)?.entries).toMatchObject([{ key: 'b', value: 1 }])
     for (const map of [ours, theirs]) expect(await firstAfter(world, map, version)).toBe('reset')
