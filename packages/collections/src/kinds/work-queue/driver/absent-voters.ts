@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import type { Bond } from '@mosaik/raft'
 import { type AbsentVoter, MAX_HOLD_MS, type Silencing } from '../logic/clearance.ts'
 import type { JobListener } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
@@ -92,11 +93,15 @@ export class AbsentVoters {
     const now = clock.monotonic()
     const bonded = new Set(group.bonds.value.map(({ peerId }) => peerId))
     for (const { peerId, standing } of group.members.value) if (standing !== 'observer' && bonded.has(peerId)) this.#bonded.add(peerId)
-    const electors = this.#bonded.size + 1
+    const before = this.#bonded.size + 1
     for (const peer of this.#bonded.difference(bonded)) {
       this.#bonded.delete(peer)
       this.#absences.delete(peer)
-      if (group.leadership.contactWith(peer).hasDeparted) continue
+      const { hasDeparted, silence } = group.leadership.contactWith(peer)
+      if (hasDeparted) continue
+      // A replacement may connect before the bond of the dead process ends.
+      const isLater = ({ peerId, since }: Bond): boolean => this.#bonded.has(peerId) && clock.now() - since < silence && silence < Infinity
+      const electors = before - group.bonds.value.filter(isLater).length
       const seated = group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)
       const [hadSeat, followsStart] = [seated.includes(peer), this.#followsStart(peer)]
       this.#absences.set(peer, { since: now, seats: seated.length, electors, hadSeat, followsStart, hasDied: false })
