@@ -1,29 +1,31 @@
 import type { SimDisk } from '@mosaik/core/testing'
 import { type Call, PATIENT, type PressureLoad } from './load.ts'
-import { type EpisodeName, KIB, MIB } from './plan.ts'
+import { type EpisodeName, KIB, MEBIBYTE } from './plan.ts'
 import type { PressureRun } from './run.ts'
-import { AMPLE_BYTES, PLACES, type RunningReplica, type Service, type ServiceProcess } from './service.ts'
+import { AMPLE_BYTES, PLACES, type RunningReplica, type PressureService, type PressureProcess } from './service.ts'
 
 /** The time within which the jobs of a lost replica start elsewhere, and a replica with a hanging disk becomes unready, ms. */
 const TAKEOVER_MS = 30_000
+/** The pause of the writes when the leader's store fails. On a full disk, a small log does so only when it needs a new block. */
+const ELECTION_MS = 3_000
 /** The number of a disk's or link's delays that a write may take. */
 const DELAYS = 10
 /** The time within which removed values leave the disks, ms. */
 const REMOVAL_MS = 120_000
 
 /** The bytes that one node may have in flight. A node without a limit sends them again before it learns that a voter is full. */
-const WINDOW_BYTES = 2 * MIB
+const WINDOW_BYTES = 2 * MEBIBYTE
 
 export interface Stage {
   readonly run: PressureRun
-  readonly service: Service
+  readonly service: PressureService
   readonly load: PressureLoad
 }
 
 /** Each episode begins with a healthy service without large values, and returns when its pressure has ended. */
 export const PLAY: Readonly<Record<EpisodeName, (stage: Stage) => Promise<void>>> = {
   'volumes fill': volumesFill,
-  'foreign files': (stage) => oneDiskFails(stage, fillWithOtherFile),
+  'foreign files': (stage) => oneDiskFails(stage, fillWithOtherFile, ELECTION_MS),
   'hanging disk': (stage) => oneDiskFails(stage, (disk) => disk.shape({ size: AMPLE_BYTES, writeLatency: Infinity })),
   'slow disks': slowDisks,
   'throttled disks': throttledDisks,
@@ -42,10 +44,10 @@ export const PLAY: Readonly<Record<EpisodeName, (stage: Stage) => Promise<void>>
  */
 function volumeFor({ plan }: PressureRun, dataBytes: number): number {
   const { retentionBytes, segmentBytes, isDatabase } = plan.service
-  return 3 * dataBytes + MIB + 16 * retentionBytes + (isDatabase ? 1 : 3) * (8 * retentionBytes + 2 * segmentBytes)
+  return 3 * dataBytes + MEBIBYTE + 16 * retentionBytes + (isDatabase ? 1 : 3) * (8 * retentionBytes + 2 * segmentBytes)
 }
 
-function anyOf({ run }: Stage, replicas: readonly RunningReplica[]): ServiceProcess {
+function anyOf({ run }: Stage, replicas: readonly RunningReplica[]): PressureProcess {
   return run.draw.pick(replicas).process
 }
 
@@ -67,7 +69,7 @@ function slowerThan({ run, load }: Stage, ms: number, from: number, counts: (cal
   )
 }
 
-async function drain({ run }: Stage, { tasks }: ServiceProcess, rule: 'jobs-move' | 'room-can-be-freed', withinMs: number): Promise<void> {
+async function drain({ run }: Stage, { tasks }: PressureProcess, rule: 'jobs-move' | 'room-can-be-freed', withinMs: number): Promise<void> {
   await run.reach(rule, withinMs, () => {
     const { waiting, delayed, active, failed } = tasks.counts
     return waiting + delayed + active + failed === 0 ? undefined : `jobs remain: ${JSON.stringify(tasks.counts)}`
@@ -85,7 +87,7 @@ async function fill({ run }: Stage, write: (index: number) => Promise<string>): 
 /** The data outgrows all volumes, or the one that is smaller. The service stays full for a while, and a replica may restart. */
 async function volumesFill(stage: Stage): Promise<void> {
   const { run, service, load } = stage
-  const size = run.draw.int(1 * MIB, 3 * MIB)
+  const size = run.draw.int(1 * MEBIBYTE, 3 * MEBIBYTE)
   const small = service.choose(run.draw.pick(['all', 'all', 'leader', 'follower']))
   for (const { name } of small) run.world.disk(name).shape({ size: size + run.world.disk(name).used })
   run.log(`${small.map(({ name }) => name).join(', ')}: ${size} bytes are free`)
@@ -106,7 +108,7 @@ async function volumesFill(stage: Stage): Promise<void> {
 }
 
 /** One disk is filled by another program, or hangs, while jobs run. */
-async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void): Promise<void> {
+async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void, pauseMs = 900): Promise<void> {
   const { run, service, load } = stage
   const sick = service.choose(run.draw.pick(['leader', 'follower']))[0] as RunningReplica
   const healthy = anyOf(stage, othersOf(stage, sick))
@@ -122,8 +124,8 @@ async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void): Promis
     const wasReady = sick.process.network.isReady
     const failure = slowerThan(
       stage,
-      900,
-      run.now - 1_900,
+      pauseMs,
+      run.now - pauseMs - 1_000,
       ({ replica }) => replica !== sick.name || (wasReady && sick.process.network.isReady),
     )
     if (failure !== undefined) run.violate('ready-means-working', failure)
@@ -133,7 +135,7 @@ async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void): Promis
 }
 
 function fillWithOtherFile(disk: SimDisk): void {
-  disk.put('/other', new Uint8Array(4 * MIB))
+  disk.put('/other', new Uint8Array(4 * MEBIBYTE))
   disk.shape({ size: disk.used })
 }
 
@@ -207,13 +209,13 @@ async function throttledDisks(stage: Stage): Promise<void> {
 /** A script removes all values at once, gets them as results, and exits without closing. */
 async function script(stage: Stage): Promise<void> {
   const { run, service, load } = stage
-  await load.storeAll(anyOf(stage, service.running), 1.4 * MIB)
+  await load.storeAll(anyOf(stage, service.running), 1.4 * MEBIBYTE)
   const process = await service.startScript()
   await load.removeAll(process, 'remove')
   run.world.crash(process.endpoint)
   const snapshotBytes = (disk: SimDisk): number =>
     disk.paths().reduce((sum, path) => sum + (path.endsWith('.snap') ? disk.read(path).length : 0), 0)
-  const keeper = (): string | undefined => service.replicas.find(({ name }) => snapshotBytes(run.world.disk(name)) > MIB / 2)?.name
+  const keeper = (): string | undefined => service.replicas.find(({ name }) => snapshotBytes(run.world.disk(name)) > MEBIBYTE / 2)?.name
   await run.pass(30_000)
   if (!(await run.until(() => keeper() === undefined, REMOVAL_MS, 5_000)))
     run.violate('disks-are-bounded', `the snapshots of ${keeper()} still hold the removed values`)
@@ -222,7 +224,7 @@ async function script(stage: Stage): Promise<void> {
 /** A replica returns over links that the writes fill to a large part, and needs a state of many times `retention`. */
 async function narrowLink(stage: Stage): Promise<void> {
   const { run, service, load } = stage
-  const dataBytes = run.draw.float(1, 1.5) * MIB
+  const dataBytes = run.draw.float(1, 1.5) * MEBIBYTE
   const [bandwidth, share] = [dataBytes / 10, run.draw.float(0.3, 0.7)]
   const late = service.choose('follower')[0] as RunningReplica
   const others = othersOf(stage, late)
@@ -263,7 +265,7 @@ async function importAtOnce(stage: Stage): Promise<void> {
   const isScript = run.draw.chance(0.5)
   const writer = isScript ? await service.startScript() : anyOf(stage, service.running)
   const outcomes = await Promise.all(
-    Array.from({ length: Math.ceil((memoryLimit + 7 * MIB) / valueBytes) }, (_, i) => load.store(writer, i)),
+    Array.from({ length: Math.ceil((memoryLimit + 7 * MEBIBYTE) / valueBytes) }, (_, i) => load.store(writer, i)),
   )
   const failure = outcomes.find((outcome) => outcome !== 'ok' && outcome !== 'ERR_FULL')
   if (failure !== undefined) run.violate('refusals-are-clear', `a write of the import fails with ${failure}`)

@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 import type { PressureRun } from './run.ts'
-import type { RunningReplica, Service, ServiceProcess, Task } from './service.ts'
+import type { RunningReplica, PressureService, PressureProcess, Task } from './service.ts'
 
 /** The time between the steady writes of one replica, ms. */
 const STEADY_MS = 1_000
@@ -26,11 +26,11 @@ export class PressureLoad {
   readonly jobs: string[] = []
   readonly #counts = new Map<string, number>()
   readonly #run: PressureRun
-  readonly #service: Service
+  readonly #service: PressureService
   readonly #value: Uint8Array
   #count = FIRST_COUNT
 
-  constructor(run: PressureRun, service: Service) {
+  constructor(run: PressureRun, service: PressureService) {
     this.#run = run
     this.#service = service
     this.#value = run.draw.bytes(run.plan.service.valueBytes)
@@ -65,14 +65,14 @@ export class PressureLoad {
   }
 
   /** Stores a large value. */
-  async store({ files }: ServiceProcess, index: number): Promise<string> {
+  async store({ files }: PressureProcess, index: number): Promise<string> {
     const outcome = await this.outcomeOf(files.insert(`file/${index}`, this.#value, PATIENT))
     if (outcome === 'ok') this.stored.add(`file/${index}`)
     return outcome
   }
 
   /** Stores large values with a sum of about `bytes`, and returns their number. */
-  async storeAll(process: ServiceProcess, bytes: number): Promise<number> {
+  async storeAll(process: PressureProcess, bytes: number): Promise<number> {
     const count = Math.ceil(bytes / this.#value.length)
     for (let from = 0; from < count; from += 8) {
       const outcomes = await Promise.all(Array.from({ length: Math.min(8, count - from) }, (_, i) => this.store(process, from + i)))
@@ -83,7 +83,7 @@ export class PressureLoad {
   }
 
   /** Overwrites `count` large values in turn at `bytesPerSecond`, until `isDone`. Resolves with the outcomes. */
-  async overwrite(process: ServiceProcess, count: number, bytesPerSecond: number, isDone: () => boolean): Promise<string[]> {
+  async overwrite(process: PressureProcess, count: number, bytesPerSecond: number, isDone: () => boolean): Promise<string[]> {
     const writes: Promise<string>[] = []
     while (!isDone()) {
       writes.push(this.store(process, writes.length % count))
@@ -93,7 +93,7 @@ export class PressureLoad {
   }
 
   /** Checks that the large values are there, and removes them in one of several ways. */
-  async removeAll({ files, db }: ServiceProcess, way: 'clear' | 'removeRange' | 'remove' | 'drop'): Promise<void> {
+  async removeAll({ files, db }: PressureProcess, way: 'clear' | 'removeRange' | 'remove' | 'drop'): Promise<void> {
     await files.when.current(PATIENT)
     const lost = [...this.stored].find((key) => !files.has(key))
     if (lost !== undefined) this.#run.violate('writes-stay', `${lost} is missing`)
@@ -114,7 +114,7 @@ export class PressureLoad {
   }
 
   /** Adds a job, which carries a large value if `isLarge`. */
-  add({ tasks }: ServiceProcess, task: Task, isLarge = false): Promise<string> {
+  add({ tasks }: PressureProcess, task: Task, isLarge = false): Promise<string> {
     const added = tasks.add(isLarge ? { ...task, payload: this.#value } : task, PATIENT)
     return this.outcomeOf(added.then(({ id }) => this.jobs.push(id)))
   }

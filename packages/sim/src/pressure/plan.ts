@@ -2,7 +2,7 @@ import { createDraw } from '../draw.ts'
 import { usesDatabase } from '../form.ts'
 
 export const KIB = 1_024
-export const MIB: number = 1_024 * KIB
+export const MEBIBYTE: number = 1_024 * KIB
 
 /** The episodes that need disks. */
 const ON_DISKS = ['volumes fill', 'foreign files', 'slow disks', 'throttled disks', 'hanging disk', 'script'] as const
@@ -35,7 +35,7 @@ export function drawPressurePlan(seed: string, replicas?: number): PressurePlan 
     isDatabase: usesDatabase(seed),
     hasDisks,
     maxLatencyMs: draw.pick([1, 2, 10]),
-    memoryLimit: 2 * MIB,
+    memoryLimit: 2 * MEBIBYTE,
     retentionBytes: draw.pick([32, 32, 64]) * KIB,
     segmentBytes: draw.pick([16, 64]) * KIB,
     valueBytes: draw.pick([16, 32]) * KIB,

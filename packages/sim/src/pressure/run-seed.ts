@@ -4,7 +4,7 @@ import { PLAY, type Stage } from './episodes.ts'
 import { PressureLoad } from './load.ts'
 import { drawPressurePlan, KIB } from './plan.ts'
 import { PressureRun } from './run.ts'
-import { AMPLE_BYTES, Service } from './service.ts'
+import { AMPLE_BYTES, PressureService } from './service.ts'
 
 const RECOVERY_MS = 60_000
 
@@ -12,7 +12,7 @@ const RECOVERY_MS = 60_000
 export async function runPressureSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
   const plan = drawPressurePlan(seed, options.nodes)
   const run = new PressureRun(plan, options)
-  const service = new Service(run)
+  const service = new PressureService(run)
   const stage = { run, service, load: new PressureLoad(run, service) }
   const outcome = await run.play('pressure', seed, [describePlan(plan.service), plan.episodes.join(', ')], () => playEpisodes(stage))
   // Open networks would keep the simulation in memory. The closes never finish, because virtual time has stopped.

@@ -19,7 +19,7 @@ export const PLACES = 6
 /** The size of a volume that no episode fills. */
 export const AMPLE_BYTES: number = 2 ** 30
 
-export interface ServiceProcess {
+export interface PressureProcess {
   readonly endpoint: Endpoint
   readonly network: Network
   readonly db: Database | undefined
@@ -33,13 +33,13 @@ export interface ServiceProcess {
 /** A volume with the processes that use it one after another, or a series of processes in memory. */
 export interface ServiceReplica {
   readonly name: string
-  process: ServiceProcess | undefined
+  process: PressureProcess | undefined
 }
 
-export type RunningReplica = ServiceReplica & { process: ServiceProcess }
+export type RunningReplica = ServiceReplica & { process: PressureProcess }
 
 /** Starts and kills the processes of the service. Each replica has a worker. */
-export class Service {
+export class PressureService {
   readonly replicas: readonly ServiceReplica[]
   /** Every node that has run. */
   readonly networks: Network[] = []
@@ -87,7 +87,7 @@ export class Service {
   }
 
   /** Starts an observer, as a script would, and waits until it has caught up. */
-  async startScript(): Promise<ServiceProcess> {
+  async startScript(): Promise<PressureProcess> {
     const process = await this.#open(`script${this.networks.length}`, false, true)
     await process.files.when.current({ timeout: '1m' })
     return process
@@ -102,7 +102,7 @@ export class Service {
     replica.process = undefined
   }
 
-  async #open(name: string, hasDisk: boolean, isScript: boolean): Promise<ServiceProcess> {
+  async #open(name: string, hasDisk: boolean, isScript: boolean): Promise<PressureProcess> {
     const run = this.#run
     const { replicas, isDatabase, memoryLimit, retentionBytes, segmentBytes } = run.plan.service
     const endpoint = await run.world.endpoint('pressure', {
