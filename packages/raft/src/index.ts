@@ -61,5 +61,5 @@ export type { /** @deprecated */ GroupDescription } from './types.ts'
 
 // For `@mosaik/collections`.
 export type { ClientGroups, GroupClient } from './client/client.ts'
-export type { FeedClient, FeedSink, FeedSource, Subscription } from './client/types.ts'
+export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from './client/types.ts'
 export { CLIENT_PROTOCOL } from './client/wire.ts'

@@ -11,7 +11,7 @@ import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
 import { DatabaseFeeds } from './feed/source.ts'
 import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './host.ts'
-import { addressText, type CollectionAddress, identityOf, listOf, type Slot } from './machine/slots.ts'
+import { addressText, type CollectionAddress, identityOf, listCollections, type Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
 import { addressOfDefinition, checkNameInDatabase } from './options.ts'
 import { answerQuestion } from './questions.ts'
@@ -139,7 +139,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   list(): readonly CollectionInfo[] {
-    return listOf(this.#replica.state.slots, (slot) => this.#slotReplicas.of(slot)?.replica.part?.hasCopy !== false)
+    return listCollections(this.#replica.state.slots, (slot) => this.#slotReplicas.of(slot)?.replica.part?.hasCopy !== false)
   }
 
   async fetchList(options?: CallOptions): Promise<readonly CollectionInfo[]> {

@@ -16,7 +16,7 @@ import { ClientReads } from './client-reads.ts'
 import { ReplicaChoice } from './replica-choice.ts'
 import { type LinkTarget, ReplicaLink } from './replica-link.ts'
 import type { FeedSink } from './types.ts'
-import { FeedEnded, type Frame, type Outcome, type ReplicaStatus, type Request, URGENT } from './wire.ts'
+import { FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, type Request, URGENT_LANE } from './wire.ts'
 
 const TICK_MS = 250
 /** Ticks of silence after which a client leaves its replica. Each further failure in a row doubles them, for slow links. */
@@ -90,7 +90,7 @@ export class GroupClient {
     this.when = conditionsOf(waiting, this.#ending.signal)
     this.#choice = new ReplicaChoice(init.peers.discovery, init.group)
     const context = { clock, prng, wake: () => this.wake(), missing: () => this.missing() }
-    this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT)]
+    this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT_LANE)]
     this.#reads = new ClientReads(clock)
     this.#method = {
       kind: 'execute',
@@ -154,13 +154,13 @@ export class GroupClient {
       const { host } = this.#init
       const limits = this.#check(options)
       const payload = Buffer.from(host.encodeCommands([command])[0] as Uint8Array)
-      return this.#lanes[host.isUrgent(command) ? URGENT : 0].call(this.#method, command, payload, limits, terms)
+      return this.#lanes[host.isUrgent(command) ? URGENT_LANE : 0].call(this.#method, command, payload, limits, terms)
     } catch (error) {
       return Promise.reject(error as Error)
     }
   }
 
-  /** A strong read. Resolves with the result of `Subscription.answer`, or with null if `question` is null. */
+  /** A strong read. Resolves with the result of `FeedSubscription.answer`, or with null if `question` is null. */
   async ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue> {
     const limits = this.#check(options)
     const answer = this.#reads.ask(question, limits)
@@ -268,7 +268,7 @@ export class GroupClient {
     this.#init.sink.settled()
   }
 
-  #receive([index, term, status, changes, outcomes]: Frame): void {
+  #receive([index, term, status, changes, outcomes]: ReplicaFrame): void {
     const { sink } = this.#init
     if (status !== null) this.#status = status
     if (!this.#isFed) return
@@ -276,7 +276,7 @@ export class GroupClient {
     if (status !== null) this.wake()
     if (changes !== null) sink.receive(changes)
     for (const outcome of outcomes) {
-      if (outcome[0] !== 'answer' && outcome[1] === URGENT) this.#lanes[URGENT].receive(outcome)
+      if (outcome[0] !== 'answer' && outcome[1] === URGENT_LANE) this.#lanes[URGENT_LANE].receive(outcome)
       else this.#held.push(outcome)
     }
     this.settle()

@@ -6,7 +6,7 @@ import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { type GroupKey, secretOf } from '../group-key.ts'
 import { bytes } from '../wire/shape.ts'
 import { encodeSteerRequest, steerProof } from '../wire/steering.ts'
-import { CLIENT_LINK, CLIENT_PROTOCOL, type Frame, joinPieces, type Request, sendInPieces, type Welcome } from './wire.ts'
+import { CLIENT_LINK, CLIENT_PROTOCOL, type ReplicaFrame, joinPieces, type Request, sendInPieces, type Welcome } from './wire.ts'
 
 export interface LinkTarget {
   readonly peers: PeerContext
@@ -18,7 +18,7 @@ export interface LinkTarget {
 export interface LinkListener {
   /** Called when the member has proved that it has the group's key. */
   welcomed(leader: PeerId | undefined): void
-  received(frame: Frame): void
+  received(frame: ReplicaFrame): void
 }
 
 /** One attempt of a client to be served by one member. */
@@ -67,8 +67,8 @@ export class ReplicaLink {
     const instruction = { group, action: 'use', to: undefined } as const
     link.send(encodeSteerRequest({ ...instruction, proof: steerProof(secretOf(key), instruction, parties) }))
     let isWelcome = false
-    const join = joinPieces<Frame | Welcome>(Infinity, (message) => {
-      if (isWelcome) return listener.received(message as Frame)
+    const join = joinPieces<ReplicaFrame | Welcome>(Infinity, (message) => {
+      if (isWelcome) return listener.received(message as ReplicaFrame)
       const [proof, leader] = message as Welcome
       const expected = steerProof(secretOf(key), { ...instruction, action: 'serve' }, parties)
       if (!isSameProof(bytes(proof, 'proof'), expected)) return this.end(GroupCloseReasons.InvalidProof)

@@ -6,9 +6,9 @@ import type { GroupMember } from '../driver/member.ts'
 import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'
 import { bytes, count, malformed, oneOf, text } from '../wire/shape.ts'
-import type { FeedClient, FeedSource, Subscription } from './types.ts'
-import { BEAT_MS, type Failure, FeedEnded, joinPieces, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from './wire.ts'
-import { type Request, sendInPieces, URGENT } from './wire.ts'
+import type { FeedClient, FeedSource, FeedSubscription } from './types.ts'
+import { BEAT_MS, type ReplicaError, FeedEnded, joinPieces, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from './wire.ts'
+import { type Request, sendInPieces, URGENT_LANE } from './wire.ts'
 
 /** Time for which a frame that answers no call waits for more changes, ms. */
 const GATHER_MS = 10
@@ -39,7 +39,7 @@ export class ServedClient implements CallingClient, FeedClient {
   /** Set while the ordinary outcomes wait for `FeedSource.beforeReplies`. */
   #held: Outcome[] | undefined
   #released: Outcome[] = []
-  #subscription: Subscription | undefined
+  #subscription: FeedSubscription | undefined
   #lineage: LineageId | undefined
   #phase: 'new' | 'greeted' | 'confirmed' = 'new'
   #isFlushDue = false
@@ -172,7 +172,7 @@ export class ServedClient implements CallingClient, FeedClient {
 
   #answer(id: number, question: CanonicalValue): void {
     try {
-      this.#outcomes.push(['answer', 0, id, question === null ? null : (this.#subscription as Subscription).answer(question), null])
+      this.#outcomes.push(['answer', 0, id, question === null ? null : (this.#subscription as FeedSubscription).answer(question), null])
     } catch (error) {
       this.#outcomes.push(['answer', 0, id, null, failureOf(error)])
     }
@@ -246,8 +246,8 @@ export class ServedClient implements CallingClient, FeedClient {
       })
     }
     if (this.#held === undefined) return all
-    this.#held = this.#held.concat(all.filter(([, lane]) => lane !== URGENT))
-    return all.filter(([, lane]) => lane === URGENT)
+    this.#held = this.#held.concat(all.filter(([, lane]) => lane !== URGENT_LANE))
+    return all.filter(([, lane]) => lane === URGENT_LANE)
   }
 
   #changedStatus(): ReplicaStatus | null {
@@ -269,12 +269,12 @@ export class ServedClient implements CallingClient, FeedClient {
   }
 }
 
-const FORGOTTEN: Failure = ['ERR_UNKNOWN', 'a command may or may not have been applied: the group no longer remembers its outcome']
-const APPLIED_ELSEWHERE: Failure = [
+const FORGOTTEN: ReplicaError = ['ERR_UNKNOWN', 'a command may or may not have been applied: the group no longer remembers its outcome']
+const APPLIED_ELSEWHERE: ReplicaError = [
   'ERR_SUPERSEDED',
   'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat the command',
 ]
 
-function failureOf(error: unknown): Failure {
+function failureOf(error: unknown): ReplicaError {
   return [MosaikError.is(error) ? error.code : 'ERR_PROTOCOL', String((error as Error).message).toWellFormed()]
 }

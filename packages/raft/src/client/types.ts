@@ -20,20 +20,20 @@ export interface FeedSource {
   /** Returns a promise if the replies to the latest writes must wait. It never rejects. */
   beforeReplies(): Promise<void> | undefined
   /** Begins a feed. `from` is the index that the client has applied, if this member's log includes the client's state. */
-  subscribe(client: FeedClient, hello: CanonicalValue, from: Index | undefined): Subscription
+  subscribe(client: FeedClient, hello: CanonicalValue, from: Index | undefined): FeedSubscription
 }
 
 /** @internal */
 export interface FeedClient {
   readonly peerId: PeerId
-  /** Schedules a call of `Subscription.take`. Unless it `isAwaited`, that call may wait for more changes. */
+  /** Schedules a call of `FeedSubscription.take`. Unless it `isAwaited`, that call may wait for more changes. */
   wake(isAwaited: boolean): void
   /** Ends the link. The client then subscribes again, here or at another member. */
   drop(why: string): void
 }
 
 /** @internal */
-export interface Subscription {
+export interface FeedSubscription {
   /** Handles one of `FeedSink.notices`. */
   notice(notice: CanonicalValue): void
   /** Responds to `GroupClient.ask`, after a strong read. An error goes to the caller. */
@@ -58,7 +58,7 @@ export interface FeedSink {
   hello(): CanonicalValue
   /** Returns what the source must be told since the hello or the last call. The notices go ahead of all calls. */
   notices(): readonly CanonicalValue[]
-  /** Applies a result of `Subscription.take`. */
+  /** Applies a result of `FeedSubscription.take`. */
   receive(changes: CanonicalValue): void
   /** Called after each frame, and when the link has ended. */
   settled(): void

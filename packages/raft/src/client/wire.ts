@@ -24,7 +24,7 @@ export const FeedEnded: CloseReason = Object.freeze({ code: 30_205, name: 'FeedE
 
 /** The ordinary calls of a client have one session, and its urgent calls another. */
 export type Lane = 0 | 1
-export const URGENT: Lane = 1
+export const URGENT_LANE: Lane = 1
 
 /** The replica's response to the client's proof. */
 export type Welcome = readonly [proof: Uint8Array, leader: PeerId | null]
@@ -38,13 +38,13 @@ export type Request =
   | readonly [type: 'expire', session: string]
 
 export type SentCall = readonly [number: number, needsRoom: boolean, command: Uint8Array]
-export type Failure = readonly [code: string, message: string]
+export type ReplicaError = readonly [code: string, message: string]
 
 export type Outcome =
   | readonly [type: 'opened' | 'expired', lane: Lane, session: string]
   | readonly [type: 'reply', lane: Lane, number: number, index: Index, reply: Uint8Array]
-  | readonly [type: 'refused', lane: Lane, number: number, failure: Failure]
-  | readonly [type: 'answer', lane: 0, id: number, answer: CanonicalValue, failure: Failure | null]
+  | readonly [type: 'refused', lane: Lane, number: number, failure: ReplicaError]
+  | readonly [type: 'answer', lane: 0, id: number, answer: CanonicalValue, failure: ReplicaError | null]
 
 /** What a replica says about its group. It is sent when it changes. */
 export interface ReplicaStatus {
@@ -61,10 +61,16 @@ export interface ReplicaStatus {
   readonly members: readonly Member[]
 }
 
-export type Frame = readonly [index: Index, term: Term, status: ReplicaStatus | null, changes: CanonicalValue, outcomes: readonly Outcome[]]
+export type ReplicaFrame = readonly [
+  index: Index,
+  term: Term,
+  status: ReplicaStatus | null,
+  changes: CanonicalValue,
+  outcomes: readonly Outcome[],
+]
 
 /** Sends a message of any size. The first byte of each piece says whether another follows. Returns the message's size. */
-export function sendInPieces(link: Link, message: Frame | Welcome | readonly Request[]): number {
+export function sendInPieces(link: Link, message: ReplicaFrame | Welcome | readonly Request[]): number {
   const bytes = canonical(message as CanonicalValue)
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
     const piece = Buffer.allocUnsafe(1 + Math.min(PIECE_BYTES, bytes.length - at))

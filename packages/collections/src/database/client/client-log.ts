@@ -10,7 +10,7 @@ import type { Question } from '../feed/records.ts'
 import { type DatabaseCommand, transactionParts } from '../machine/commands.ts'
 import type { DatabaseMachine } from '../machine/machine.ts'
 import type { Slot } from '../machine/slots.ts'
-import { Holdings } from './holdings.ts'
+import { ClientHoldings } from './holdings.ts'
 
 export interface ClientLogInit {
   readonly endpoint: Endpoint
@@ -30,7 +30,7 @@ export class ClientLog implements CollectionLog, ClientSide {
   readonly view: CollectionGroup
   readonly #init: ClientLogInit
   readonly #client: GroupClient
-  readonly #holdings: Holdings
+  readonly #holdings: ClientHoldings
   readonly #lineages = new LineageGraph()
   /** What the last wakeup has shown. */
   #shown: readonly unknown[] = []
@@ -39,7 +39,7 @@ export class ClientLog implements CollectionLog, ClientSide {
     const { endpoint, machine, memory, isPublic } = init
     const logger = replicaLoggerOf(endpoint)
     this.#init = init
-    this.#holdings = new Holdings(endpoint, machine.state, memory, {
+    this.#holdings = new ClientHoldings(endpoint, machine.state, memory, {
       ask: (question, options) => this.#client.ask(question as CanonicalValue, options),
       wake: () => this.#client.wake(),
       changed: () => endpoint.clock.turn(() => this.#client.settle()),

@@ -20,7 +20,7 @@ export class UsedKeys {
   readonly #changes = new Map<string, boolean>()
   /** Number of the last notice. */
   #number = 0
-  onChanged: (() => void) | undefined
+  onChanged: ((isAwaited: boolean) => void) | undefined
   onUnused: ((key: string) => void) | undefined
 
   has(key: string): boolean {
@@ -49,7 +49,7 @@ export class UsedKeys {
   take(isWhole: boolean): readonly [keys: string[], unfollowed: string[], number: number] {
     const changes = isWhole ? Array.from(this.#uses, ([key]) => [key, true] as const) : [...this.#changes]
     this.#changes.clear()
-    if (isWhole) for (const [key, { followers }] of this.#uses) if (followers === 0) this.#changes.set(key, false)
+    if (isWhole) for (const [key, { followers }] of this.#uses) if (followers === 0) this.#change(key, this.#uses.get(key) as Use, false)
     const keysOf = (isFollowed: boolean): string[] => changes.flatMap(([key, is]) => (is === isFollowed ? [key] : []))
     return [keysOf(true), keysOf(false), ++this.#number]
   }
@@ -61,7 +61,7 @@ export class UsedKeys {
   #change(key: string, use: Use, isFollowed: boolean): void {
     use.number = isFollowed ? this.#number + 1 : Infinity
     this.#changes.set(key, isFollowed)
-    if (isFollowed) this.onChanged?.()
+    this.onChanged?.(isFollowed)
   }
 }
 

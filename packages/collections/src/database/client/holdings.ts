@@ -4,7 +4,7 @@ import type { CallOptions, FeedSink } from '@mosaik/raft'
 import type { LocalPart } from '../../host/log.ts'
 import type { MemoryBudget } from '../../host/memory-budget.ts'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
-import type { CopyRecord, FeedRecord, Hello, Notice, Question, Shared } from '../feed/records.ts'
+import type { CopyRecord, FeedRecord, FeedHello, Notice, Question, Shared } from '../feed/records.ts'
 import type { Slot } from '../machine/slots.ts'
 import type { DatabaseState } from '../machine/state.ts'
 import { adoptShared, applyRecord, Copy, replaceLeases } from './copy.ts'
@@ -13,7 +13,7 @@ import { Excerpt, UsedKeys } from './excerpt.ts'
 /** Time for which a long command runs before it yields to the event loop, ms, and the number of its steps likewise. */
 const SLICE = { ms: 4, steps: 8 }
 
-/** What `Holdings` needs from `ClientLog`. */
+/** What `ClientHoldings` needs from `ClientLog`. */
 export interface HoldingsLink {
   ask(question: Question, options: CallOptions | undefined): Promise<CanonicalValue>
   /** Has `notices` called soon. */
@@ -38,7 +38,6 @@ class HeldSlot implements LocalPart {
   constructor(slot: Slot, link: HoldingsLink) {
     this.slot = slot
     this.#link = link
-    this.keys.onChanged = () => link.wake()
     this.keys.onUnused = (key) => this.excerpt?.forget(key)
   }
 
@@ -74,13 +73,18 @@ class HeldSlot implements LocalPart {
 }
 
 /** The copies and excerpts that a client holds of one database. It applies the feed to them. */
-export class Holdings implements FeedSink {
+export class ClientHoldings implements FeedSink {
   readonly #state: DatabaseState
   readonly #memory: MemoryBudget
   readonly #link: HoldingsLink
   readonly #clock: Clock
   readonly #me: PeerId
   readonly #slots = new Map<Slot, HeldSlot>()
+  /** The open collections by name and version. Those in one list differ in kind. */
+  readonly #byIdentity = new Map<string, readonly HeldSlot[]>()
+  /** Includes every open collection that cannot be used yet, and every one whose followed keys have changed. */
+  readonly #unready = new Set<HeldSlot>()
+  readonly #untold = new Set<HeldSlot>()
   readonly #copies = new Map<string, Copy>()
   readonly #byId = new Map<number, Copy | Excerpt>()
   readonly #loading = new Set<Copy>()
@@ -126,7 +130,7 @@ export class Holdings implements FeedSink {
 
   /** Says which collection cannot be used yet, if any. */
   missing(isNamed: boolean): string | undefined {
-    const held = this.#slots.values().find(({ isOnline, tooLarge }) => !isOnline || tooLarge !== undefined)
+    const held = this.#unready.values().find((each) => !each.isOnline || each.tooLarge !== undefined || !this.#unready.delete(each))
     if (held === undefined) return undefined
     if (!isNamed) return held.tooLarge === undefined ? 'a collection has not arrived yet' : 'a copy does not fit into memoryLimit'
     return held.tooLarge ?? `the collection ${held.slot.name} has not arrived yet`
@@ -138,19 +142,37 @@ export class Holdings implements FeedSink {
 
   /** Starts to hold a collection, or adds a copy to what is held of it. */
   open(slot: Slot, wantsCopy: boolean): LocalPart {
-    const held = this.#slots.get(slot) ?? new HeldSlot(slot, this.#link)
-    this.#slots.set(slot, held)
+    const held = this.#slots.get(slot) ?? this.#add(slot)
+    this.#unready.add(held)
     if (held.copy !== undefined || held.tooLarge !== undefined) return held
     if (wantsCopy || this.#copies.has(slot.identity)) held.copy = this.#copies.get(slot.identity) ?? this.#startCopy(slot.identity)
     else if (held.excerpt === undefined) this.#startExcerpt(held)
     return held
   }
 
+  #add(slot: Slot): HeldSlot {
+    const held = new HeldSlot(slot, this.#link)
+    this.#slots.set(slot, held)
+    this.#byIdentity.set(slot.identity, [...(this.#byIdentity.get(slot.identity) ?? []), held])
+    held.keys.onChanged = (isAwaited) => {
+      this.#untold.add(held)
+      if (isAwaited) this.#link.wake()
+    }
+    return held
+  }
+
   close(slot: Slot): void {
-    const { copy, excerpt } = this.#slots.get(slot) ?? {}
+    const held = this.#slots.get(slot) as HeldSlot
+    const { copy, excerpt } = held
+    const others = this.#byIdentity.get(slot.identity)?.filter((other) => other !== held) ?? []
+    if (others.length > 0) this.#byIdentity.set(slot.identity, others)
+    else this.#byIdentity.delete(slot.identity)
     this.#slots.delete(slot)
+    this.#unready.delete(held)
+    this.#untold.delete(held)
+    held.keys.onChanged = held.excerpt = undefined
     if (excerpt !== undefined) this.#end(excerpt)
-    if (copy !== undefined && !this.#slots.values().some((held) => held.copy === copy)) this.#end(copy)
+    if (copy !== undefined && !others.some((other) => other.copy === copy)) this.#end(copy)
     // A closed handle still shows the final state, so the slot keeps it until it is opened again or freed.
     if (!this.#copies.has(slot.identity)) this.#state.release(slot.identity)
     this.#link.changed()
@@ -164,11 +186,12 @@ export class Holdings implements FeedSink {
     const excerpts = [...this.#slots.values()].flatMap(({ excerpt }) => (excerpt === undefined ? [] : [excerpt.subscription()]))
     this.#notices = []
     const loading = noticesOf(copies.filter(({ isReadable }) => !isReadable))
-    return [noticesOf(copies.filter(({ isReadable }) => isReadable)), [...loading, ...excerpts]] satisfies Hello
+    return [noticesOf(copies.filter(({ isReadable }) => isReadable)), [...loading, ...excerpts]] satisfies FeedHello
   }
 
   notices(): readonly CanonicalValue[] {
-    const changes = [...this.#slots.values()].flatMap(({ excerpt }) => excerpt?.changes() ?? [])
+    const changes = [...this.#untold].flatMap(({ excerpt }) => excerpt?.changes() ?? [])
+    this.#untold.clear()
     return [...this.#notices.splice(0), ...changes]
   }
 
@@ -264,8 +287,7 @@ export class Holdings implements FeedSink {
   }
 
   #commit(copy: Copy): void {
-    for (const held of this.#slots.values()) {
-      if (held.slot.identity !== copy.identity) continue
+    for (const held of this.#byIdentity.get(copy.identity) ?? []) {
       if (held.excerpt !== undefined) this.#end(held.excerpt)
       if (!held.slot.exists && !copy.isReadable && held.slot.machine.size > 0) held.slot.machine.receiver().commit()
       Object.assign(held, { copy, excerpt: undefined })
@@ -283,8 +305,8 @@ export class Holdings implements FeedSink {
     const largest = this.#copies.values().reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
     this.#end(largest)
     largest.clear()
-    for (const held of this.#slots.values()) {
-      if (held.copy !== largest) continue
+    for (const held of this.#byIdentity.get(largest.identity) ?? []) {
+      this.#unready.add(held)
       held.copy = undefined
       held.tooLarge = `the copy of the collection ${held.slot.name} was dropped, because this client's copies exceed ${limit}; open it with copy: false, or raise the limit`
       if (held.excerpt === undefined && COLLECTION_KINDS[held.slot.kind].remote !== undefined) this.#startExcerpt(held)

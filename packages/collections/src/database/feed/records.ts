@@ -48,7 +48,7 @@ export type Notice =
   | readonly [type: 'end', subscription: number]
 
 /** `complete` has the copies that the client holds, which the feed continues if it can. */
-export type Hello = readonly [complete: readonly (Notice & { 0: 'copy' })[], others: readonly Notice[]]
+export type FeedHello = readonly [complete: readonly (Notice & { 0: 'copy' })[], others: readonly Notice[]]
 
 /** A question about one collection, or null for the list of all. With `maxBytes`, it asks for the room of a Map. */
 export type Question = readonly [address: string | null, question: CanonicalValue, maxBytes?: number]

@@ -1,6 +1,6 @@
 import { type CanonicalValue, canonicalPooled, type PeerId } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
-import type { FeedClient, FeedSource, Subscription } from '@mosaik/raft'
+import type { FeedClient, FeedSource, FeedSubscription } from '@mosaik/raft'
 import type { MemberReplica } from '../../host/replica.ts'
 import { listenToNotes, sendNote } from '../../host/time/time-notes.ts'
 import type { LeaseRecord } from '../../machine/time/timekeeper.ts'
@@ -10,7 +10,7 @@ import type { DatabaseMachine } from '../machine/machine.ts'
 import type { Slot } from '../machine/slots.ts'
 import type { DatabaseState, StateTap } from '../machine/state.ts'
 import { type Recorded, RecentRecords } from './recent-records.ts'
-import type { CopyRecord, Hello } from './records.ts'
+import type { CopyRecord, FeedHello } from './records.ts'
 import { ClientSubscription, type Feeds, sharedOf } from './subscription.ts'
 
 /** Interval at which a replica tells the others which collections its clients copy, and the time for which they record those, ms. */
@@ -71,11 +71,11 @@ export class DatabaseFeeds implements FeedSource, StateTap, Feeds {
     return this.#replica.timersStarted()
   }
 
-  subscribe(client: FeedClient, hello: CanonicalValue, from: number | undefined): Subscription {
+  subscribe(client: FeedClient, hello: CanonicalValue, from: number | undefined): FeedSubscription {
     const subscription = new ClientSubscription(this, client)
     this.#subscriptions.set(subscription, client.peerId)
     this.#state.tap = this
-    subscription.begin(hello as unknown as Hello, from)
+    subscription.begin(hello as unknown as FeedHello, from)
     return subscription
   }
 

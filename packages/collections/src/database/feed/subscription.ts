@@ -1,13 +1,13 @@
 import { canonical, type CanonicalValue, createFifo, MosaikError } from '@mosaik/core'
-import type { FeedClient, SnapshotItem, Subscription } from '@mosaik/raft'
+import type { FeedClient, SnapshotItem, FeedSubscription } from '@mosaik/raft'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { concatItems } from '../../machine/packed-items.ts'
 import type { LeaseRecord } from '../../machine/time/timekeeper.ts'
 import type { DatabaseHost } from '../host.ts'
-import { listOf, type Slot } from '../machine/slots.ts'
+import { listCollections, type Slot } from '../machine/slots.ts'
 import type { DatabaseState } from '../machine/state.ts'
 import type { Recorded, RecentRecords } from './recent-records.ts'
-import type { FeedRecord, Hello, Leases, Notice, Question, Shared } from './records.ts'
+import type { FeedRecord, FeedHello, Leases, Notice, Question, Shared } from './records.ts'
 
 /** Size of one part of a snapshot. A collection that takes less memory does not wait for its turn. */
 const CHUNK_BYTES = 256 * 1024
@@ -47,7 +47,7 @@ export function sharedOf({ token, attempt, holds, time, gate }: DatabaseState, w
 }
 
 /** The feed of one client on one link. */
-export class ClientSubscription implements Subscription {
+export class ClientSubscription implements FeedSubscription {
   readonly client: FeedClient
   readonly #feeds: Feeds
   readonly #state: DatabaseState
@@ -64,7 +64,7 @@ export class ClientSubscription implements Subscription {
     this.#state = feeds.host.root.machine.state
   }
 
-  begin([complete, others]: Hello, from: number | undefined): void {
+  begin([complete, others]: FeedHello, from: number | undefined): void {
     const identities = new Set(complete.map(([, , identity]) => identity))
     const { recent, host } = this.#feeds
     const missed = from === undefined ? undefined : from === host.log.applied ? [] : recent.after(from, identities)
@@ -95,7 +95,7 @@ export class ClientSubscription implements Subscription {
   answer(given: CanonicalValue): CanonicalValue {
     const [address, question, maxBytes] = given as Question
     const { slots } = this.#state
-    if (address === null) return listOf(slots).map((info) => ({ ...info, version: info.version ?? null }))
+    if (address === null) return listCollections(slots).map((info) => ({ ...info, version: info.version ?? null }))
     const slot = slots.at(address)
     const refusal = slots.mismatchOf(slot)
     if (refusal !== undefined) throw new MosaikError('ERR_MACHINE_MISMATCH', refusal.refused)

@@ -85,7 +85,7 @@ export class Slot implements CollectionAddress {
 }
 
 /** Describes the collections that exist and pass `isListed`, by name and version. */
-export function listOf({ existing }: SlotTable, isListed: (slot: Slot) => boolean = () => true): CollectionInfo[] {
+export function listCollections({ existing }: SlotTable, isListed: (slot: Slot) => boolean = () => true): CollectionInfo[] {
   return [...existing.values().filter(isListed)]
     .map(({ name, version, kind, machine }) => ({ name, version, kind, entries: machine.size, bytes: machine.bytes }))
     .sort((a, b) => (a.name === b.name ? (a.version ?? -1) - (b.version ?? -1) : a.name < b.name ? -1 : 1))

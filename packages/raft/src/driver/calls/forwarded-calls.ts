@@ -1,5 +1,5 @@
 import { type CloseReason, CloseReasons, createFifo, type PeerId } from '@mosaik/core'
-import { URGENT, WINDOW, type Lane } from '../../client/wire.ts'
+import { URGENT_LANE, WINDOW, type Lane } from '../../client/wire.ts'
 import { entryCountOf } from '../../logic/entry.ts'
 import { MAX_LEVEL } from '../../logic/level.ts'
 import type { Proposal } from '../../logic/messages.ts'
@@ -207,7 +207,7 @@ export class ForwardedCalls {
   #flush(): void {
     const { state, isHandingOver, incarnation } = this.#context
     if (!this.#hasLeader || this.#mustRetry || isHandingOver || state?.isStoreHung !== false) return
-    const due = [...this.#takeDue(URGENT), ...this.#takeDue(0)]
+    const due = [...this.#takeDue(URGENT_LANE), ...this.#takeDue(0)]
     if (due.length === 0) return
     const bySession = Map.groupBy(due, ({ session }) => session)
     incarnation?.runner.propose([...bySession].flatMap(([session, calls]) => this.#proposalsOf(session, calls)))
@@ -217,7 +217,7 @@ export class ForwardedCalls {
     const { env, gate } = this.#context
     const waiting = this.#waiting[lane]
     for (let call = waiting?.first; call !== undefined; call = waiting?.first) {
-      if (lane !== URGENT && this.#inFlightBytes > 0 && this.#inFlightBytes + call.bytes > WINDOW.bytes) return
+      if (lane !== URGENT_LANE && this.#inFlightBytes > 0 && this.#inFlightBytes + call.bytes > WINDOW.bytes) return
       if (!call.isChecked && isPending(call)) this.#check(call)
       const level = gate.level < MAX_LEVEL && isPending(call) ? env.host.levelOfEncoded(call.data.open().payloads) : 0
       if (level > gate.level) return gate.request('write', level)
@@ -245,7 +245,7 @@ export class ForwardedCalls {
     const batches = calls.map(({ data }) => data)
     // The leader lets a proposal with the id 0 pass a flood of writes.
     const proposals: Proposal[] =
-      session.lane === URGENT
+      session.lane === URGENT_LANE
         ? batches.map((batch) => ({ id: 0, data: batch.open() }))
         : gatherRuns(batches).map((data) => ({ id: (id += entryCountOf(data)) - entryCountOf(data), data }))
     if (session.owesAgain) proposals[0] = { ...(proposals[0] as Proposal), again: true }
