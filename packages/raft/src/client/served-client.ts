@@ -7,7 +7,16 @@ import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'
 import { bytes, count, malformed, oneOf, text } from '../wire/shape.ts'
 import type { FeedClient, FeedSource, FeedSubscription } from './types.ts'
-import { BEAT_MS, type ReplicaError, FeedEnded, joinPieces, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from './wire.ts'
+import {
+  BEAT_MS,
+  type ReplicaError,
+  FeedEnded,
+  joinPieces,
+  type Lane,
+  MAX_REQUEST_BYTES,
+  type Outcome,
+  type ReplicaStatus,
+} from './wire.ts'
 import { type Request, sendInPieces, URGENT_LANE } from './wire.ts'
 
 /** Time for which a frame that answers no call waits for more changes, ms. */

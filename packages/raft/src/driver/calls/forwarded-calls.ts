@@ -4,6 +4,7 @@ import { entryCountOf } from '../../logic/entry.ts'
 import { MAX_LEVEL } from '../../logic/level.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Index } from '../../logic/types.ts'
+import type { GroupDescription } from '../../types.ts'
 import { CommandSealer, gatherRuns, type SealedCommands } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
 import { type CallOutcome, LogPlace } from './call.ts'
@@ -84,6 +85,14 @@ export class ForwardedCalls {
 
   get size(): number {
     return this.#waiting.reduce((sum, calls) => sum + calls.length, this.#inFlight.size)
+  }
+
+  describe(): Pick<GroupDescription, 'clients'> {
+    const applied = this.#context.view.position.value.index
+    const clients = Array.from(this.clients, ({ peerId, progress: { index, queuedBytes } }) => {
+      return { peerId, lag: Math.max(0, applied - index), queuedBytes }
+    })
+    return clients.length === 0 ? {} : { clients }
   }
 
   /** Returns the session with this name. A client that has connected again takes it from its earlier link. */
