@@ -172,22 +172,33 @@ it.each([true, false])('a returning member deletes outdated data that leaves no 
   }),
 )
 
-it('a removed value leaves the files of an idle replica within 40 minutes, and no further snapshots follow', () =>
+it('a removed value leaves the files of an idle replica within 40 minutes and its memory within two hours, without further snapshots', () =>
   play({ replicas: 1, segmentBytes: 2 ** 24 }, async ({ world, start, kill }) => {
     const { node, volume } = await start('a')
     const files = node.database('shop').writer(Files)
     const isStored = () => volume.paths().some((path) => Buffer.from(volume.read(path)).includes('a secret'))
-    await files.extend([
-      ['kept', 1],
-      ['removed', 'a secret'.repeat(3)],
-    ])
-    await files.removeMany(['removed'])
+    const alone = node.collections.writer(Files)
+    const given = Object.entries({ kept: 1, removed: 'a secret'.repeat(3) })
+    const [inDatabase, standalone] = [await files.extend(given), await alone.extend(given)]
+    const remembered = async () => [
+      (await files.watch({ since: inDatabase.version }).next()).value.type,
+      (await alone.watch({ since: standalone.version }).next()).value.type,
+      Math.max(
+        ...node.metrics
+          .text()
+          .matchAll(/^mosaik_groups_raft_log_entries\S+ (\d+)/gm)
+          .map(([, count]) => Number(count)),
+      ) > 2,
+    ]
+    for (const map of [files, alone]) await map.removeMany(['removed'])
     expect(isStored()).toBe(true)
     await world.run('40m')
     expect(isStored()).toBe(false)
+    expect(await remembered()).toEqual(['write', 'write', true])
     await world.run('40m')
     const paths = volume.paths()
-    await world.run('40m')
+    await world.run('41m')
+    expect(await remembered()).toEqual(['reset', 'reset', false])
     expect(volume.paths()).toEqual(paths)
     kill('a')
     const again = (await start('a')).node.database('shop').writer(Files)

@@ -5,6 +5,7 @@ import { ofWrite } from '../host/handle.ts'
 import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from '../host/open-handles.ts'
 import { isOnMember, type Replica } from '../host/replica.ts'
 import { LeaseKeeper } from '../host/time/lease-keeper.ts'
+import { limitHistoryAge } from '../kinds/map/driver/history-age.ts'
 import type { CollectionDescription, DatabaseDescription } from '../types/collections.ts'
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
 import type { Definition } from '../types/definition.ts'
@@ -77,6 +78,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#replica = host.root
     this.#slotReplicas = new SlotReplicas(host, this.#guards)
     this.#transactions = new DatabaseTransactions(host)
+    limitHistoryAge(host.root, host.root.machine.state.history)
     if (!isOnMember(host.root)) return
     host.root.group.leadership.onQuestion = (question) => answerQuestion(host, this.#slotReplicas, question)
     void new DatabaseFeeds(host, host.root)

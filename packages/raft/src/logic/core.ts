@@ -23,7 +23,7 @@ import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
-import { onSnapshotTaken, proposeMark } from './snapshot.ts'
+import { onSnapshotTaken, proposeMark, pruneLog } from './snapshot.ts'
 import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
@@ -91,8 +91,7 @@ function dispatch(s: State, event: Event): void {
     case 'stored':
       return onStored(s, event.write)
     case 'applied':
-      s.applied = Math.max(s.applied, Math.min(event.index, s.applying))
-      return
+      return void (s.applied = Math.max(s.applied, Math.min(event.index, s.applying)))
     case 'bond-up':
       return onBondUp(s, event.member)
     case 'bond-down':
@@ -103,12 +102,13 @@ function dispatch(s: State, event: Event): void {
       return onPeerStatus(s, event.peerId, event)
     case 'peer-refused':
       onBondDown(s, event.peerId, false)
-      s.refused.add(event.peerId)
-      return
+      return void s.refused.add(event.peerId)
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks, event.bytes)
     case 'snapshot-due':
       return proposeMark(s, true)
+    case 'log-aged':
+      return pruneLog(s, event.index)
     case 'snapshot-installed':
       return onSnapshotInstalled(s, event.snapshot)
     case 'snapshot-failed':

@@ -56,6 +56,8 @@ export type Event =
   | { readonly type: 'loop-stalling' }
   /** A new snapshot would free memory or room on a disk. See `EarlySnapshots`. */
   | { readonly type: 'snapshot-due' }
+  /** The entries up to `index` are too old for the log's tail. */
+  | { readonly type: 'log-aged'; readonly index: Index }
   /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */
   | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta }
   /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */

@@ -182,13 +182,13 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
 
 /**
  * Prunes the log up to the latest snapshot whose hash the group has agreed on. Two kinds of entry are kept anyway:
- * - a tail of recent entries;
+ * - a tail of recent entries, except those up to `aged`;
  * - the entries that a follower needs to catch up. The leader sends those from memory, so the store drops them.
  */
-export function pruneLog(s: State): void {
+export function pruneLog(s: State, aged: Index = 0): void {
   const { tailEntries, tailBytes } = s.options.limits
   const limit = Math.min(s.snapshot?.index ?? 0, s.applied, s.stored)
-  let upTo = Math.min(limit, s.commit - tailEntries)
+  let upTo = Math.min(limit, Math.max(aged, s.commit - tailEntries))
   while (upTo < limit && s.log.bytesBetween(upTo, s.commit) > tailBytes) upTo++
   if (upTo <= s.log.base.index) return
   const unneeded = Math.min(upTo, neededByFollowers(s))

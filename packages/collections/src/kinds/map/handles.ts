@@ -12,6 +12,7 @@ import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../../host/log.ts'
 import type { Replica } from '../../host/replica.ts'
 import { Contention } from './driver/contention.ts'
+import { limitHistoryAge } from './driver/history-age.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
 import { type GivenLimits, MapLimitSender } from './driver/limits.ts'
 import { undoRevivals } from './driver/revivals.ts'
@@ -61,6 +62,7 @@ export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
   state.history.reached(replica.version.index || replica.log.applied)
   replica.signal.addEventListener('abort', () => (state.onExpired = state.onTransaction = undefined))
   replica.onReplaced(() => state.history.reached(replica.version.index))
+  if (replica.slot === undefined) limitHistoryAge(replica, state.history.budget)
   drivers.set(replica, { contention: new Contention(replica), transactions: new Transactions(replica, 'collection') })
   undoRevivals(replica, state, (args) => replica.execute('transaction', args))
 }

@@ -101,9 +101,9 @@ export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange
    * each write to the range.
    *
    * With `since`, it skips the `reset` and starts with the first write after that version. A replica keeps its last
-   * 4 096 writes for this, up to 8 MiB. The iteration yields a `reset` whenever it would otherwise miss a change: if
-   * `since` is older or from another lineage, if the reader falls behind by more than those limits, or if a snapshot or a
-   * merge replaces entries.
+   * 4 096 writes for this, up to 8 MiB and for one to two hours. The iteration yields a `reset` whenever it would otherwise
+   * miss a change: if `since` is older or from another lineage, if the reader falls behind by more writes or bytes than that,
+   * or if a snapshot or a merge replaces entries.
    *
    * The iteration ends when the handle closes, and rejects with `signal.reason` if the signal aborts. Throws
    * `ERR_INVALID_OPTION`.

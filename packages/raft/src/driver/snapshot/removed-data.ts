@@ -5,10 +5,12 @@ import type { DriverContext } from '../context.ts'
 
 /** Interval at which the client sessions are measured, ms. */
 const REVIEW_MS = 5_000
+/** An entry of a collection leaves the log's tail after one to two of these periods, ms. */
+const TAIL_MS = 3_600_000
 
 type Context = DriverContext & { readonly applier: Applier }
 
-/** Makes removed data leave the two places that outlast its removal: the outcomes of client sessions, and the last snapshot. */
+/** Makes removed data leave the places that outlast its removal: the outcomes of client sessions, the last snapshot and the log. */
 export class RemovedData {
   readonly #context: Context
   readonly #early = new EarlySnapshots()
@@ -16,6 +18,8 @@ export class RemovedData {
   /** Size of the outcomes in the last snapshot, in bytes. */
   #snapshotOutcomes = 0
   #reviewAt = 0
+  /** The entries up to `index` are old from the monotonic time `at` on. */
+  #aging = { index: 0, at: 0 }
 
   constructor(context: Context) {
     this.#context = context
@@ -35,6 +39,9 @@ export class RemovedData {
     if (state === undefined) return
     const isDue = this.#early.check(state, now, this.#bytes, env.host.bytes !== undefined, env.store.snapshot?.bytes ?? 0)
     if (isDue && state.leading !== undefined) incarnation?.runner.submit({ type: 'snapshot-due' })
+    if (now < this.#aging.at || env.host.bytes === undefined) return
+    if (this.#aging.index > state.log.base.index) incarnation?.runner.submit({ type: 'log-aged', index: this.#aging.index })
+    this.#aging = { index: state.commit, at: now + TAIL_MS }
   }
 
   /** Size of the state. Outcomes count only as far as the last snapshot has them, since no snapshot is needed to free later ones. */

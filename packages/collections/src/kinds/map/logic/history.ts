@@ -140,6 +140,8 @@ export interface HistoryListener<V> {
 export class HistoryBudget {
   /** For each write that is kept, its history. */
   readonly writes: Fifo<{ forgetOldest(): void }> = createFifo()
+  /** Number of writes that have ever been added. */
+  added = 0
   bytes = 0
   /** Whether a Map may have had entries before its history was created, because of a drop or a snapshot. */
   hasGaps = false
@@ -148,6 +150,7 @@ export class HistoryBudget {
 /** The latest changes of one replica of a Map. They are not part of the replicated state. */
 export class MapHistory<V> {
   readonly listeners: Set<HistoryListener<V>> = new Set()
+  readonly budget: HistoryBudget
   /** The ends of a linked list. A write touches fewer objects in it than in a `ChangeQueue`. */
   #oldest: HistoryItem<V> | undefined
   #newest: HistoryItem<V> | undefined
@@ -155,10 +158,9 @@ export class MapHistory<V> {
   #start: number | undefined
   /** Number of writes that `replace` has forgotten, and that the budget still lists. */
   #replaced = 0
-  readonly #budget: HistoryBudget
 
   constructor(budget: HistoryBudget = new HistoryBudget()) {
-    this.#budget = budget
+    this.budget = budget
     this.#start = budget.hasGaps ? undefined : 0
   }
 
@@ -166,8 +168,11 @@ export class MapHistory<V> {
     if (this.listeners.size > 0) for (const listener of this.listeners) listener.changed(change)
     this.#start ??= change.index - 1
     if (change.index <= this.#start) return // an earlier part of this write has exceeded the limit
-    const budget = this.#budget
-    if (this.#newest === undefined || this.#newest.index !== change.index) budget.writes.push(this)
+    const { budget } = this
+    if (this.#newest === undefined || this.#newest.index !== change.index) {
+      budget.writes.push(this)
+      budget.added++
+    }
     if (this.#newest === undefined) this.#oldest = change
     else this.#newest.next = change
     this.#newest = change
@@ -206,7 +211,7 @@ export class MapHistory<V> {
     for (let change = this.#oldest; change !== undefined && change.index === index; change = this.#oldest) {
       this.#oldest = change.next
       change.next = undefined // a reader that holds the change must not hold all later ones
-      this.#budget.bytes -= change.bytes
+      this.budget.bytes -= change.bytes
     }
     if (this.#oldest === undefined) this.#newest = undefined
     return index
