@@ -138,3 +138,42 @@ it.each(sized([1], [1, 2, 3, 4, 5, 6]))(
         expect([name, bytesOf(web, name), bytesOf(late, name)]).toEqual([name, bytesOf(replicas[0], name), bytesOf(replicas[0], name)])
     }, seed)(),
 )
+
+it(
+  'a copy applies no write twice if its link ends during a large removal',
+  withClients(async (world) => {
+    const replicas = await world.replicas()
+    const db = await world.client()
+    const [counts, own] = [db.reader(Counts), replicas[0].writer(Counts)]
+    await own.extend(Array.from({ length: 40_000 }, (_, i) => [i, i]))
+    await counts.when.current()
+    const [{ endpoint }, serving] = [world.nodeOf(db), world.nodeOf(world.serving(db, replicas))]
+    let isBroken = false
+    // Each step of the removal takes time, as in a real process.
+    endpoint.clock.turn = (task) => {
+      if (counts.get('n') === 1) isBroken ||= world.sim.breakConnection(endpoint, serving.endpoint)
+      endpoint.clock.after(0, task)
+    }
+    await Promise.all([own.increment('n'), own.removeRange({ from: 10, to: 40_000 }), own.increment('n')])
+    await world.sleep(2_000)
+    await counts.when.current()
+    expect([isBroken, counts.size, counts.get('n')]).toEqual([true, 11, 2])
+  }),
+)
+
+it(
+  'a client leaves a replica that is still catching up',
+  withClients(async (world) => {
+    const replicas = await world.replicas()
+    const own = replicas[0].writer(Cache)
+    for (let i = 0; i < 12; i++) await own.insert(i, new Uint8Array(1_000_000))
+    const late = await world.open(REPLICA)
+    for (const db of replicas) world.sim.shapePath(world.nodeOf(db).endpoint, world.nodeOf(late).endpoint, { bandwidth: 200_000 })
+    await world.wait(() => late.group.leader !== undefined)
+    const db = await world.client()
+    for (const each of replicas) world.sim.shapePath(world.nodeOf(each).endpoint, world.nodeOf(db).endpoint, { latency: 20 })
+    const began = world.sim.now
+    await db.writer(Counts, { copy: false }).increment('n')
+    expect([world.sim.now - began < 3_000, late.isOnline]).toEqual([true, false])
+  }),
+)

@@ -73,6 +73,8 @@ export class GroupClient {
   #hasGreeted = false
   /** The position of this link's last frame. */
   #position: Cursor = { term: 0, index: 0 }
+  /** Whether the sink has received frames that `view.position` does not include yet. */
+  #isAhead = false
   /** The outcomes that wait until the feed is current. */
   #held: Outcome[] = []
   #isFlushDue = false
@@ -254,7 +256,7 @@ export class GroupClient {
     const { view } = this
     const { sink } = this.#init
     const mayLeave = link.peerId === this.#lastReplica || view.leaderless >= LINEAGE_MS
-    const index = sink.isCurrent ? view.position.value.index : null
+    const index = this.#isAhead ? null : view.position.value.index
     link.send([['hello', MAX_LEVEL, view.lineage ?? null, index, mayLeave, sink.hello()]])
     this.#hasGreeted = true
   }
@@ -274,7 +276,8 @@ export class GroupClient {
     if (!this.#isFed) return
     this.#position = { term, index }
     if (status !== null) this.wake()
-    if (changes !== null) sink.receive(changes)
+    this.#isAhead = true
+    sink.receive(changes)
     for (const outcome of outcomes) {
       if (outcome[0] !== 'answer' && outcome[1] === URGENT_LANE) this.#lanes[URGENT_LANE].receive(outcome)
       else this.#held.push(outcome)
@@ -310,6 +313,7 @@ export class GroupClient {
       }
       this.#setLeader(leader ?? undefined)
     }
+    this.#isAhead = false
     view.committed.set(index)
     if (index !== view.position.value.index) view.position.set({ term, index })
   }

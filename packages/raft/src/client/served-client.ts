@@ -262,7 +262,9 @@ export class ServedClient implements CallingClient, FeedClient {
   #changedStatus(): ReplicaStatus | null {
     const member = this.#member
     const { view, gate, state, term, incarnation } = member
-    const leader = member.isHandingOver || incarnation?.whyStuck() !== undefined ? undefined : view.leader.value
+    // A member that is still catching up would keep a new client waiting for its strong read.
+    const obstacle = this.#lineage === undefined ? member.whyNotReady() : incarnation?.whyStuck()
+    const leader = member.isHandingOver || obstacle !== undefined ? undefined : view.leader.value
     const { isFull } = this.#source
     const key = [this.#lineage, leader, term, gate.level, isFull, view.members.value]
     if (leader !== undefined && key.every((each, i) => each === this.#sent.key[i])) return null
@@ -272,7 +274,7 @@ export class ServedClient implements CallingClient, FeedClient {
       parent: state?.lineage?.parent ?? null,
       fork: state?.lineage?.fork?.index ?? null,
       leader: leader ?? null,
-      missing: leader === undefined ? member.missing() : null,
+      missing: leader === undefined ? (obstacle ?? member.missing()) : null,
       ...{ term, level: gate.level, isFull, members: view.members.value },
     }
   }

@@ -58,7 +58,7 @@ export interface FeedSink {
   hello(): CanonicalValue
   /** Returns what the source must be told since the hello or the last call. The notices go ahead of all calls. */
   notices(): readonly CanonicalValue[]
-  /** Applies a result of `FeedSubscription.take`. */
+  /** Applies a frame's result of `FeedSubscription.take`, which is null if it had no changes. */
   receive(changes: CanonicalValue): void
   /** Called after each frame, and when the link has ended. */
   settled(): void

@@ -196,7 +196,7 @@ export class ClientHoldings implements FeedSink {
   }
 
   receive(changes: CanonicalValue): void {
-    for (const record of changes as readonly Uint8Array[]) this.#inbox.push(record)
+    for (const record of (changes ?? []) as readonly Uint8Array[]) this.#inbox.push(record)
     this.#inbox.push(null)
     if (this.#long === undefined) this.#drain(false)
   }

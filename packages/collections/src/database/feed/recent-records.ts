@@ -1,7 +1,9 @@
-import { createFifo } from '@mosaik/core'
+import { createFifo, createSlabAllocator } from '@mosaik/core'
 
 /** Size of the records that a replica keeps for clients that come from another one. Each counts as its length plus `each`. */
 const KEPT_BYTES = { total: 8 * 1024 * 1024, each: 100 }
+/** Time after which it forgets a record, ms. */
+const KEPT_MS = 3_600_000
 
 /** An encoded `FeedRecord`, with the index of the entry that has caused it. */
 export interface Recorded {
@@ -9,9 +11,15 @@ export interface Recorded {
   readonly bytes: Uint8Array
 }
 
+interface Kept extends Recorded {
+  readonly identity: string
+  readonly until: number
+}
+
 /** The latest changes of the collections that any client copies, so that a client can continue its copies at any replica. */
 export class RecentRecords {
-  readonly #records = createFifo<Recorded & { readonly identity: string }>()
+  readonly #records = createFifo<Kept>()
+  readonly #slabs = createSlabAllocator()
   /** For each recorded collection, the index after which it has been recorded, and the monotonic time until which it is. */
   readonly #spans = new Map<string, { readonly after: number; until: number }>()
   #bytes = 0
@@ -33,19 +41,24 @@ export class RecentRecords {
     else span.until = Math.max(span.until, until)
   }
 
-  /** Stops recording the collections whose time is over. */
+  /** Stops recording the collections whose time is over, and forgets old records. */
   expire(now: number): void {
     for (const [identity, { until }] of this.#spans) if (until <= now) this.#spans.delete(identity)
+    while ((this.#records.first?.until ?? Infinity) <= now) this.#forgetOldest()
     if (this.isEmpty) this.clear(0)
   }
 
   add(identity: string, { index, bytes }: Recorded): void {
-    this.#records.push({ identity, index, bytes })
-    for (this.#bytes += bytes.length + KEPT_BYTES.each; this.#bytes > KEPT_BYTES.total;) {
-      const oldest = this.#records.shift() as Recorded
-      this.#bytes -= oldest.bytes.length + KEPT_BYTES.each
-      this.#floor = oldest.index
-    }
+    // A span is renewed every few seconds, so its end tells the time well enough. `bytes` would keep a block of Node's pool.
+    const until = (this.#spans.get(identity)?.until ?? 0) + KEPT_MS
+    this.#records.push({ identity, index, bytes: this.#slabs.adopt(bytes), until })
+    for (this.#bytes += bytes.length + KEPT_BYTES.each; this.#bytes > KEPT_BYTES.total;) this.#forgetOldest()
+  }
+
+  #forgetOldest(): void {
+    const oldest = this.#records.shift() as Kept
+    this.#bytes -= oldest.bytes.length + KEPT_BYTES.each
+    this.#floor = oldest.index
   }
 
   /** Forgets all records, because the state at `index` has not come from them. */
@@ -63,7 +76,7 @@ export class RecentRecords {
       return undefined
     const found: Recorded[] = []
     for (let left = this.#records.length; left > 0; left--) {
-      const record = this.#records.shift() as Recorded & { identity: string }
+      const record = this.#records.shift() as Kept
       this.#records.push(record)
       if (record.index > index && identities.has(record.identity)) found.push(record)
     }
