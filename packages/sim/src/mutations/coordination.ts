@@ -56,7 +56,7 @@ export const MAP_FAULTS: readonly Fault[] = [
     find: 'group.leadership.beforeCalls = () => this.#ticksAhead()',
     replacement: '',
     invariant: 'never-early',
-    seed: 11,
+    seed: 188,
   },
   {
     name: 'leased-entries-stay-lost',
