@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { brotliDecompressSync } from 'node:zlib'
 import { expect, it } from 'vitest'
+import { createNetwork, defineMap } from '../../../packages/node/src/index.ts'
 import { TIME_FACTOR } from '../time.ts'
 import { LOOPBACK } from '../transports.ts'
 import { root } from '../workspace.ts'
@@ -36,16 +37,19 @@ class Service implements AsyncDisposable {
     symlinkSync(join(root, 'node_modules'), join(this.#directory, 'node_modules'), 'junction') // for QUIC's binary
   }
 
+  get addresses(): string[] {
+    const reports = [...this.running.values()].flatMap((member) => member.reports)
+    return reports.flatMap((report) => (report.type === 'listening' ? report.addresses : []))
+  }
+
   async start(place: number, release: 'previous' | 'current', onlyReads = false): Promise<void> {
     const name = `${release} ${this.all.length}`
-    const reports = [...this.running.values()].flatMap((member) => member.reports)
-    const bootstrap = reports.flatMap((report) => (report.type === 'listening' ? report.addresses : []))
     const argument: MemberArguments = {
       library: pathToFileURL(this.#libraries[release]).href,
       name,
       options: {
         listen: [place === 1 ? LOOPBACK.quic : LOOPBACK.tls],
-        bootstrap,
+        bootstrap: this.addresses,
         dataDir: join(this.#directory, String(place)),
         ...(release === 'current' && { replicas: PLACES.length, zone: `zone ${place}` }),
       },
@@ -125,6 +129,9 @@ it('a service with a database is upgraded from the previous release, gains zones
   const { all, running } = service
   for (const place of PLACES) await service.start(place, 'previous')
   await service.works()
+  await using client = await createNetwork('upgrade', { client: true, listen: [], bootstrap: service.addresses, logger: false })
+  const copy = client.database('service').writer(defineMap<string, number>('map'))
+  await expect.poll(() => client.whyNotReady().join()).toContain('upgrade the replicas first')
   for (const release of ['current', 'previous'] as const) {
     for (const place of PLACES) {
       const stopped = running.get(place) as Member
@@ -136,6 +143,10 @@ it('a service with a database is upgraded from the previous release, gains zones
       await service.start(place, release)
       await service.works()
     }
+    if (release === 'previous') break
+    await copy.insert('client', 1)
+    expect([client.isReady, copy.get('client'), copy.get('previous 0:0')]).toEqual([true, 1, 0])
+    await client.close()
   }
 
   const undelivered = (): string[] => [...lost(service, 'queue'), ...lost(service, 'topic')]
