@@ -399,7 +399,7 @@ export class Replica<State> {
     // A member applies its uncommitted entries before it moves to another lineage. If one of them is a merge, the writes behind it are
     // not published: the `reset` that follows the move reports the new state.
     if (this.#isReplaced && index > this.log.committed) return
-    const lineage = this.log.lineage ?? NO_LINEAGE
+    const lineage = this.log.client?.feedLineage ?? this.log.lineage ?? NO_LINEAGE
     if (this.#isReplaced) this.#publishReset({ lineage, index: index - 1 })
     if (skipped > 0) this.#changes.skip(skipped)
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

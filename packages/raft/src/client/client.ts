@@ -57,6 +57,8 @@ export class GroupClient {
   readonly id: GroupId
   readonly view: MemberView
   readonly when: GroupConditions
+  /** The lineage of the changes that the sink receives. `view.lineage` follows when the sink is current. */
+  feedLineage: LineageId | undefined
   readonly #init: ClientInit
   readonly #ending = new AbortController()
   readonly #closing = createClosing()
@@ -274,6 +276,7 @@ export class GroupClient {
     const { sink } = this.#init
     if (status !== null) this.#status = status
     if (!this.#isFed) return
+    this.feedLineage = this.#status?.lineage as LineageId
     this.#position = { term, index }
     if (status !== null) this.wake()
     this.#isAhead = true

@@ -189,8 +189,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'change-has-previous-version',
     file: 'collections/src/host/replica.ts',
-    find: 'const lineage = this.log.lineage ?? NO_LINEAGE\n',
-    replacement: 'const lineage = this.log.lineage ?? NO_LINEAGE\n    index = this.version.index\n',
+    find: 'const lineage = this.log.client?.feedLineage ?? this.log.lineage ?? NO_LINEAGE\n',
+    replacement: 'const lineage = this.log.client?.feedLineage ?? this.log.lineage ?? NO_LINEAGE\n    index = this.version.index\n',
     invariant: 'changes-tell-all',
     seed: 2,
   },

@@ -1,7 +1,7 @@
 import { type CanonicalValue, check, createWatch, deadline, type Endpoint, type GroupId, MosaikError } from '@mosaik/core'
 import type { PeerId, WatchSource } from '@mosaik/core'
 import type { CallOptions, FeedSink, GroupClient, LineageId } from '@mosaik/raft'
-import type { ClientSide, CollectionLog, Execution, LocalPart } from '../../host/log.ts'
+import { type ClientSide, type CollectionLog, type Execution, type LocalPart, retryTransient } from '../../host/log.ts'
 import { LineageGraph } from '../../host/logic/lineage-graph.ts'
 import type { MemoryBudget } from '../../host/memory-budget.ts'
 import { replicaLoggerOf } from '../../host/replica.ts'
@@ -34,6 +34,8 @@ export class ClientLog implements CollectionLog, ClientSide {
   readonly #lineages = new LineageGraph()
   /** What the last wakeup has shown. */
   #shown: readonly unknown[] = []
+  /** Set from the moment at which the replica has lost its leader, until a strong read has succeeded. */
+  #catchingUp: AbortController | undefined
 
   constructor(init: ClientLogInit) {
     const { endpoint, machine, memory, isPublic } = init
@@ -74,15 +76,18 @@ export class ClientLog implements CollectionLog, ClientSide {
   get isOnline(): boolean {
     return this.leader !== undefined
   }
-  /** A replica makes a strong read before it serves a client, and the client names no leader until its copies have followed. */
+  /** On a new link, the replica makes the strong read, and the client names no leader until its copies have followed. */
   get isCaughtUp(): boolean {
-    return this.isOnline
+    return this.isOnline && this.#catchingUp === undefined
   }
   get missing(): string | undefined {
     return this.isOnline ? this.#holdings.missing(this.#init.isPublic) : this.#client.missing()
   }
   get replica(): PeerId | undefined {
     return this.#client.replica
+  }
+  get feedLineage(): LineageId | undefined {
+    return this.#client.feedLineage
   }
   get error(): Error | undefined {
     const { ended } = this.#client
@@ -139,9 +144,23 @@ export class ClientLog implements CollectionLog, ClientSide {
     return this.#client.close()
   }
 
+  /** A replica that knows a leader again may still lack writes. */
+  #catchUp(): void {
+    this.#catchingUp?.abort()
+    const { signal } = (this.#catchingUp = new AbortController())
+    const done = (): void => {
+      if (signal.aborted) return
+      this.#catchingUp = undefined
+      this.#settled()
+    }
+    // This rejects when a later read replaces it, or when the client ends.
+    retryTransient(this.#init.endpoint.clock, () => this.#client.ask(null, { signal }), signal, signal).then(done, () => {})
+  }
+
   #settled(): void {
     const { lineage, applied, leader, term } = this
-    const shown = [lineage, applied, leader, term, this.#holdings.isLoading]
+    if (leader === undefined && this.#shown[2] !== undefined && this.replica !== undefined) this.#catchUp()
+    const shown = [lineage, applied, leader, term, this.#holdings.isLoading, this.isCaughtUp]
     if (lineage !== undefined && lineage !== this.#shown[0])
       this.#lineages.entered(lineage, this.#client.origin.parent, this.#client.origin.fork)
     if (this.#init.machine.state.touched.size === 0 && shown.every((each, i) => each === this.#shown[i])) return
