@@ -1,3 +1,4 @@
+import type { Definition } from '@mosaik/collections'
 import { type Clock, mapWatch, MosaikError, sleep } from '@mosaik/core'
 import { type Database, defineMap, defineWorkQueue, type MapReader, type ReaderOf, type Version } from '@mosaik/node'
 import type { Draw } from './draw.ts'
@@ -14,6 +15,7 @@ const [Placed, Effects, Tenant] = [
   defineMap<string, number>('tenant'),
 ]
 const Mails = defineWorkQueue<number>('mails', {}, { attempts: 1_000, backoff: { initial: 100, max: 100 } })
+export const ORDER_COLLECTIONS: readonly Definition<unknown, unknown>[] = [Placed, Effects, Tenant, Mails]
 /** Number of recent orders that each step checks. */
 const RECENT = 24
 const EXPECTED = [

@@ -25,9 +25,11 @@ export async function runCollectionsSeed(seed: string, options: CollectionsRunOp
       if (!run.mayWrite) return
       await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: { timeout, signal: undefined } })
     },
-    goals: [allOnline(sim), allReported(sim)],
+    goals: [allOnline(sim, false), allReported(sim)],
+    ...(sim.hasClients && { clientGoal: allOnline(sim, true) }),
     counts: () => ({
       ...sim.orders?.counts,
+      ...sim.counts,
       'writes told': sim.told.writes,
       'resets told': sim.told.resets,
       merges: sim.oracles.reduce((sum, { merges }) => sum + merges.size, 0),

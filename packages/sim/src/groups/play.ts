@@ -34,6 +34,8 @@ const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
  */
 const WRITE_MS = 10 * ELECTION_MS + 2 * 5_000
 const VOTES_MS = 30_000
+/** Time allowed for a client to leave a lineage that has ended, in ms: 30 s without a leader, and a few attempts to connect. */
+const CLIENTS_MS = 35_000
 /**
  * Time allowed for members to take a snapshot and prune their logs, in ms. A burst of calls may have just filled the
  * logs.
@@ -57,6 +59,8 @@ export interface Script<Run extends MemberRun> {
   readonly disturb?: () => Promise<void>
   /** Additional goals that must hold once the group has a single leader. */
   readonly goals: readonly Goal[]
+  /** A goal for the clients of a database. It may take `CLIENTS_MS` longer than the others. */
+  readonly clientGoal?: Goal
   /** Returns additional statistics for the outcome. */
   readonly counts: () => SeedOutcome['counts']
 }
@@ -113,7 +117,7 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
 
 /** Runs the fault phase and then the healing phase. Returns how long healing took, in ms. */
 async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<number> {
-  const { ask, burstCalls, disturb, goals, makeStale, writeFresh } = script
+  const { ask, burstCalls, clientGoal, disturb, goals, makeStale, writeFresh } = script
   const nemesis = new Nemesis(sim, makeStale)
   let isOver = false
   for (const machine of sim.machines) {
@@ -131,6 +135,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   await reach(sim, [bondsUp], BONDS_MS)
   await reach(sim, [oneLineage, ...goals], LEADER_MS)
   isOver = true
+  if (clientGoal !== undefined) await reach(sim, [clientGoal], CLIENTS_MS)
   await freshWrites(sim, writeFresh)
   const took = sim.now - healedAt
   await Promise.all([...clients, disturbed, bursting, bursts.last(WRITE_MS)])

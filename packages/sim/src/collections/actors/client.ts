@@ -1,27 +1,43 @@
-import type { Committed, Version } from '@mosaik/collections'
+import type { Collection, Committed, Database, MapReader, Version } from '@mosaik/collections'
 import { MosaikError } from '@mosaik/core'
 import { type CallConditions, optionsOf, UNENCODABLE } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
 import type { BurstCalls } from '../../groups/actors/bursts.ts'
 import { checkIsolation, drawLimits, outcomeOfError, outcomeOfFailedCall, checkSettles } from '../../groups/actors/calling.ts'
 import { elapse } from '../../groups/world/members-sim.ts'
+import { shownAt } from '../invariants/states.ts'
 import type { CollectionWrite } from '../kinds/kind.ts'
 import { type CollectionCall, type CollectionRun, type CollectionsSim, readChanges } from '../world/collections-sim.ts'
 import { jsonOf } from '../world/text.ts'
-import type { NumberedWrite } from '../world/watched.ts'
 
 const REACH_MS = 1_500
+/** Stands for a handle that cannot be read when a write is drawn. */
+const UNREAD = { get: () => undefined, length: 0 } as unknown as Collection<unknown>
 
 type Method = (...args: readonly unknown[]) => Promise<Committed<unknown>>
 
 export async function callCollection(sim: CollectionsSim, client: number, run: CollectionRun, draw: Draw): Promise<void> {
   const what = draw.float(0, 1)
   if (what < 0.04) return readChanges(sim, run)
-  if (what < 0.2 || !run.mayWrite) return sim.notify((probe) => probe.onRead?.(run.read()))
+  if (what < 0.2 || !run.mayWrite) return run.canRead ? sim.notify((probe) => probe.onRead?.(run.read())) : undefined
+  if (what < 0.4 && sim.hasClients) return useSpare(sim, run, draw)
+  if (what < 0.5 && run.isClient) return readStrongly(sim, run, drawLimits(sim, draw))
   const call = await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: drawLimits(sim, draw) })
   const others = sim.running.flatMap((proc) => sim.runsIn(proc)).filter((other) => other.plan === run.plan)
   const version = call && versionOf(call)
   if (version !== undefined && others.length > 0 && draw.chance(0.3)) await reach(sim, draw.pick(others), version)
+}
+
+/** Writes to the spare collection, or drops it. */
+async function useSpare(sim: CollectionsSim, run: CollectionRun, draw: Draw): Promise<void> {
+  const [database, limits] = [run.database as Database, drawLimits(sim, draw)]
+  const work = async (): Promise<unknown> => {
+    if (draw.chance(0.3)) return await database.drop(run.spare, optionsOf(limits)).then(() => sim.count('spare collections dropped'))
+    await using handle = database.writer(run.spare, { copy: run.canRead || run.plan.kind !== 'map' } as object)
+    return await send(handle, drawWrite(sim, run, draw), limits)
+  }
+  const ended = work().catch((error: unknown) => outcomeOfFailedCall(sim, run, limits, error))
+  await checkSettles(sim, run, ended, 'a call on the spare collection', limits.timeout)
 }
 
 export function collectionBurstCalls(sim: CollectionsSim): BurstCalls<CollectionRun> {
@@ -43,11 +59,29 @@ function unencodableWrite({ plan: { kind, keys } }: CollectionRun): CollectionWr
 /** Makes the strong (linearizable) query that a replica uses to confirm that it is up to date. */
 async function readStrongly(sim: CollectionsSim, run: CollectionRun, limits: CallConditions): Promise<void> {
   const calledAt = sim.moment()
-  const work = checkIsolation(sim, run, run.group.query(null, optionsOf(limits)), 'a strong query', limits).then(
+  const query = run.isClient ? fetchOnClient(sim, run, optionsOf(limits)) : run.group.query(null, optionsOf(limits))
+  const work = checkIsolation(sim, run, query, 'a strong query', limits).then(
     ({ index }) => sim.notify((probe) => probe.onStrongRead?.({ run, calledAt, index, lineage: run.group.lineage })),
     (error: unknown) => void outcomeOfFailedCall(sim, run, limits, error),
   )
   await checkSettles(sim, run, work, 'a strong query', limits.timeout)
+}
+
+/**
+ * Resolves with the index that a strong read has seen. Of a Map, a client fetches all entries, which must be the state at an index
+ * that the client has passed during the call.
+ */
+async function fetchOnClient(sim: CollectionsSim, run: CollectionRun, options: { timeout: number }): Promise<{ index: number }> {
+  const database = run.database as Database
+  const from = database.version
+  if (run.plan.kind !== 'map') return await run.handle.when.current(options).then(() => database.version)
+  const entries = await (run.handle as MapReader<unknown, unknown>).fetchRange({ limit: run.plan.keys.length, ...options })
+  const [fetched, { lineage, index: upTo }] = [jsonOf([entries.length, entries]), database.version]
+  const lowest = from.lineage === lineage ? from.index : 0
+  for (let index = upTo; index >= lowest; index--) if (shownAt(run, { lineage, index }) === fetched) return { index }
+  const what = `${run.name} has fetched ${fetched}, which was not the state at any index from ${lowest} to ${upTo}`
+  sim.fail('fetches-are-current', 'a fetch is a strong read of one version (MapReader.fetchRange)', what)
+  return { index: upTo }
 }
 
 /**
@@ -58,8 +92,8 @@ export function versionOf({ lineage, index }: CollectionCall): Version | undefin
   return lineage && { lineage, index }
 }
 
-export function drawWrite(sim: CollectionsSim, { kind, plan, handle }: CollectionRun, draw: Draw): CollectionWrite {
-  return kind.write({ draw, plan, handle, value: () => ({ by: sim.moment() }) })
+export function drawWrite(sim: CollectionsSim, { kind, plan, handle, canRead }: CollectionRun, draw: Draw): CollectionWrite {
+  return kind.write({ draw, plan, handle: canRead ? handle : UNREAD, value: () => ({ by: sim.moment() }) })
 }
 
 export interface Writing {
@@ -82,7 +116,7 @@ export async function write(
   const isWrite = !(args.length === 1 && Array.isArray(args[0]) && args[0].length === 0)
   if (isWrite) sim.record(call)
   sim.calling = isWrite ? id : 0
-  const sent = checkIsolation(sim, run, send(run, call.change, limits), `${method} ${id}`, limits)
+  const sent = checkIsolation(sim, run, send(run.handle, call.change, limits), `${method} ${id}`, limits)
   sim.calling = 0
   const work = sent.then(
     ({ version, result }) => {
@@ -97,7 +131,7 @@ export async function write(
 }
 
 /** Calls the writer's method. The command is encoded synchronously, during this call. */
-function send({ handle }: CollectionRun, { method, args }: NumberedWrite, limits: CallConditions): Promise<Committed<unknown>> {
+function send(handle: Collection<unknown>, { method, args }: CollectionWrite, limits: CallConditions): Promise<Committed<unknown>> {
   const writer = handle as unknown as Record<string, Method>
   return (writer[method] as Method).call(writer, ...args, optionsOf(limits))
 }

@@ -1,5 +1,5 @@
 import type { Goal } from '../../groups/invariants/liveness.ts'
-import type { CollectionsSim } from '../world/collections-sim.ts'
+import type { CollectionRun, CollectionsSim } from '../world/collections-sim.ts'
 import { unreportedWrite } from './changes.ts'
 
 /**
@@ -17,13 +17,18 @@ export function allReported(sim: CollectionsSim): Goal {
   }
 }
 
-/** Every handle eventually comes online: it has a leader, and has applied all earlier writes. */
-export function allOnline(sim: CollectionsSim): Goal {
+/**
+ * Every handle eventually comes online: it has a leader, and has applied all earlier writes. A client waits 30 s before it
+ * leaves a lineage that has ended, so the clients of such a lineage count only `withAllClients`.
+ */
+export function allOnline(sim: CollectionsSim, withAllClients: boolean): Goal {
+  const isDue = ({ isClient, lineage, plan }: CollectionRun): boolean =>
+    withAllClients || !isClient || lineage === undefined || lineage === sim.runsOf(plan.index)[0]?.lineage
   return {
     name: 'online-again',
     rule: 'with a leader, a handle comes online as soon as it has all earlier writes (docs/reference/collections.md, reading)',
     missing: () => {
-      const run = sim.open.flatMap((proc) => sim.runsIn(proc)).find(({ handle }) => !handle.isOnline)
+      const run = sim.open.flatMap((proc) => sim.runsIn(proc)).find((each) => !each.handle.isOnline && isDue(each))
       return run === undefined ? undefined : `${run.name} is still not online; its handle is at index ${run.handle.version.index}`
     },
   }

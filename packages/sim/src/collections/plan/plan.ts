@@ -1,7 +1,8 @@
-import type { Draw } from '../../draw.ts'
+import { createDraw, type Draw } from '../../draw.ts'
+import { usesClients } from '../../form.ts'
 import { drawMembership, drawMembersPlan } from '../../groups/plan/members.ts'
 import type { PlanLimits } from '../../groups/plan/members.ts'
-import { FAULTS } from '../../groups/plan/types.ts'
+import { FAULTS, type MemberNodePlan } from '../../groups/plan/types.ts'
 import { KINDS } from './types.ts'
 import type { CollectionPlan, CollectionsPlan, KindName } from './types.ts'
 
@@ -19,7 +20,22 @@ const SHAPE = {
 }
 
 export function drawCollectionsPlan(seed: string, limits: PlanLimits = {}): CollectionsPlan {
-  return drawMembersPlan('collections', seed, SHAPE, limits)
+  const plan = drawMembersPlan('collections', seed, SHAPE, limits)
+  if (!usesClients(seed)) return plan
+  return { ...plan, nodes: [...plan.nodes, ...drawClients(createDraw(`collections ${seed} clients`), plan.nodes.length)] }
+}
+
+function drawClients(draw: Draw, firstIndex: number): MemberNodePlan[] {
+  return [true, false, ...(draw.chance(0.3) ? [true] : [])].map((wantsCopies, i) => ({
+    index: firstIndex + i,
+    label: `c${i}`,
+    skewMs: draw.int(-2_000, 2_000),
+    clockRate: draw.pick([1, 1, draw.float(0.95, 1.05)]),
+    durable: false,
+    preference: 'observer',
+    joinAtMs: draw.chance(0.7) ? 0 : draw.int(0, 2_500),
+    client: { wantsCopies },
+  }))
 }
 
 function drawCollection(draw: Draw, kind: KindName, index: number): CollectionPlan {

@@ -1,18 +1,23 @@
-import { type Change, type Collection, type Collections, createCollections, openDatabase, type Version } from '@mosaik/collections'
+import { type Change, type Collection, type Collections, createCollections, type Database, type Definition } from '@mosaik/collections'
+import { openDatabase, type Version } from '@mosaik/collections'
 import { mapWatch } from '@mosaik/core'
-import { type ApplyContext, createGroups, type LogStore } from '@mosaik/raft'
-import { usesDatabase, usesOrders } from '../../form.ts'
+import { type ApplyContext, createGroups, type LineageId, type LogStore } from '@mosaik/raft'
+import { COPY_RULES, CopyOracle } from '../../copies.ts'
+import { usesClients, usesDatabase, usesOrders } from '../../form.ts'
 import { outcomeOfError } from '../../groups/actors/calling.ts'
 import { consensusOf } from '../../groups/world/consensus.ts'
 import { diskLog, followGroup } from '../../groups/world/lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from '../../groups/world/members-sim.ts'
-import { ORDER_RULES, OrderLoad } from '../../orders.ts'
+import { ORDER_COLLECTIONS, ORDER_RULES, OrderLoad } from '../../orders.ts'
 import type { InvariantSpec } from '../../watched-run.ts'
 import type { SimulatedKind } from '../kinds/kind.ts'
 import { KINDS_BY_NAME } from '../kinds/kinds.ts'
 import type { CollectionPlan, CollectionsPlan } from '../plan/types.ts'
 import { jsonOf } from './text.ts'
-import { type NumberedWrite, type Stamp, watched, type CollectionObserver, type WriteReply } from './watched.ts'
+import { admitNumbered, type NumberedWrite, type Stamp, watched, type CollectionObserver, type WriteReply } from './watched.ts'
+
+/** The number of a spare collection, less that of its database's own. */
+const SPARE_INDEX = 100
 
 /** A test client that reads a collection handle's `changes()`. `from` is the handle's state when the reading began. */
 export interface ChangeReader {
@@ -63,6 +68,9 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   declare readonly plan: CollectionPlan
   readonly kind: SimulatedKind
   handle!: Collection<unknown>
+  database: Database | undefined
+  /** Whether synchronous reads work. On a client they do once its copy has arrived. */
+  canRead = true
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
@@ -89,11 +97,16 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   override get mayWrite(): boolean {
-    return this.proc.machine.plan.preference !== 'observer'
+    return this.isClient || this.proc.machine.plan.preference !== 'observer'
+  }
+
+  /** A second collection of the same kind, which seeds with clients write and drop. Only its copies are checked. */
+  get spare(): Definition<Collection<unknown>, Collection<unknown>> {
+    return this.kind.define({ ...this.plan, index: this.plan.index + SPARE_INDEX }, {})
   }
 
   get digest(): string {
-    return jsonOf(this.kind.shown(this.handle))
+    return this.canRead ? jsonOf(this.kind.shown(this.handle)) : ''
   }
 
   get retention(): number {
@@ -108,11 +121,15 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   #openInDatabase(collections: Collections): Collection<unknown> {
     const definition = this.kind.define(this.plan, {})
     const options = { consensus: consensusOf(this.plan), storage: this.store, ...(!this.mayWrite && { preference: 'observer' as const }) }
-    const database = openDatabase(collections, definition.name, options)
-    const { name, mayWrite, proc } = this
-    if (this.plan.index === 0)
-      this.#sim.orders?.join(database, { name, mayWrite, clock: proc.endpoint.clock, isRunning: () => this.isOpen })
+    const database = (this.database = openDatabase(collections, definition.name, options))
+    admitNumbered(this.group, this)
+    if (this.plan.index === 0) this.joinOrders(database)
     return this.mayWrite ? database.writer(definition) : database.reader(definition)
+  }
+
+  protected joinOrders(database: Database): void {
+    const { name, mayWrite, proc } = this
+    this.#sim.orders?.join(database, { name, mayWrite, clock: proc.endpoint.clock, isRunning: () => this.isOpen })
   }
 
   #openStandalone(collections: Collections): Collection<unknown> {
@@ -130,7 +147,7 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   calling(): number {
-    if (this.#sim.calling === 0 && this.#sim.orders === undefined)
+    if (this.#sim.calling === 0 && this.#sim.orders === undefined && !this.#sim.hasClients)
       throw new Error('a collection command was encoded while no write call of the simulation was in progress')
     return this.#sim.calling
   }
@@ -144,7 +161,7 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext, stamp?: Stamp): void {
-    if (write.id === 0) return // a command of `OrderLoad`
+    if (write.id === 0) return // a command of `OrderLoad`, or one for the spare collection
     if (stamp === undefined) this.oracle.refused.add(write.id)
     else this.#sim.stamps.set(write.id, stamp)
     if (context.index > Math.max(this.group.committed.value, this.asked.state?.commit ?? 0)) {
@@ -178,6 +195,53 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 }
 
+/** A client's handle on one collection. The invariants judge its calls and reads like those of a member. */
+class ClientRun extends CollectionRun {
+  declare database: Database
+  override canRead = false
+  readonly #sim: CollectionsSim
+
+  constructor(sim: CollectionsSim, proc: MemberProcess, plan: CollectionPlan) {
+    super(sim, proc, plan, undefined)
+    this.#sim = sim
+  }
+
+  override get lineage(): LineageId | undefined {
+    return this.group.lineage
+  }
+
+  override open(collections: Collections): void {
+    const sim = this.#sim
+    const definition = this.kind.define(this.plan, {})
+    const copy = this.proc.machine.plan.client?.wantsCopies === true || this.plan.kind !== 'map'
+    const database = (this.database = openDatabase(collections, definition.name, { client: true }))
+    this.group = database.group as MemberRun['group']
+    this.handle = database.writer(definition, { copy } as object)
+    database.writer(this.spare, { copy } as object)
+    sim.count(copy ? 'clients with copies' : 'clients without copies')
+    if (copy)
+      this.following.push(this.#followCopies(definition).catch((error: unknown) => void outcomeOfError(sim, this, undefined, error)))
+  }
+
+  async #followCopies(definition: Definition<unknown, unknown>): Promise<void> {
+    const [sim, { database }] = [this.#sim, this]
+    const hasOrders = sim.orders !== undefined && this.plan.index === 0
+    const copies = new CopyOracle(sim, this.name, database)
+    for (const each of [definition, this.spare, ...(hasOrders ? ORDER_COLLECTIONS : [])])
+      copies.handles.set(each.name, database.reader(each) as Collection<unknown>)
+    for (const handle of copies.handles.values()) await handle.when.online()
+    if (!this.isOpen) return
+    this.canRead = true
+    if (hasOrders) this.joinOrders(database)
+    readChanges(sim, this)
+    mapWatch(this.group.position, () => {
+      if (!this.isOpen) return
+      sim.notify((probe) => probe.onRead?.(this.read()))
+      copies.check(sim.runsOf(this.plan.index).flatMap((run) => (run.isLeaving ? [] : (run.database ?? []))))
+    })
+  }
+}
+
 /** The simulation of nodes that hold collections. */
 export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly plan: CollectionsPlan
@@ -190,13 +254,25 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   /** Number of `write` and `reset` changes that readers have received. */
   readonly told = { writes: 0, resets: 0 }
   readonly orders: OrderLoad | undefined
+  readonly hasClients: boolean
+  /** How often the situations of clients have occurred. */
+  readonly counts: Record<string, number> = {}
 
   constructor(plan: CollectionsPlan, onLine?: (line: string) => void) {
     super(`collections ${plan.seed}`, plan, onLine)
     this.plan = plan
+    this.hasClients = usesClients(plan.seed)
     this.orders = usesOrders(plan.seed)
       ? new OrderLoad(this.draw.under('orders'), 400, (rule, what) => this.fail(rule, ORDER_RULES[rule], what))
       : undefined
+  }
+
+  count(what: string): void {
+    this.counts[what] = (this.counts[what] ?? 0) + 1
+  }
+
+  violate(rule: keyof typeof COPY_RULES, what: string): void {
+    this.fail(rule, COPY_RULES[rule], what)
   }
 
   enter(proc: MemberProcess): { close(): Promise<void> } {
@@ -204,7 +280,10 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
     let opening: CollectionRun
     const collections = createCollections(watched(groups, () => opening))
     for (const plan of this.plan.groups) {
-      opening = new CollectionRun(this, proc, plan, diskLog(this, proc, plan.index))
+      opening =
+        proc.machine.plan.client === undefined
+          ? new CollectionRun(this, proc, plan, diskLog(this, proc, plan.index))
+          : new ClientRun(this, proc, plan)
       this.runs.push(opening)
       opening.open(collections)
       followGroup(this, opening)
@@ -228,6 +307,7 @@ function followHandle(sim: CollectionsSim, run: CollectionRun, isRead: boolean):
 
 /** Starts consuming the `changes()` of a collection handle, from its current version until the iteration ends. */
 export function readChanges(sim: CollectionsSim, run: CollectionRun): void {
+  if (!run.canRead) return
   const from = run.read()
   const reader = { run, from, at: from.version }
   sim.readers.push(reader)

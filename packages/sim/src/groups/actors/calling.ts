@@ -58,7 +58,7 @@ export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise
  * Checks that a call (`work`) settles by its deadline. Time is measured on the clock of the calling process, because
  * that process may be paused or killed.
  */
-export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promise<void>, what: string, timeout: number): Promise<void> {
+export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promise<unknown>, what: string, timeout: number): Promise<void> {
   let isSettled = false
   const done = work.then(() => void (isSettled = true))
   const { clock } = run.proc.endpoint

@@ -43,6 +43,8 @@ export interface MemberNodePlan {
   readonly preference: 'normal' | 'observer' | { readonly reluctant: number }
   /** When the node first starts, in ms from the start of the run. */
   readonly joinAtMs: number
+  /** Set if the node is a client of the databases, and not a member. Like an observer, it never leads. */
+  readonly client?: { readonly wantsCopies: boolean }
 }
 
 /** The settings that all members of one group share. */

@@ -22,7 +22,8 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
       : await sim.world.restart(before.endpoint)
   const proc = new MemberProcess(machine, endpoint, (before?.number ?? 0) + 1, sim.now)
   machine.proc = proc
-  sim.log(`start ${proc.name}${plan.durable ? `, disk ${diskOf(machine, 0)}` : ''}${plan.preference === 'observer' ? ', observer' : ''}`)
+  const role = plan.client === undefined ? ', observer' : ', client'
+  sim.log(`start ${proc.name}${plan.durable ? `, disk ${diskOf(machine, 0)}` : ''}${plan.preference === 'observer' ? role : ''}`)
   const bootstrap = sim.machines.flatMap(({ proc: other }) =>
     other === undefined || other === proc ? [] : other.endpoint.addresses.slice(0, 1),
   )

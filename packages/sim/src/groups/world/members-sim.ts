@@ -256,6 +256,11 @@ export abstract class MemberRun {
     return this.proc.isOpen
   }
 
+  /** Whether the process uses the group without being a member. Its `store` then stays empty. */
+  get isClient(): boolean {
+    return this.proc.machine.plan.client !== undefined
+  }
+
   /** Whether the member's handle can write. */
   get mayWrite(): boolean {
     return true
@@ -520,7 +525,7 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
 
   /** Returns the members of a group whose processes are running or paused. */
   runsOf(group: number): Run[] {
-    return this.open.flatMap((proc) => this.runsIn(proc).filter(({ plan }) => plan.index === group))
+    return this.open.flatMap((proc) => this.runsIn(proc).filter(({ plan, isClient }) => plan.index === group && !isClient))
   }
 
   /** Returns a peer's process name, for messages. */
