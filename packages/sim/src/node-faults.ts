@@ -28,10 +28,22 @@ interface FaultRun {
 export class NodeFaults {
   readonly #run: FaultRun
   readonly #active: ActiveFaults
+  /** For each active cut, the peers on one side. */
+  readonly #cuts = new Set<readonly string[]>()
+  #slowPaths = 0
 
   constructor(run: FaultRun) {
     this.#run = run
     this.#active = new ActiveFaults((ms) => run.pass(ms))
+  }
+
+  get hasSlowPath(): boolean {
+    return this.#slowPaths > 0
+  }
+
+  /** Whether a cut is between two processes, in either direction. */
+  separates(a: FaultTarget, b: FaultTarget): boolean {
+    return this.#cuts.values().some((side) => side.includes(a.endpoint.id) !== side.includes(b.endpoint.id))
   }
 
   pause(target: FaultTarget, ms: number): void {
@@ -52,7 +64,12 @@ export class NodeFaults {
     run.log(`cut ${oneWay ? 'traffic from ' : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`)
     run.count('cuts')
     const endpoints = group.map(({ endpoint }) => endpoint)
-    this.#active.after(ms, run.world.partition(endpoints, undefined, { oneWay }))
+    const [side, heal] = [endpoints.map(({ id }) => id), run.world.partition(endpoints, undefined, { oneWay })]
+    this.#cuts.add(side)
+    this.#active.after(ms, () => {
+      this.#cuts.delete(side)
+      heal()
+    })
   }
 
   breakConnection(a: FaultTarget, b: FaultTarget): void {
@@ -66,7 +83,11 @@ export class NodeFaults {
     run.log(`slow ${a.name} – ${b.name}`)
     run.count('slow paths')
     run.world.shapePath(a.endpoint, b.endpoint, { latency, bandwidth: 200_000 })
-    this.#active.after(ms, () => run.world.shapePath(a.endpoint, b.endpoint, { latency: run.plan.maxLatencyMs, bandwidth: 125e6 }))
+    this.#slowPaths++
+    this.#active.after(ms, () => {
+      this.#slowPaths--
+      run.world.shapePath(a.endpoint, b.endpoint, { latency: run.plan.maxLatencyMs, bandwidth: 125e6 })
+    })
   }
 
   /**

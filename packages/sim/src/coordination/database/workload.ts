@@ -94,7 +94,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     member.repeat(3_000, () => this.#useTenant(member, db, shop))
     if (this.#run.plan.clients.length > 0) member.repeat(2_000, () => this.#useOtherKind(member, db, shop))
     member.repeat(3_000, async () => {
-      const lock = await member.call('tryAcquire', () => locks.tryAcquire('x').catch(ignore('ERR_TIMEOUT')))
+      const lock = await member.call('tryAcquire', () => locks.tryAcquire('x').catch(ignore('ERR_TIMEOUT')), true)
       if (lock.type !== 'returned' || lock.value === undefined) return
       await using held = lock.value
       const epoch = this.#epoch

@@ -3,6 +3,7 @@ import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, MosaikError, networkOn } from '@mosaik/node'
 import { CopyOracle } from '../../copies.ts'
 import { type Opener, openerOf } from '../../form.ts'
+import { ClientServiceOracle } from './client-service.ts'
 import { checkDerivedState } from './derived-state.ts'
 import { CHECK_MS, type MachineClock } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
@@ -43,6 +44,7 @@ export class CoordinationCluster {
   readonly #run: CoordinationRun
   readonly #workload: KindWorkload
   readonly #copies = new WeakMap<CoordinationMember, CopyOracle>()
+  readonly #service = new WeakMap<CoordinationMember, ClientServiceOracle>()
   readonly #lineages = new Set<string>()
   /** The processes that may vote, and that had the whole state when the group was last steady. */
   #keepers: readonly CoordinationMember[] = []
@@ -112,6 +114,7 @@ export class CoordinationCluster {
   #startClient(member: CoordinationMember, copies: CopyOracle): void {
     this.#run.count(member.hasCopy ? 'clients with copies' : 'clients without copies')
     this.#copies.set(member, copies)
+    this.#service.set(member, new ClientServiceOracle(this.#run, member))
     member.spawn(async () => {
       for (const handle of copies.handles.values())
         await handle.when.online().catch((error: unknown) => MosaikError.is(error, 'ERR_CLOSED') || Promise.reject(error))
@@ -183,6 +186,7 @@ export class CoordinationCluster {
     this.#isForked = led.size > 1
     const replicas = running.flatMap(({ isClient, network }) => (isClient || run.plan.clients.length === 0 ? [] : network.database('shop')))
     for (const member of running) this.#copies.get(member)?.check(replicas)
+    for (const member of running) this.#service.get(member)?.check(running)
     this.#workload.check?.(running.filter(({ hasCopy, isStarted }) => hasCopy && isStarted))
   }
 

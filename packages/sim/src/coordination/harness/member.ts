@@ -38,6 +38,8 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   mergedAt = -Infinity
   /** Virtual time at which a check first found the handle online. */
   joinedAt = Infinity
+  /** The calls that have not ended and wait for nothing but a leader, with their virtual times. */
+  readonly calls: Set<{ readonly what: string; readonly calledAt: number }> = new Set()
   readonly #run: CoordinationRun
   /** The loops of `repeat` that have not ended. */
   readonly #clients = new Set<{ readonly gapMs: number; wake: () => void }>()
@@ -131,11 +133,16 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
     for (const { gapMs, wake } of this.#clients) if (!this.#run.isWorking || this.draw.chance(1_500 / gapMs)) wake()
   }
 
-  /** Makes a call, and checks that it fails only with a reason. Never resolves if the process is killed meanwhile. */
-  async call<T>(what: string, send: () => Promise<T>): Promise<CallEnd<T>> {
+  /**
+   * Makes a call, and checks that it fails only with a reason. Never resolves if the process is killed meanwhile. `isGrant` marks a
+   * request for a lock, which a `quorum` may delay although there is a leader.
+   */
+  async call<T>(what: string, send: () => Promise<T>, isGrant: boolean = false): Promise<CallEnd<T>> {
     const run = this.#run
     const [calledAt, wasServed] = [run.now, this.isServed]
+    const pending = { what, calledAt }
     let end: CallEnd<T>
+    if (!isGrant || run.plan.quorum === undefined) this.calls.add(pending)
     try {
       end = { type: 'returned', value: await send() }
       run.detail?.(`${this.name} ${what}: ${JSON.stringify(end.value)}`)
@@ -149,6 +156,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
         run.violate('calls-succeed', `${what} on ${this.name} failed in a steady group: ${String(error)}`)
       if (end.type === 'unknown') run.count('calls with an unknown outcome')
     }
+    this.calls.delete(pending)
     return this.state === 'killed' ? new Promise(() => {}) : end
   }
 }

@@ -1,5 +1,5 @@
 import type { Draw } from '../../draw.ts'
-import { CLOCK_STEPS_MS, NodeFaults } from '../../node-faults.ts'
+import { CLOCK_STEPS_MS, type NodeFaults } from '../../node-faults.ts'
 import type { CoordinationCluster, KindWorkload } from './cluster.ts'
 import type { CoordinationMember } from './member.ts'
 import type { Episode } from './plan.ts'
@@ -28,7 +28,7 @@ export class CoordinationOperator {
     this.#run = run
     this.#cluster = cluster
     this.#draw = run.draw.under('operator')
-    this.#faults = new NodeFaults(run)
+    this.#faults = run.faults
   }
 
   /** Waits until all members are online and show the same state. */

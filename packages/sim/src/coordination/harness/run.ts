@@ -1,7 +1,7 @@
 import { simWorld, type SimWorld } from '@mosaik/core/testing'
 import { COPY_COUNTS, COPY_RULES } from '../../copies.ts'
 import type { Draw } from '../../draw.ts'
-import { FAULT_COUNTS } from '../../node-faults.ts'
+import { FAULT_COUNTS, NodeFaults } from '../../node-faults.ts'
 import type { RunOptions } from '../../outcome.ts'
 import { type Rulebook, RuledRun } from '../../ruled-run.ts'
 import { drawCoordinationPlan, type CoordinationPlan } from './plan.ts'
@@ -17,6 +17,7 @@ const SHARED_RULES = {
   'one-job-one-replica':
     'a handler that blocks or crashes its process does not cost the group its majority (docs/reference/coordination.md)',
   'calls-succeed': 'a call fails only while the group is interrupted (docs/consistency.md)',
+  'clients-are-served': 'a client that can reach a leader with a majority waits at most 3.5 s (docs/consistency.md)',
   'work-ends': 'without faults, all work that was begun is finished (docs/consistency.md)',
   'replicas-converge': 'without faults, all replicas come online and have the same state (docs/consistency.md)',
   'derived-state': "a state machine's indexes and sums follow from its entries and timers (Agenda, JobIndex, DatabaseState.memory)",
@@ -62,6 +63,7 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   readonly world: SimWorld
   readonly draw: Draw
   readonly interruptions: Interruptions
+  readonly faults: NodeFaults = new NodeFaults(this)
   /** Whether the clients still begin new work. */
   isWorking = true
   isInDatabase = false

@@ -77,15 +77,15 @@ class LocksWorkload implements KindWorkload<LocksWriter> {
     const { member, name, mode } = request
     const { handle, draw } = member
     if (manner === 'try') {
-      const end = await member.call(`tryAcquire(${name}, ${mode})`, () =>
+      const ask = (): Promise<HeldLock | null | undefined> =>
         handle.tryAcquire(name, { mode }).catch((error: unknown) => {
           // Each interruption may start the wait of a `quorum` again.
           const { plan, interruptions } = this.#run
           if (MosaikError.is(error, 'ERR_TIMEOUT') && plan.quorum !== undefined && !interruptions.isSteadySince(request.requestedAt))
             return null
           throw error
-        }),
-      )
+        })
+      const end = await member.call(`tryAcquire(${name}, ${mode})`, ask, true)
       if (end.type === 'returned' && end.value === undefined) this.#oracle.refused(request)
       return end.type === 'returned' ? (end.value ?? undefined) : undefined
     }

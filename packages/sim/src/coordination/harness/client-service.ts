@@ -1,0 +1,51 @@
+import type { CoordinationMember } from './member.ts'
+import type { CoordinationRun } from './run.ts'
+
+/** The longest time for which a client may wait while it can reach a leader with a majority, in ms. */
+const WAIT_MS = 3_500
+/** Time without a leader after which a client accepts another lineage, in ms. */
+const LINEAGE_MS = 30_000
+
+/**
+ * Checks that a client is online and that its calls end, whenever the replicas could serve it. `Interruptions` cannot tell that,
+ * because it counts a client's own wait as an interruption. So this oracle looks only at the replicas and the injected faults.
+ */
+export class ClientServiceOracle {
+  readonly #run: CoordinationRun
+  readonly #client: CoordinationMember
+  /** The reachable leader's lineage and term with the client's lineage, and the virtual time since which they are unchanged. */
+  #offer: { readonly key: string; readonly since: number } | undefined
+  #offlineSince = Infinity
+
+  constructor(run: CoordinationRun, client: CoordinationMember) {
+    this.#run = run
+    this.#client = client
+  }
+
+  check(running: readonly CoordinationMember[]): void {
+    const { now } = this.#run
+    const client = this.#client
+    this.#offlineSince = client.handle.isOnline ? Infinity : Math.min(this.#offlineSince, now)
+    const leader = this.#reachableLeader(running)
+    if (leader === undefined) return void (this.#offer = undefined)
+    const key = `${leader.lineage} ${leader.handle.group.term} ${client.lineage}`
+    if (this.#offer?.key !== key) this.#offer = { key, since: now }
+    const limit = WAIT_MS + ((client.lineage ?? leader.lineage) === leader.lineage ? 0 : LINEAGE_MS)
+    for (const { what, calledAt } of [{ what: 'the wait for a replica', calledAt: this.#offlineSince }, ...client.calls]) {
+      const waited = now - Math.max(calledAt, this.#offer.since)
+      if (waited > limit) this.#run.violate('clients-are-served', `${what} on ${client.name} has taken ${waited} ms while ${leader.name} led`)
+    }
+  }
+
+  /** Returns a leader that the client can reach together with a majority of its voters, if no path is slow. */
+  #reachableLeader(running: readonly CoordinationMember[]): CoordinationMember | undefined {
+    const { faults } = this.#run
+    const client = this.#client
+    if (client.hasStoodStill || faults.hasSlowPath) return undefined
+    const near = running.filter((each) => !each.isClient && !each.hasStoodStill && each.handle.isOnline && !faults.separates(client, each))
+    return near.find(({ handle: { group } }) => {
+      const voters = group.isLeader ? group.members.value.filter(({ standing }) => standing === 'voter') : []
+      return 2 * voters.filter(({ peerId }) => near.some(({ endpoint }) => endpoint.id === peerId)).length > voters.length
+    })
+  }
+}
