@@ -2,6 +2,7 @@ import type { Mutation } from './mutation.ts'
 
 const [COPY, HOLDINGS] = ['collections/src/database/client/copy.ts', 'collections/src/database/client/holdings.ts']
 const [SOURCE, SUBSCRIPTION] = ['collections/src/database/feed/source.ts', 'collections/src/database/feed/subscription.ts']
+const [CLIENT, EXCERPT] = ['raft/src/client/client.ts', 'collections/src/database/client/excerpt.ts']
 
 /** Deliberate bugs in the clients of a database, and in the replicas that serve them. They share few seeds, since CI plays each. */
 export const CLIENT_MUTATIONS: readonly Mutation[] = [
@@ -70,7 +71,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'excerpt-ignores-changes',
-    file: 'collections/src/database/client/excerpt.ts',
+    file: EXCERPT,
     find: 'this.#writer?.apply(record[3])',
     replacement: '',
     world: 'database',
@@ -85,5 +86,77 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     world: 'database',
     invariant: 'all-or-nothing',
     seed: 5001,
+  },
+  {
+    name: 'copy-ignores-the-shared-token',
+    file: COPY,
+    find: '  state.token = token\n',
+    replacement: '',
+    world: 'database',
+    invariant: 'copies-are-equal',
+    seed: 5001,
+  },
+  {
+    name: 'copy-separates-the-writes-of-a-transaction',
+    file: COPY,
+    find: 'isFollowed: part[1]',
+    replacement: 'isFollowed: false',
+    world: 'database',
+    invariant: 'copies-are-equal',
+    seed: 5001,
+  },
+  {
+    name: 'client-does-not-resend-its-writes',
+    file: CLIENT,
+    find: '[...this.#lanes, this.#reads]) calls.linkEnded()',
+    replacement: '[this.#reads]) calls.linkEnded()',
+    world: 'database',
+    invariant: 'clients-are-served',
+    seed: 5001,
+  },
+  {
+    name: 'client-does-not-resend-its-reads',
+    file: CLIENT,
+    find: '[...this.#lanes, this.#reads]) calls.linkEnded()',
+    replacement: 'this.#lanes) calls.linkEnded()',
+    world: 'map',
+    invariant: 'clients-are-served',
+    seed: 5009,
+  },
+  {
+    name: 'excerpt-holds-keys-before-they-arrive',
+    file: EXCERPT,
+    find: 'this.#keys.numberOf(key) <= this.#followedUpTo',
+    replacement: 'true',
+    world: 'database',
+    invariant: 'bodies-see-earlier-writes',
+    seed: 5001,
+  },
+  {
+    name: 'feed-omits-the-entries-of-followed-keys',
+    file: SUBSCRIPTION,
+    find: 'tracker?.sendEntries(added, false)',
+    replacement: '',
+    world: 'database',
+    invariant: 'clients-are-served',
+    seed: 5001,
+  },
+  {
+    name: 'client-is-online-before-it-has-caught-up',
+    file: 'collections/src/database/client/client-log.ts',
+    find: ' && this.#catchingUp === undefined',
+    replacement: '',
+    world: 'collections',
+    invariant: 'online-is-current',
+    seed: 5027,
+  },
+  {
+    name: 'change-has-the-lineage-before-a-recovery',
+    file: 'collections/src/host/replica.ts',
+    find: 'this.log.client?.feedLineage ?? ',
+    replacement: '',
+    world: 'collections',
+    invariant: 'changes-tell-all',
+    seed: 5097,
   },
 ]

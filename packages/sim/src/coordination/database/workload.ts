@@ -24,6 +24,7 @@ const RULES = {
   'all-or-nothing': 'every state has all writes of a transaction or none, until a merge (Database.transaction)',
   'exactly-once': 'the writes of a transaction that completes a job happen once, until a merge (Transaction.complete)',
   'holders-are-current': 'a holder reads what earlier holders wrote, and a former holder writes nothing (Transaction.holds)',
+  'bodies-see-earlier-writes': "a transaction's body never misses a key that its process has written (Database.transaction)",
   'nothing-lost': 'on disks, every acknowledged transaction outlasts faults and merges (docs/consistency.md)',
   'drops-last': 'on disks, an entry that a drop has removed never comes back (Database.drop)',
 } as const
@@ -37,12 +38,15 @@ const numbers = (name: string) => defineMap<string, number>(name)
 const Mails = defineWorkQueue<number>('mails', {}, { capacity: 4, attempts: 1_000, backoff: { initial: 100, max: 100 } })
 const Ledger = defineTopic<string>('ledger')
 const Locks = defineLocks('locks')
-/** The kinds that no transaction here uses. Seeds with clients write to them too, so that their copies are compared. */
+/** No client copies these locks, so their grants advance the database's tokens without a client's knowledge. */
+const ReplicaLocks = defineLocks('replica locks')
+/** Seeds with clients write to these collections too, so that their copies are compared. */
 const OTHER_KINDS = {
   vec: defineVec<number>('vec'),
   set: defineSet<number>('set'),
   cell: defineCell<number>('cell'),
   queue: definePriorityQueue<number, number, number>('queue'),
+  cache: defineMap<number, number>('cache', {}, { maxEntries: 2 }),
 }
 const TENANTS = ['tenant a', 'tenant b'].map(numbers)
 
@@ -64,6 +68,8 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
   readonly #databases = new WeakMap<Numbers, Database>()
   readonly #acknowledged: string[] = []
   readonly #dropped = new Set<string>()
+  /** For each process, the epoch and the lineage of its last transfer. */
+  readonly #transferred = new WeakMap<Member, string>()
   #ids = 0
 
   constructor(run: Run) {
@@ -93,7 +99,9 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     member.repeat(1_500, () => this.#transfer(member, db, shop))
     member.repeat(3_000, () => this.#useTenant(member, db, shop))
     if (this.#run.plan.clients.length > 0) member.repeat(2_000, () => this.#useOtherKind(member, db, shop))
+    const others = this.#run.plan.clients.length > 0 && !member.isClient ? shop.open(ReplicaLocks) : undefined
     member.repeat(3_000, async () => {
+      if (others !== undefined) member.spawn(() => this.#lockBriefly(member, others))
       const lock = await member.call('tryAcquire', () => locks.tryAcquire('x').catch(ignore('ERR_TIMEOUT')), true)
       if (lock.type !== 'returned' || lock.value === undefined) return
       await using held = lock.value
@@ -122,24 +130,33 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     )
   }
 
+  async #lockBriefly(member: Member, locks: WriterOf<typeof Locks>): Promise<void> {
+    const lock = await member.call('tryAcquire', () => locks.tryAcquire('y').catch(ignore('ERR_TIMEOUT')), true)
+    if (lock.type === 'returned') await lock.value?.release()
+  }
+
   async #transfer(member: Member, db: Database, { open, checking, savings, mails, ledger }: Shop): Promise<void> {
     const [epoch, id, amount] = [this.#epoch, `${++this.#ids}`, member.draw.int(1, 9)]
     await using receipts = open(numbers(`receipts ${member.lineage?.slice(0, 6)}`), { copy: member.hasCopy })
     const body = (tx: Transaction): void => {
-      tx.in(checking).insert(`sum ${epoch}`, (tx.in(checking).get(`sum ${epoch}`) ?? 0) - amount)
+      const sum = tx.in(checking).get(`sum ${epoch}`)
+      if (sum === undefined && member.isClient && this.#transferred.get(member) === `${epoch} ${member.lineage}`)
+        this.#run.violate('bodies-see-earlier-writes', `transfer ${id} on ${member.name} misses the sum of its earlier transfers`)
+      tx.in(checking).insert(`sum ${epoch}`, (sum ?? 0) - amount)
       tx.in(savings).increment(`sum ${epoch}`, amount)
       tx.in(savings).increment(`transfers ${epoch}`)
       tx.in(receipts).insert(id, amount)
       tx.in(mails).add(epoch)
       for (const side of ['from', 'to']) tx.in(ledger).append(`${id} ${side}`)
     }
-    const { type } = await member.call(`transfer ${id}`, () =>
+    const end = await member.call(`transfer ${id}`, () =>
       db.transaction(body).catch((error: unknown) => {
         this.#run.count('full queues', Number(MosaikError.is(error, 'ERR_FULL')))
         throw error
       }),
     )
-    if (type !== 'returned') return
+    if (end.type !== 'returned') return
+    this.#transferred.set(member, `${epoch} ${end.value.version.lineage}`)
     this.#acknowledged.push(id)
     this.#run.count('transfers')
   }
@@ -165,7 +182,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
   }
 
   async #useOtherKind(member: Member, db: Database, { open }: Shop): Promise<void> {
-    const [{ vec, set, cell, queue }, n] = [OTHER_KINDS, member.draw.int(0, 9)]
+    const [{ vec, set, cell, queue, cache }, n] = [OTHER_KINDS, member.draw.int(0, 9)]
     const writes: (() => Promise<unknown>)[] = [
       () => open(vec).pushBack(n),
       () => open(vec).popFront(),
@@ -173,6 +190,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
       () => open(set).remove(n),
       () => open(cell).set(n),
       () => open(queue).insert(n % 3, n, n),
+      () => overfill(db, open(cache), n),
       () => db.drop(member.draw.pick<Parameters<Database['drop']>[0]>([vec, set, cell, queue])),
     ]
     await member.call('a write to another kind', member.draw.pick(writes))
@@ -229,6 +247,11 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     const back = keysIn('tenant').filter((key) => this.#dropped.has(key))
     if (back.length > 0) this.#run.violate('drops-last', `the entries ${back.join(', ')} are back`)
   }
+}
+
+/** Exceeds a Map's limit of two entries. The Map must evict only after the last of the transaction's commands. */
+function overfill(db: Database, map: MapWriter<number, number>, n: number): Promise<unknown> {
+  return db.transaction((tx) => [0, 1, 2].forEach((step) => tx.in(map).increment((n + step) % 3)))
 }
 
 function ignore(code: `ERR_${string}`): (error: unknown) => undefined {

@@ -33,7 +33,8 @@ export class ClientServiceOracle {
     const limit = WAIT_MS + ((client.lineage ?? leader.lineage) === leader.lineage ? 0 : LINEAGE_MS)
     for (const { what, calledAt } of [{ what: 'the wait for a replica', calledAt: this.#offlineSince }, ...client.calls]) {
       const waited = now - Math.max(calledAt, this.#offer.since)
-      if (waited > limit) this.#run.violate('clients-are-served', `${what} on ${client.name} has taken ${waited} ms while ${leader.name} led`)
+      if (waited > limit)
+        this.#run.violate('clients-are-served', `${what} on ${client.name} has taken ${waited} ms while ${leader.name} led`)
     }
   }
 
