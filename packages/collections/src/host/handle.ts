@@ -307,6 +307,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     if (list.length > 0) return this.send<R>(method, [list], list, options)
     options?.signal?.throwIfAborted()
     this.#assertOpen()
+    const { part, log } = this.#context.replica
+    if (part?.isOnline === false) await log.read(options) // the result may depend on the copy
     return { version: this.version, result: nothing() }
   }
 

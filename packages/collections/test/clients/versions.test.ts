@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { defineMap } from '../../src/index.ts'
+import { defineMap, defineVec } from '../../src/index.ts'
 import { withClients } from './kit.ts'
 
 const Counts = defineMap('counts')
@@ -39,5 +39,14 @@ it(
     const { version } = await survivor.writer(Counts).insert('after', 1)
     world.sim.resume(world.nodeOf(db).endpoint)
     expect((await changes.next()).value).toMatchObject({ type: 'write', version })
+  }),
+)
+
+it(
+  'an empty batch waits for the copy, like any other write',
+  withClients(async (world) => {
+    const List = defineVec('list')
+    const { version } = await (await world.database()).writer(List).extend([1, 2])
+    expect(await (await world.client()).writer(List).extend([])).toEqual({ version, result: 2 })
   }),
 )
