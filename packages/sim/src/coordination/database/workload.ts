@@ -9,6 +9,7 @@ import {
   defineTopic,
   defineVec,
   defineWorkQueue,
+  type HeldLock,
   type MapWriter,
   MosaikError,
   type Transaction,
@@ -16,7 +17,7 @@ import {
 } from '@mosaik/node'
 import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
-import type { CoordinationMember } from '../harness/member.ts'
+import type { CallEnd, CoordinationMember } from '../harness/member.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import type { CoordinationRun } from '../harness/run.ts'
 
@@ -102,7 +103,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     const others = this.#run.plan.clients.length > 0 && !member.isClient ? shop.open(ReplicaLocks) : undefined
     member.repeat(3_000, async () => {
       if (others !== undefined) member.spawn(() => this.#lockBriefly(member, others))
-      const lock = await member.call('tryAcquire', () => locks.tryAcquire('x').catch(ignore('ERR_TIMEOUT')), true)
+      const lock = await this.#tryLock(member, locks, 'x')
       if (lock.type !== 'returned' || lock.value === undefined) return
       await using held = lock.value
       const epoch = this.#epoch
@@ -130,8 +131,12 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     )
   }
 
+  #tryLock(member: Member, locks: WriterOf<typeof Locks>, name: string): Promise<CallEnd<HeldLock | undefined>> {
+    return member.call('tryAcquire', () => locks.tryAcquire(name).catch(ignore('ERR_TIMEOUT')), this.#run.plan.quorum !== undefined)
+  }
+
   async #lockBriefly(member: Member, locks: WriterOf<typeof Locks>): Promise<void> {
-    const lock = await member.call('tryAcquire', () => locks.tryAcquire('y').catch(ignore('ERR_TIMEOUT')), true)
+    const lock = await this.#tryLock(member, locks, 'y')
     if (lock.type === 'returned') await lock.value?.release()
   }
 

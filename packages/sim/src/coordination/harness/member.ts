@@ -134,15 +134,15 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   }
 
   /**
-   * Makes a call, and checks that it fails only with a reason. Never resolves if the process is killed meanwhile. `isGrant` marks a
-   * request for a lock, which a `quorum` may delay although there is a leader.
+   * Makes a call, and checks that it fails only with a reason. Never resolves if the process is killed meanwhile. `mayWait` marks a
+   * call that may wait although there is a leader: for room in a queue, or for a lock under a `quorum`.
    */
-  async call<T>(what: string, send: () => Promise<T>, isGrant: boolean = false): Promise<CallEnd<T>> {
+  async call<T>(what: string, send: () => Promise<T>, mayWait: boolean = false): Promise<CallEnd<T>> {
     const run = this.#run
     const [calledAt, wasServed] = [run.now, this.isServed]
     const pending = { what, calledAt }
     let end: CallEnd<T>
-    if (!isGrant || run.plan.quorum === undefined) this.calls.add(pending)
+    if (!mayWait) this.calls.add(pending)
     try {
       end = { type: 'returned', value: await send() }
       run.detail?.(`${this.name} ${what}: ${JSON.stringify(end.value)}`)

@@ -9,6 +9,8 @@ import { JOB_COUNTS, JOB_RULES, type JobsRun } from './rules.ts'
 import { RunOracle, type WorkerRecord } from './run-oracle.ts'
 import { StateOracle } from './state-oracle.ts'
 
+const SMALL_CAPACITY = 10
+
 const SCHEDULED: JobScript = { ms: 500, failures: 0, isFatal: false, isScheduled: true }
 
 /** Every process adds jobs, runs them, waits for results, and sometimes removes or retries one. */
@@ -28,10 +30,14 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
 
   constructor(run: JobsRun) {
     this.#run = run
-    this.#capacity = run.draw.pick([10, 100_000, 100_000])
+    this.#capacity = run.draw.pick([SMALL_CAPACITY, 100_000, 100_000])
     this.#runs = new RunOracle(run, this.#jobs)
     this.#states = new StateOracle(run, this.#jobs, this.#capacity)
     run.log(`capacity: ${this.#capacity}`)
+  }
+
+  get #mayFill(): boolean {
+    return this.#capacity === SMALL_CAPACITY
   }
 
   open(open: Opener, copy: boolean): ScriptQueue {
@@ -69,7 +75,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     this.#jobs.set(job.id, job)
     job.adds++
     const script = { ms: 50, failures: 0, isFatal: false, isScheduled: false, isHarmful: true }
-    member.spawn(() => member.call('add(harmful)', () => member.handle.add(script, { id: job.id, ...job.options })))
+    member.spawn(() => member.call('add(harmful)', () => member.handle.add(script, { id: job.id, ...job.options }), this.#mayFill))
     await run.until(() => job.completedAt !== Infinity || job.runs.length >= job.options.attempts, 30_000)
     this.#harm = undefined
   }
@@ -142,7 +148,8 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     const ms = Math.round(draw.around(draw.pick([20, 600, 600, 3_000])))
     const script = { ms, failures: draw.pick([0, 0, 0, 0, 0, 1, 1, 2]), isFatal: draw.chance(0.15), isScheduled: false }
     run.count(++job.adds > 1 ? 'repeated ids' : 'jobs')
-    const end = await member.call(`add(${id}, ${JSON.stringify({ ...script, ...options })})`, () => handle.add(script, { id, ...options }))
+    const what = `add(${id}, ${JSON.stringify({ ...script, ...options })})`
+    const end = await member.call(what, () => handle.add(script, { id, ...options }), this.#mayFill)
     if (end.type !== 'returned') return
     if (end.value.result && addedAt !== Infinity && job.removingAt === Infinity && !run.interruptions.hasForkedSince(addedAt))
       run.violate('jobs-stay', `${id} was added twice`)
