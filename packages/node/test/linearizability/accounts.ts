@@ -10,12 +10,14 @@ const IMPORT = { ms: 60_000, inFlight: 20_000 }
 
 /**
  * Serves the subject `accounts`. The value of a key is a balance in one Map, and a write transfers the difference from
- * another Map. Meanwhile the members add `JOBS` jobs, each of which adds 1 to a sum.
+ * another Map. Meanwhile the workers add `JOBS` jobs, each of which adds 1 to a sum.
  */
-export function serveAccounts(db: Database): (request: Request) => Promise<number> {
-  const [checking, savings] = [db.writer(defineMap<string, number>('checking')), db.writer(defineMap<string, number>('savings'))]
-  const jobs = db.writer(defineWorkQueue<null>('jobs', {}, { attempts: 1_000, retention: { entries: 100 } }))
-  jobs.work(async (job) => void (await db.transaction((tx) => (tx.in(savings).increment('sum'), tx.complete(job)))), { concurrency: 32 })
+export function serveAccounts(db: Database, open: { copy: true }, isWorker: boolean): (request: Request) => Promise<number> {
+  const [checking, savings] = [
+    db.writer(defineMap<string, number>('checking'), open),
+    db.writer(defineMap<string, number>('savings'), open),
+  ]
+  const jobs = db.writer(defineWorkQueue<null>('jobs', {}, { attempts: 1_000, retention: { entries: 100 } }), open)
   const addJobs = (options: typeof CALL | typeof DRAIN) =>
     db.transaction((tx) => {
       const added = tx.in(checking).get('added') ?? 0
@@ -25,7 +27,10 @@ export function serveAccounts(db: Database): (request: Request) => Promise<numbe
       return true
     }, options)
   const addLater = (): void => void setTimeout(() => void addJobs(CALL).then(addLater, addLater), 500).unref()
-  addLater() // a later call adds what a failed one has not
+  if (isWorker) {
+    jobs.work(async (job) => void (await db.transaction((tx) => (tx.in(savings).increment('sum'), tx.complete(job)))), { concurrency: 32 })
+    addLater() // a later call adds what a failed one has not
+  }
 
   return async ({ kind, key, expected, value }) => {
     if (key === 'import') return importBesideLeases(db)

@@ -24,12 +24,15 @@ export interface ClusterShape {
   readonly size: number
   /** The option that the members set. */
   readonly option: 'quorum' | 'replicas'
+  /** Number of clients. Every second one has no copies. Default: none. */
+  readonly clients?: number
 }
 
 /** Members in processes of their own, each in a network namespace behind one router. Members are numbered from 0. */
 export class Cluster implements AsyncDisposable {
-  /** The members, and one spare host for a surge. */
+  /** The members, one spare host for a surge, and the clients. */
   readonly hosts: readonly number[]
+  readonly clients: readonly number[]
   spare: number
   /** More than half of the members. */
   readonly quorum: number
@@ -47,7 +50,7 @@ export class Cluster implements AsyncDisposable {
 
   /** Creates the namespaces; `start` starts the members. `onFailure` is called when a process ends that was not killed. */
   static async create(shape: ClusterShape, directory: string, onFailure: (error: Error) => void): Promise<Cluster> {
-    const hosts = Array.from({ length: shape.size + 1 }, (_, i) => i)
+    const hosts = Array.from({ length: shape.size + 1 + (shape.clients ?? 0) }, (_, i) => i)
     const lab = await makeLab(Object.fromEntries(hosts.map((member) => [hostOf(member), 'public'])))
     return new Cluster({ ...shape, hosts }, lab, directory, onFailure)
   }
@@ -55,6 +58,7 @@ export class Cluster implements AsyncDisposable {
   private constructor(shape: ClusterShape & Pick<Cluster, 'hosts'>, lab: Lab, directory: string, onFailure: (error: Error) => void) {
     this.#shape = shape
     this.hosts = shape.hosts
+    this.clients = shape.hosts.slice(shape.size + 1)
     this.spare = shape.size
     this.quorum = (shape.size >> 1) + 1
     this.#lab = lab
@@ -63,7 +67,12 @@ export class Cluster implements AsyncDisposable {
   }
 
   get members(): number[] {
-    return this.hosts.filter((host) => host !== this.spare)
+    return this.hosts.filter((host) => host !== this.spare && !this.clients.includes(host))
+  }
+
+  /** The hosts that make calls and run jobs. */
+  get callers(): readonly number[] {
+    return this.clients.length > 0 ? this.clients : this.members
   }
 
   /** Starts a member with the disk and the key that it had before. Resolves when it accepts calls, or has ended. */
@@ -72,7 +81,7 @@ export class Cluster implements AsyncDisposable {
     const bootstrap = this.members.filter((other) => other !== member).map(addressOf)
     const { size, option } = this.#shape
     const sizing = option === 'quorum' ? { quorum: this.quorum } : { replicas: size }
-    const options: MemberOptions = { directory, listen: addressOf(member), bootstrap, size, sizing }
+    const options: MemberOptions = { directory, listen: addressOf(member), bootstrap, size, sizing, role: this.#roleOf(member) }
     const program = [process.execPath, '--conditions=@mosaik/source', join(import.meta.dirname, 'member.ts'), JSON.stringify(options)]
     const [command, ...args] = [...this.#lab.on(hostOf(member)), ...program]
     const log = openSync(`${directory}.log`, 'a')
@@ -160,6 +169,11 @@ export class Cluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.hosts.map((member) => this.kill(member)))
     await this.#lab[Symbol.asyncDispose]()
+  }
+
+  #roleOf(host: number): MemberOptions['role'] {
+    if (!this.clients.includes(host)) return this.clients.length > 0 ? 'replica' : 'member'
+    return this.clients.indexOf(host) % 2 === 0 ? 'client' : 'client without copies'
   }
 
   #receive(member: number, running: Running, message: MemberMessage): void {

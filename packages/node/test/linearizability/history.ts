@@ -6,7 +6,7 @@ import type { Request, Subject } from './messages.ts'
 
 /** Keys of each subject. Few enough for calls to collide, and enough to spread the open calls, each of which doubles the checker's search. */
 const KEYS = 12
-/** Mean pause between two calls of a client, ms. */
+/** Mean pause between two calls of a loop, ms. */
 const PAUSE_MS = 80
 /** A reader sends its next call after this time even without a reply, so that a stopped member finds fresh reads when it continues. */
 const READ_PATIENCE_MS = 1_500
@@ -26,12 +26,12 @@ export interface Call extends Request {
 
 const now = (): number => Math.round(performance.now() * 1_000)
 
-/** Runs clients on every member of a cluster and records their calls. */
+/** Runs loops of calls on the clients of a cluster, or else on its members, and records the calls. */
 export class History {
   readonly calls: Call[] = []
   readonly #cluster: Cluster
   readonly #prng: Prng
-  readonly #clients: Promise<void>[] = []
+  readonly #loops: Promise<void>[] = []
   /** The newest value written to each key, which `cas` expects. */
   readonly #latest = new Map<string, number>()
   #values = 0
@@ -40,16 +40,16 @@ export class History {
   constructor(cluster: Cluster, prng: Prng) {
     this.#cluster = cluster
     this.#prng = prng
-    for (const member of cluster.hosts) {
-      for (const subject of SUBJECTS) this.#clients.push(this.#write(member, subject), this.#read(member, subject, 'weak-read'))
-      this.#clients.push(this.#read(member, 'registers', 'read'), this.#read(member, 'accounts', 'read'))
+    for (const member of cluster.clients.length > 0 ? cluster.clients : cluster.hosts) {
+      for (const subject of SUBJECTS)
+        this.#loops.push(this.#write(member, subject), this.#read(member, subject, 'weak-read'), this.#read(member, subject, 'read'))
     }
   }
 
-  /** Resolves when every member has acknowledged a new write to all subjects. Rejects if one does not in time. */
+  /** Resolves when every caller has acknowledged a new write to all subjects. Rejects if one does not in time. */
   async resumed(signal: AbortSignal): Promise<void> {
     const [since, from] = [now(), this.calls.length]
-    const waiting = new Set(this.#cluster.members.flatMap((member) => SUBJECTS.map((subject) => `${subject} on member ${member}`)))
+    const waiting = new Set(this.#cluster.callers.flatMap((member) => SUBJECTS.map((subject) => `${subject} on member ${member}`)))
     while (waiting.size > 0) {
       if (now() - since > RESUME_MS * 1_000) throw new Error(`no write was acknowledged for ${RESUME_MS} ms by ${[...waiting].join(', ')}`)
       await sleep(100, undefined, { signal })
@@ -61,7 +61,7 @@ export class History {
 
   /** Removes every key, which reveals its last value. Rejects if the jobs have a wrong sum. */
   async drain(): Promise<void> {
-    const member = this.#cluster.members[0] as number
+    const member = this.#cluster.callers[0] as number
     const sum = await this.#cluster.ask(member, 'sum')
     if (sum !== JOBS) throw new Error(`${JOBS} jobs have added ${sum}`)
     for (const subject of SUBJECTS) {
@@ -72,7 +72,7 @@ export class History {
   /** Resolves when all calls are recorded. Stopped members must be continued or killed for that. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    await Promise.all(this.#clients)
+    await Promise.all(this.#loops)
   }
 
   async #write(member: number, subject: Subject): Promise<void> {

@@ -69,7 +69,7 @@ async function record(scenario: Scenario, run: Run, directory: string): Promise<
   const failed = new AbortController()
   const signal = AbortSignal.any([failed.signal, run.interruption])
   await using cluster = await Cluster.create(scenario, directory, (error) => failed.abort(error))
-  await Promise.all(cluster.members.map((member) => cluster.start(member)))
+  await Promise.all([...cluster.members, ...cluster.clients].map((member) => cluster.start(member)))
   const history = new History(cluster, seededPrng(`${run.seed} ${scenario.name} clients`))
   try {
     await reach('all members vote', () => cluster.isFormed, signal)

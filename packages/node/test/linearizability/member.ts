@@ -1,4 +1,4 @@
-/** A member with logs on disk and default timing. Its argument is a `MemberOptions`; it serves the requests of its parent process. */
+/** A member with logs on disk and default timing, or a client. Its argument is a `MemberOptions`; it serves the requests of its parent process. */
 import { join } from 'node:path'
 import { createNetwork, defineMap, fileLog, groupKey, MosaikError, secretKey } from '../../src/index.ts'
 import type { GroupEvent, StateMachine } from '../../src/index.ts'
@@ -29,7 +29,8 @@ const CALL = { timeout: '5s' } as const
 /** Small, so that members that were away receive snapshots. */
 const retention = { entries: 200 }
 
-const { directory, listen, bootstrap, size, sizing } = JSON.parse(process.argv[2] as string) as MemberOptions
+const { directory, listen, bootstrap, size, sizing, role } = JSON.parse(process.argv[2] as string) as MemberOptions
+const [client, copy] = [role.startsWith('client'), role !== 'client without copies']
 const send = (message: MemberMessage): void => void process.send?.(message)
 process.on('disconnect', () => process.exit())
 
@@ -38,20 +39,26 @@ const network = await createNetwork('linearizability', {
   listen: [listen],
   discovery: { bootstrap },
   closeOnSignal: true,
+  client,
   ...sizing,
 })
-const map = network.collections.writer(defineMap<string, number>('map'), { storage: fileLog(join(directory, 'map')), retention })
+const db = network.database('bank', { storage: fileLog(join(directory, 'bank')), retention })
+const Values = defineMap<string, number>('map')
+// Without copies, only the weak reads throw, and the history leaves them out.
+const open = { copy: copy as true }
+const map =
+  role === 'member' ? network.collections.writer(Values, { storage: fileLog(join(directory, 'map')), retention }) : db.writer(Values, open)
 const registers = network.groups.join({
   key: groupKey('registers'),
   machine: new Registers(),
   storage: fileLog(join(directory, 'registers')),
   retention,
 })
-const db = network.database('bank', { storage: fileLog(join(directory, 'bank')), retention })
-const SERVERS = { map: callMap, registers: callRegisters, accounts: serveAccounts(db) }
+const SERVERS = { map: callMap, registers: callRegisters, accounts: serveAccounts(db, open, role !== 'replica') }
 
 async function callMap({ kind, key, expected, value }: Request): Promise<number> {
   if (kind === 'weak-read') return map.get(key) ?? 0
+  if (kind === 'read') return (await map.fetch(key, CALL)) ?? 0
   if (kind === 'cas') return Number((await map.compareExchange(key, expected || undefined, value, CALL)).result)
   return (await (value === 0 ? map.remove(key, CALL) : map.insert(key, value, CALL))).result ?? 0
 }

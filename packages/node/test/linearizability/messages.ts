@@ -1,4 +1,4 @@
-/** Each member serves a Map, a group of registers, and accounts in a database. The Map has no strong reads. */
+/** Each member serves a Map, a group of registers, and accounts in a database. */
 export const SUBJECTS = ['map', 'registers', 'accounts'] as const
 export const JOBS = 20_000
 export type Subject = (typeof SUBJECTS)[number]
@@ -21,6 +21,8 @@ export interface MemberOptions {
   readonly listen: string
   readonly bootstrap: readonly string[]
   readonly size: number
+  /** A `replica` serves clients, and makes no calls itself. */
+  readonly role: 'member' | 'replica' | 'client' | 'client without copies'
   readonly sizing: { readonly quorum: number } | { readonly replicas: number }
 }
 

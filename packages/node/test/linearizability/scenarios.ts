@@ -85,6 +85,35 @@ function release(round: Round): Promise<void> {
   return round.number % 4 === 1 ? surge(round) : roll(round)
 }
 
+/**
+ * Harms each replica in turn, and so the one of every client: kills it, stops it, cuts it off from all hosts, or cuts it off
+ * only from the other replicas. The kills end with one of all replicas, and one of a client of each sort.
+ */
+async function harmReplicas({ cluster, number, order, hold, ready }: Round): Promise<void> {
+  if (number % 4 === 0) {
+    for (const victims of [...order.map((member) => [member]), order, cluster.clients.slice(-2)]) {
+      await Promise.all(victims.map((host) => cluster.kill(host)))
+      await hold(`SIGKILL ${victims.join()}`, 1, 3)
+      await Promise.all(victims.map((host) => cluster.start(host).then(() => ready(host))))
+    }
+    return
+  }
+  for (const member of order) {
+    if (number % 4 === 1) {
+      cluster.signal(member, 'SIGSTOP')
+      await hold(`SIGSTOP ${member}`, 3, 8)
+      cluster.signal(member, 'SIGCONT')
+    } else {
+      const others = (number % 4 === 2 ? cluster.hosts : order).filter((host) => host !== member)
+      cluster.block([member], others)
+      cluster.block(others, [member])
+      await hold(`cut ${member} <-> ${others.join()}`, 4, 10)
+      cluster.heal()
+    }
+    await hold('no fault', 2)
+  }
+}
+
 async function flood({ cluster, number }: Round): Promise<void> {
   const follower = cluster.members.find((member) => member !== cluster.leaderOf('accounts')) as number
   if (number === 0) console.log(`import: ${await cluster.ask(follower, 'import')} writes have cost no lock and no job`)
@@ -95,5 +124,6 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'pauses', size: 3, option: 'quorum', fault: pause },
   { name: 'partitions', size: 5, option: 'quorum', fault: partition },
   { name: 'releases', size: 3, option: 'replicas', fault: release },
+  { name: 'clients', size: 3, clients: 4, option: 'replicas', fault: harmReplicas, isAlone: true },
   { name: 'import', size: 3, option: 'replicas', fault: flood, isAlone: true },
 ]
