@@ -97,7 +97,7 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: 'linearizability',
-    least: 220,
+    least: 340,
     weight: 0,
     command: (_, seed) => node('packages/node/test/linearizability/main.ts', { seed }),
     covered: /^(checked .+)$/m,
@@ -107,6 +107,13 @@ export const PARTS: readonly Part[] = [
     least: 150,
     weight: 0,
     command: (_, seed) => node('packages/node/test/coordination/main.ts', { part: 'jobs', seed }),
+    covered: /^(completed .+)$/m,
+  },
+  {
+    name: 'client-kills',
+    least: 120,
+    weight: 0,
+    command: (_, seed) => node('packages/node/test/coordination/main.ts', { part: 'clients', seed }),
     covered: /^(completed .+)$/m,
   },
   {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { WorkQueueWriter } from '../../src/index.ts'
-import { Jobs, type Run, type WorkerReport } from './messages.ts'
+import { Jobs, type Run, Sums, type WorkerReport } from './messages.ts'
 import { type RunOptions, type Worker, Workers } from './workers.ts'
 
 /** What the workers and the witness have reported of one job. */
@@ -67,11 +67,13 @@ function isSame(a: Run, b: Run): boolean {
 }
 
 /** Runs `jobs` jobs under faults. Returns a summary, or throws if a job was not completed exactly once. */
-export async function playJobs(options: RunOptions & { readonly jobs: number }): Promise<string> {
+export async function playJobs(options: RunOptions & { readonly jobs: number }, part: 'jobs' | 'clients' = 'jobs'): Promise<string> {
   const { jobs, seconds } = options
   const records = new JobRecords(jobs)
-  await using workers = await Workers.create('jobs', options)
-  const queue = workers.network.collections.writer(Jobs, { preference: 'observer' })
+  await using workers = await Workers.create(part, options)
+  const db = part === 'clients' ? workers.network.database('shop', { client: true }) : undefined
+  const queue = db?.writer(Jobs) ?? workers.network.collections.writer(Jobs, { preference: 'observer' })
+  const sums = db?.reader(Sums)
   const fail = (error: unknown): void => workers.fail(`the witness failed: ${String(error)}`)
   witness(queue, records).catch(fail)
   await workers.start((worker, report) => records.onReport(worker, report))
@@ -100,6 +102,7 @@ export async function playJobs(options: RunOptions & { readonly jobs: number }):
     clearInterval(adding)
   }
   await delay(options.leaseMs) // a second completion could still follow from a lease that has yet to expire
+  if (sums !== undefined) assert.equal(await sums.fetch('jobs'), jobs, 'the jobs have a wrong sum')
   await Promise.all(workers.all.map((worker) => worker.kill())) // reads the rest of their output
   records.judge()
   assert.deepEqual({ ...queue.counts, completed: 0 }, { waiting: 0, delayed: 0, active: 0, completed: 0, failed: 0 })

@@ -1,7 +1,7 @@
 /**
  * Runs one part at full size, and prints a summary. Exit code 1: a check failed.
  *
- * `node --conditions=@mosaik/source packages/node/test/coordination/main.ts --part jobs|locks|release|threads [--seconds 120] [--kill-every 5] [--workers 20] [--jobs 100000] [--lease-ms 6000] [--seed 1] [--transport tls|quic]`
+ * `node --conditions=@mosaik/source packages/node/test/coordination/main.ts --part jobs|clients|locks|release|threads [--seconds 120] [--kill-every 5] [--workers 20] [--jobs 100000] [--lease-ms 6000] [--seed 1] [--transport tls|quic]`
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -14,7 +14,8 @@ import { playLongJobs } from './long-jobs.ts'
 import type { RunOptions } from './workers.ts'
 
 const PARTS: Record<string, { readonly seconds: number; play(options: RunOptions): Promise<string> }> = {
-  jobs: { seconds: 120, play: (options) => playJobs({ ...options, jobs: Number(values.jobs) }) },
+  jobs: { seconds: 120, play: (options) => playJobs({ ...options, jobs: Number(values.jobs ?? 100_000) }) },
+  clients: { seconds: 90, play: (options) => playJobs({ ...options, jobs: Number(values.jobs ?? 20_000) }, 'clients') },
   locks: { seconds: 120, play: playLocks },
   release: { seconds: 90, play: (options) => playLongJobs('release', options) },
   threads: { seconds: 20, play: (options) => playLongJobs('threads', options) },
@@ -26,7 +27,7 @@ const { values } = parseArgs({
     seconds: { type: 'string' },
     'kill-every': { type: 'string' },
     workers: { type: 'string', default: '20' },
-    jobs: { type: 'string', default: '100000' },
+    jobs: { type: 'string' },
     'lease-ms': { type: 'string', default: '6000' },
     seed: { type: 'string', default: '1' },
     transport: { type: 'string', default: 'tls' },

@@ -6,16 +6,18 @@ export interface WorkerArguments {
   readonly network: string
   /** Name of this run of the worker. A restart gets a new one. */
   readonly name: string
-  readonly part: 'jobs' | 'locks'
+  readonly part: 'jobs' | 'clients' | 'locks'
   readonly listen: string
   readonly bootstrap: readonly string[]
-  /** Directory of the worker's key and logs. A worker without one is an observer. */
+  /** Directory of the worker's key and logs. A worker without one is an observer, or in the part `clients` a client. */
   readonly dataDir: string | undefined
+  /** Whether a client has copies. */
+  readonly copy: boolean
   readonly leaseMs: number
 }
 
 /** The arguments of a replica with long jobs. */
-export interface ReplicaArguments extends Omit<WorkerArguments, 'part' | 'dataDir'> {
+export interface ReplicaArguments extends Omit<WorkerArguments, 'part' | 'dataDir' | 'copy'> {
   readonly part: 'release' | 'threads'
 }
 
@@ -64,6 +66,8 @@ export const OPENING_BALANCE = 1_000
 export const ACCOUNTS: readonly string[] = Array.from({ length: 64 }, (_, i) => `account/${i}`)
 
 export const Jobs: Definition<WorkQueueReader<number, Run>, WorkQueueWriter<number, Run>> = defineWorkQueue('jobs', {}, { attempts: 1_000 })
+/** The key `jobs` has the number of completed jobs. */
+export const Sums: Definition<MapReader<string, number>, MapWriter<string, number>> = defineMap('sums')
 export const Locks: Definition<LocksReader, LocksWriter> = defineLocks('locks')
 /** The balance of each account, and under each worker's name the number of its transfers. */
 export const Bank: Definition<MapReader<string, number>, MapWriter<string, number>> = defineMap('bank')

@@ -5,12 +5,21 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { seededPrng } from '@mosaik/core'
 import { printReport } from '../../../collections/test/process/print-report.ts'
-import { createNetwork, type LocksWriter, type MapWriter, MosaikError } from '../../src/index.ts'
-import { ACCOUNTS, Bank, Jobs, Locks, OPENING_BALANCE, QUORUM } from './messages.ts'
-import type { Statement, Transfer, WorkerArguments, WorkerReport } from './messages.ts'
+import { createNetwork, type LocksWriter, type MapWriter, MosaikError, type RunningJob } from '../../src/index.ts'
+import { ACCOUNTS, Bank, Jobs, Locks, OPENING_BALANCE, QUORUM, Sums } from './messages.ts'
+import type { Run, Statement, Transfer, WorkerArguments, WorkerReport } from './messages.ts'
 
 const say: (report: WorkerReport) => void = printReport
-const { network: networkName, name, part, listen, bootstrap, dataDir, leaseMs } = JSON.parse(process.argv[2] as string) as WorkerArguments
+const {
+  network: networkName,
+  name,
+  part,
+  listen,
+  bootstrap,
+  dataDir,
+  leaseMs,
+  copy,
+} = JSON.parse(process.argv[2] as string) as WorkerArguments
 // Every command passes through the voters, so they must get more than a twentieth of a small machine.
 if (dataDir === undefined) setPriority(Math.min(19, getPriority() + 10))
 const prng = seededPrng(name)
@@ -21,7 +30,8 @@ createInterface({ input: process.stdin })
   .on('line', (line) => (line === 'stop' ? (isStopping = true) : onAnswer(line)))
   .on('close', () => process.exit()) // the parent process has ended
 
-const { collections } = await createNetwork(networkName, { listen: [listen], bootstrap, dataDir: dataDir ?? false, quorum: QUORUM })
+const network = await createNetwork(networkName, { listen: [listen], bootstrap, dataDir: dataDir ?? false, quorum: QUORUM })
+const { collections } = network
 flushCompileCache() // Node would write the cache at exit, but this process ends with SIGKILL
 const options = { preference: dataDir === undefined ? 'observer' : 'normal', leaseTimeout: leaseMs } as const
 
@@ -29,22 +39,33 @@ if (part === 'jobs') {
   const jobs = collections.writer(Jobs, options)
   await jobs.when.online()
   say({ type: 'online' })
-  jobs.work(
-    async (job) => {
-      const run = { job: job.data, attempt: job.attempt, worker: name }
-      say({ type: 'given', run })
-      // The handler ignores its signal, so a worker that was stopped still returns results for jobs that it has lost.
-      await delay(below(200))
-      say({ type: 'done', run, isAborted: job.signal.aborted })
-      return run
-    },
-    { concurrency: 256 },
-  )
+  jobs.work(handle, { concurrency: 256 })
+} else if (part === 'clients') {
+  const db = network.database('shop', { client: dataDir === undefined })
+  const open = { copy: copy as false, leaseTimeout: leaseMs }
+  const [jobs, sums] = [db.writer(Jobs, open), db.writer(Sums, open)]
+  await db.ready()
+  say({ type: 'online' })
+  const complete = async (job: RunningJob<number, Run>): Promise<Run> => {
+    const run = await handle(job)
+    await db.transaction((tx) => (tx.in(sums).increment('jobs'), tx.complete(job, run)))
+    return run
+  }
+  if (dataDir === undefined) jobs.work(complete, { concurrency: 64 })
 } else {
   const [locks, bank] = [collections.writer(Locks, options), collections.writer(Bank, options)]
   await Promise.all([locks.when.online(), bank.when.online()])
   say({ type: 'online' })
   await Promise.all([count(locks), transferAll(bank)])
+}
+
+/** Ignores the job's signal, so a worker that was stopped still returns results for jobs that it has lost. */
+async function handle(job: RunningJob<number, Run>): Promise<Run> {
+  const run = { job: job.data, attempt: job.attempt, worker: name }
+  say({ type: 'given', run })
+  await delay(below(200))
+  say({ type: 'done', run, isAborted: job.signal.aborted })
+  return run
 }
 
 /** Raises the counter by reading and writing it. Only the fencing token protects it: the lock's signal is ignored. */

@@ -172,7 +172,11 @@ export class Workers implements AsyncDisposable {
       if (report.type === 'online') slot.isOnline = true
       this.#onReport(worker, report)
     }
-    const worker: Worker = new MemberProcess({ ...this.#arguments, name, dataDir }, onReport, join(import.meta.dirname, 'worker.ts'))
+    const worker: Worker = new MemberProcess(
+      { ...this.#arguments, name, dataDir, copy: slot.index % 2 === 0 },
+      onReport,
+      join(import.meta.dirname, 'worker.ts'),
+    )
     void worker.over.then((how) => how !== undefined && this.fail(`${name} ended by itself, with ${how}`))
     slot.worker = worker
     slot.isOnline = false
