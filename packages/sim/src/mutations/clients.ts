@@ -75,7 +75,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     find: 'this.#writer?.apply(record[3])',
     replacement: '',
     world: 'database',
-    invariant: 'calls-succeed',
+    invariant: 'clients-are-served',
     seed: 5001,
   },
   {
@@ -84,7 +84,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     find: 'record[1] ? [] : this.#copies.values()',
     replacement: '[]',
     world: 'database',
-    invariant: 'all-or-nothing',
+    invariant: 'exactly-once',
     seed: 5001,
   },
   {
