@@ -22,7 +22,22 @@ const SHAPE = {
 export function drawCollectionsPlan(seed: string, limits: PlanLimits = {}): CollectionsPlan {
   const plan = drawMembersPlan('collections', seed, SHAPE, limits)
   if (!usesClients(seed)) return plan
-  return { ...plan, nodes: [...plan.nodes, ...drawClients(createDraw(`collections ${seed} clients`), plan.nodes.length)] }
+  const draw = createDraw(`collections ${seed} clients`)
+  const whole = { ...plan, nodes: [...plan.nodes, ...drawClients(draw, plan.nodes.length)] }
+  return draw.under('forks').chance(1 / 3) ? forking(whole) : whole
+}
+
+/** Changes a plan so that both sides of a partition continue, and later merge. Few other plans reach a merge. */
+function forking(plan: CollectionsPlan): CollectionsPlan {
+  return {
+    ...plan,
+    storage: 'memory',
+    nodes: plan.nodes.map((node) => ({ ...node, durable: false })),
+    groups: plan.groups.map((group) => ({ ...group, minMembers: 1, recoveryTimeout: 800 })),
+    faults: ['partition', 'split', ...plan.faults.slice(0, 1)],
+    faultEveryMs: 1_200,
+    safetyMs: 6_000,
+  }
 }
 
 function drawClients(draw: Draw, firstIndex: number): MemberNodePlan[] {
