@@ -26,6 +26,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   replica: () => import('./roles/replica.ts'),
   scale: () => import('./roles/scale.ts'),
   database: () => import('./roles/database.ts'),
+  shop: () => import('./roles/shop.ts'),
   service: () => import('./roles/service.ts'),
   'large-state': () => import('./roles/large-state.ts'),
   stamps: () => import('./roles/stamps.ts'),
@@ -38,6 +39,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   'grpc-calls': () => import('./roles/grpc-calls.ts'),
   'redis-load': () => import('./roles/redis-load.ts'),
   'bullmq-jobs': () => import('./roles/bullmq-jobs.ts'),
+  'bullmq-script': () => import('./roles/bullmq-script.ts'),
   'etcd-locks': () => import('./roles/etcd-locks.ts'),
   'jetstream-log': () => import('./roles/jetstream-log.ts'),
 }
