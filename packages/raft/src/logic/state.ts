@@ -48,7 +48,7 @@ export interface Leadership {
    * When this leader last started a leadership transfer on its own initiative. It does so if its store or its event
    * loop stalls, or if other members are better suited to vote or to lead.
    */
-  offeredAt?: number
+  offeredAt?: number | undefined
   /** The voters that would commit much sooner than this leader, each with the ms for which that has held. */
   nearerFor?: ReadonlyMap<PeerId, number> | undefined
   /** Index of the entry with which this leader has begun stamps. */

@@ -56,6 +56,8 @@ export function reviewMembership(s: State, responder?: Peer): void {
   if (next === undefined) return handOverToWantedVoter(s, choice.voters)
   const learner = learnerToProbe(s, next)
   if (learner !== undefined && learner !== responder) return probeLearner(s, learner)
+  // The last transfer may have failed because its target was dead, which says nothing about the new voters.
+  if (s.leading !== undefined) s.leading.offeredAt = undefined
   appendOwn(s, { kind: 'configuration', configuration: next })
   advanceCommit(s)
 }
