@@ -12,8 +12,8 @@ const HANDLES: ReadonlySet<string> = new Set([
   'CallError', 'CallSite', 'CallTrace', 'CallTraffic', 'CallerBase', 'Change', 'Collection', 'CollectionDefinition',
   'CollectionDescription', 'CollectionGroup', 'Collections', 'Committed', 'Coverage', 'Definition', 'Discovery', 'FunctionBase',
   'FunctionDef', 'FunctionDescription', 'FunctionReport', 'Functions', 'Group', 'GroupDescription', 'GroupKey', 'GroupTransition', 'Groups',
-  'History', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk', 'SimMember', 'StreamDef', 'StreamDescription',
-  'StreamingFunctionDef', 'Streams', 'TicketCache',
+  'History', 'MapReader', 'MapWriter', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk', 'SimMember', 'StreamDef',
+  'StreamDescription', 'StreamingFunctionDef', 'Streams', 'TicketCache', 'WorkQueueWriter',
 ]) // prettier-ignore
 
 /** What programs do with values of a type. A written type must not narrow, and a read type must not widen. */
@@ -51,6 +51,8 @@ class Comparison {
   readonly #uses = new Map<Name, Set<Use>>()
   /** The current type parameter at the position of each released one. */
   readonly #typeParameters = new Map<Name | undefined, Name | undefined>()
+  /** The default of each type parameter that the release did not have. Released programs always get it. */
+  readonly #defaults = new Map<Name | undefined, Type>()
   // These caches save round trips to the compiler's process.
   readonly #texts = new Map<Type, string>()
   readonly #kinds = new Map<Type, string | undefined>()
@@ -100,6 +102,7 @@ class Comparison {
 
   #types(old: Type, now: Type, use: Use, path: string): Breaks {
     if (old.id === now.id) return []
+    now = this.#byDefault(now)
     const name = old.getAliasSymbol() ?? (old.isObjectType() ? old.getSymbol() : undefined)
     if (name !== undefined && name.flags & (SymbolFlags.TypeAlias | SymbolFlags.Interface | SymbolFlags.Class) && isOurs(name)) {
       if (HANDLES.has(plain(name.name))) use = 'read'
@@ -111,6 +114,14 @@ class Comparison {
     if (old.isUnionType() || now.isUnionType()) return this.#unions(old, now, use, path)
     if (isObject(old) && isObject(now)) return this.#objectsOnce(old, now, use, path)
     return this.#fits(old, now, use) ? [] : [this.#changed(old, now, path)]
+  }
+
+  /** Resolves a conditional type whose bound is a new type parameter. */
+  #byDefault(type: Type): Type {
+    if (!type.isConditionalType() || !type.getExtendsType().isTypeParameter()) return type
+    const bound = this.#defaults.get(type.getExtendsType().getSymbol())
+    if (bound === undefined) return type
+    return this.#checker.isTypeAssignableTo(type.getCheckType(), bound) ? type.getTrueType() : type.getFalseType()
   }
 
   /** Compares types that are neither unions nor both objects. */
@@ -266,7 +277,7 @@ class Comparison {
       const a = olds[i]
       const at = `${path}<${b.name.text}>`
       if (b.defaultType === undefined && (a === undefined || a.defaultType !== undefined)) return [`${at} needs a default`]
-      if (a === undefined) return []
+      if (a === undefined) return (this.#defaults.set(checker.getSymbolAtLocation(b.name), typeAt(b.defaultType)), [])
       const ofDefault = a.defaultType === undefined ? [] : this.#types(typeAt(a.defaultType), typeAt(b.defaultType), 'read', at)
       return [...this.#types(typeAt(a.constraint), typeAt(b.constraint), 'written', at), ...ofDefault]
     })
