@@ -88,13 +88,15 @@ const worker: Section = {
   },
 }
 
-const RATE = { peer: 'replicas', unit: '/s', floor: 0.6, goal: 0.9 } as const
+const RATE = { unit: '/s', floor: 0.6, goal: 0.9 } as const
+const [COPIES, BESIDE] = ['clients with copies', 'replicas beside copies']
 
 const writes: Section = {
   title: 'writes',
   rows: [
-    { name: 'inserts from clients without copies ÷ from the replicas', ours: 'clients', ...RATE },
-    { name: 'inserts from clients with copies ÷ from the replicas', ours: 'clients with copies', ...RATE },
+    { name: 'inserts from clients without copies ÷ from the replicas', ours: 'clients', peer: 'replicas', ...RATE },
+    { name: 'inserts from clients with copies ÷ from their replicas', ours: COPIES, peer: BESIDE, ...RATE },
+    { name: 'the same ÷ from replicas that have no client', ours: COPIES, peer: 'replicas', unit: '/s' },
   ],
   async run({ current, wanted, runs, ms }) {
     const figures = new Map<string, number[]>()
@@ -103,11 +105,15 @@ const writes: Section = {
       await using stack = new AsyncDisposableStack()
       const trials: Record<string, () => Promise<number>> = {}
       for (const side of run % 2 === 0 ? wanted : wanted.toReversed()) {
+        if (side === BESIDE) continue
         const { ports, apps } = await startReplicas(stack, current, 3, 'disk')
-        const options = ports.map(() => ({ ports, copy: side === 'clients with copies' }))
+        const options = ports.map(() => ({ ports, copy: side === COPIES }))
         const writers = side === 'replicas' ? apps : await start(stack, current, options)
         await sumOf(writers, 'insert', 6 * ms) // six processes on two cores need this long until their compilers have finished
         trials[side] = () => sumOf(writers, 'insert', ms / 10)
+        if (side !== COPIES || !wanted.includes(BESIDE)) continue
+        await sumOf(apps, 'insert', 2 * ms)
+        trials[BESIDE] = () => sumOf(apps, 'insert', ms / 10)
       }
       for (const [side, values] of await alternate(this.title, TURNS, trials)) figures.set(side, [...(figures.get(side) ?? []), ...values])
     }
