@@ -1,4 +1,5 @@
 import { closedError, explained, showAs, uniqueId, waitNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
+import { allPending } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { checkName, type DefinitionParts, partsOf, storeIdOf } from '../definition.ts'
 import { ofWrite } from '../host/handle.ts'
@@ -10,6 +11,7 @@ import type { CollectionDescription, DatabaseDescription } from '../types/collec
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
 import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
+import { CloseTasks } from './close-tasks.ts'
 import { DatabaseFeeds } from './feed/source.ts'
 import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './host.ts'
 import { addressText, type CollectionAddress, identityOf, listCollections, type Slot } from './machine/slots.ts'
@@ -66,6 +68,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   readonly #replica: Replica<DatabaseState>
   readonly #slotReplicas: SlotReplicas
   readonly #transactions: DatabaseTransactions
+  readonly #closeTasks = new CloseTasks(this.endpoint)
 
   constructor(name: string, options: DatabaseOptions, init: DatabaseInit) {
     super(init.endpoint, `the database ${name} is closed`)
@@ -168,6 +171,20 @@ export class NodeDatabase extends OpenHandles implements Database {
 
   transaction<R>(body: (tx: Transaction) => R, options?: CallOptions): Write<R> {
     return ofWrite(this.#transactions.run(body, options))
+  }
+
+  beforeClose(task: () => unknown): () => void {
+    this.assertOpen()
+    return this.#closeTasks.add(task)
+  }
+
+  override windDown(timeout: number): void {
+    super.windDown(timeout)
+    this.#closeTasks.begin()
+  }
+
+  override drain(timeout: number): Promise<void> | undefined {
+    return allPending([super.drain(timeout), this.#closeTasks.finish(timeout)])
   }
 
   override finish(timeout: number): Promise<void> | undefined {

@@ -12,6 +12,11 @@ import type { Write } from '../types/index.ts'
 import type { DatabaseHost } from './host.ts'
 import type { Slot } from './machine/slots.ts'
 
+interface Commit {
+  readonly parts: readonly TransactionPart[]
+  readonly isDraining: boolean
+}
+
 /** Runs the transactions of one database on this node. */
 export class DatabaseTransactions {
   readonly #database: Replica<unknown>
@@ -27,15 +32,17 @@ export class DatabaseTransactions {
     check.callback('body', body ?? null)
     warnUnknownOptions(this.#database.logger, TRANSACTION, given)
     const completions = new Completions()
+    let isDraining = false
     try {
       const committed = await this.#runner.run({
         options,
         site: callSite(this.run),
         body: (drafts) => {
           completions.beginRun()
-          return body(this.#view(drafts, completions))
+          isDraining = false
+          return body(this.#view(drafts, completions, () => (isDraining = true)))
         },
-        commit: (parts, limits, isRetry, { maps }) => this.#commitBehind(isRetry ? [] : maps, parts, limits),
+        commit: (parts, limits, isRetry, { maps }) => this.#commitBehind(isRetry ? [] : maps, { parts, isDraining }, limits),
       })
       completions.committed()
       completions.end()
@@ -48,15 +55,16 @@ export class DatabaseTransactions {
   }
 
   /** Commits after the writes that the `StarvationGuard` of these Maps is delaying, since those were called first. */
-  #commitBehind(maps: Attempt<unknown>['maps'], parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
+  #commitBehind(maps: Attempt<unknown>['maps'], commit: Commit, limits: CallOptions): Write<boolean> {
     const index = maps.findIndex(({ contention }) => contention.starvationGuard.isHolding)
     const holding = index < 0 ? undefined : maps[index]?.contention.starvationGuard
-    return holding?.defer(limits, (left) => this.#commitBehind(maps.slice(index + 1), parts, left)) ?? this.#commit(parts, limits)
+    return holding?.defer(limits, (left) => this.#commitBehind(maps.slice(index + 1), commit, left)) ?? this.#commit(commit, limits)
   }
 
-  async #commit(parts: readonly TransactionPart[], limits: CallOptions): Write<boolean> {
+  async #commit({ parts, isDraining }: Commit, limits: CallOptions): Write<boolean> {
     const database = this.#database
     const command = { method: 'transaction', args: [parts.map((part) => part.replica.addressed(part.command))] }
+    if (isDraining) database.host.memory.jobCredit.waive(command.args)
     database.assertRoom(command)
     const { index, reply } = await database.submit(command, limits).catch((error: unknown) => {
       // The error's `commands` are in an internal form.
@@ -68,8 +76,9 @@ export class DatabaseTransactions {
     return committed
   }
 
-  #view(drafts: Drafts, completions: Completions): Transaction {
+  #view(drafts: Drafts, completions: Completions, drains: () => void): Transaction {
     return {
+      drains,
       in: (handle: unknown): never => {
         const slot = this.#own(CollectionHandle.replicaOf(handle), 'tx.in needs a handle').slot as Slot
         const view = CollectionHandle.viewOf(handle as never, drafts)

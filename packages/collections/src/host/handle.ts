@@ -16,7 +16,7 @@ import {
   type WaitOptions,
   warnUnknownOptions,
 } from '@mosaik/core'
-import { allPending } from '@mosaik/core/internal'
+import { allPending, callUser } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import { LeaseKeeper } from './time/lease-keeper.ts'
 import type { Execution } from './log.ts'
@@ -141,6 +141,15 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     this.#readers.add(reader)
     if (this.#isClosed) void reader.return()
     return reader as AsyncIterable<Change> as AsyncIterable<C>
+  }
+
+  listen(listener: () => void): () => void {
+    this.assertCopyOption()
+    check.callback('listener', listener ?? null)
+    const removed = new AbortController()
+    const signal = AbortSignal.any([removed.signal, this.#closed.signal])
+    this.#context.replica.listen(() => callUser('a listener of a collection', listener), signal)
+    return () => removed.abort()
   }
 
   close(): Promise<void> {

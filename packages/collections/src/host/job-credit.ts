@@ -23,6 +23,11 @@ export class JobCredit {
     this.#bytes = Math.min(MAX_CREDIT_BYTES, this.#bytes + bytes)
   }
 
+  /** Lets the write with these arguments pass without paying. */
+  waive(args: object): void {
+    this.#paid.add(args)
+  }
+
   hasPaid(args: object): boolean {
     return this.#paid.has(args)
   }

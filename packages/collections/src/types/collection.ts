@@ -111,6 +111,11 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
    */
   changes(options?: WaitOptions): AsyncIterable<C>
   /**
+   * Calls `listener` synchronously after each batch of changes, when `isOnline` changes, and at times without either. It is cheaper
+   * than `changes` for a caller that reads the state anyway. Returns a function that removes the listener.
+   */
+  listen(listener: () => void): () => void
+  /**
    * Closes the handle, and rejects its pending waits with `ERR_CLOSED`. The node leaves the collection's group once all
    * of the node's handles to this collection are closed. The final state stays readable, but the first read after
    * closing logs a warning. Idempotent.

@@ -1,4 +1,4 @@
-import type { WaitOptions } from '@mosaik/core'
+import type { Endpoint, WaitOptions } from '@mosaik/core'
 import type { CallOptions, SyncOptions } from '@mosaik/raft'
 import type { CollectionGroup, CollectionOptions, Version, Write } from './collection.ts'
 import type { CollectionDescription, Collections, OpenOptions } from './collections.ts'
@@ -54,6 +54,8 @@ export interface Database extends Collections {
   /** True if writes can reach a leader, and this replica has caught up. */
   readonly isOnline: boolean
   readonly group: CollectionGroup
+  /** This node's id, clock, randomness and logger, for libraries that get only a database. In a simulated world they are simulated. */
+  readonly endpoint: Endpoint
   /**
    * Opens a read-only handle. On a client, the handle's collection is copied to this node, unless `copy` is false. A Map, a
    * WorkQueue and a Topic take that option. Their handle then has no synchronous read, on a replica as on a client.
@@ -81,9 +83,15 @@ export interface Database extends Collections {
   /**
    * Applies all writes of `body` or none, and returns its result. The body must be synchronous, and runs again if a value that
    * it has read has changed, or after it has waited for other transactions. A transaction without writes is a strong read.
+   * The handles' own reads, such as `range`, show the body the same state as `tx`, without its writes, but are not checked.
    * Rejects like the `transaction` of a Map, and with `ERR_FULL` if a queue is at its capacity.
    */
   transaction<R>(body: (tx: Transaction) => R & (R extends PromiseLike<unknown> ? never : unknown), options?: CallOptions): Write<R>
+  /**
+   * Calls `task` when the database or its network begins to close. Everything stays open until the task's promise settles, or
+   * the time for running handlers is over. Returns a function that removes the task.
+   */
+  beforeClose(task: () => unknown): () => void
   /** Closes every handle, as `Collections.close` does, and leaves the group. Idempotent. */
   close(): Promise<void>
 }
@@ -106,6 +114,11 @@ export interface Transaction {
    * handler returns or throws is ignored.
    */
   complete<R>(job: RunningJob<unknown, R>, result?: NoInfer<R>): void
+  /**
+   * Declares that the transaction works off a backlog, as one with `complete` does. It then commits even while writes that add
+   * data reject with `ERR_FULL`, so it must not bring new work.
+   */
+  drains(): void
 }
 
 export interface TransactionMap<K, V, KeyInput = never, ValueInput = never> extends MapTransaction<K, V, KeyInput, ValueInput> {

@@ -5,7 +5,7 @@ import type { WorkQueueReader, WorkQueueWriter } from '../kinds/work-queue/types
 import type { Collection, Write } from './collection.ts'
 
 /** The members that read a copy. */
-type OfCopy = 'snapshot' | 'changes'
+type OfCopy = 'snapshot' | 'changes' | 'listen'
 type OfMapCopy = OfCopy | keyof ReadonlyMap<unknown, unknown> | 'ttlOf' | 'range' | 'watch'
 type OfQueueCopy = OfCopy | 'counts' | 'isPaused' | 'schedules' | 'get' | 'jobs'
 

@@ -125,7 +125,7 @@ export class ClientLog implements CollectionLog, ClientSide {
   execute(command: DatabaseCommand, options?: CallOptions): Execution {
     const slots = (transactionParts(command) ?? [command]).map(({ to }) => to)
     const mustWait = (): boolean => slots.some((slot) => slot !== undefined && this.#holdings.partOf(slot)?.isOnline === false)
-    const needsRoom = !this.isFull || !this.#init.memory.jobCredit.hasPaid(command.args)
+    const needsRoom = !this.#init.memory.jobCredit.hasPaid(command.args)
     return this.#client.execute(command, options, { mustWait, needsRoom }) as Execution
   }
 
