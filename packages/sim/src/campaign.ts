@@ -20,10 +20,10 @@ export interface CampaignOptions {
 }
 
 /**
- * Number of seeds after which a worker thread is replaced, to bound its memory use. When the simulator kills a process,
- * that process's promises never settle. Node keeps them in memory, which leaks about 3 MB per seed.
+ * Size of the heap at which a worker thread is replaced. When the simulator kills a process, that process's promises never
+ * settle. Node keeps them in memory, which leaks 3 to 30 MB per seed and slows each garbage collection.
  */
-const SEEDS_OF_A_WORKER = 250
+const MAX_HEAP_BYTES = 1.25 * 2 ** 30
 
 /**
  * Runs the simulation for many seeds, on several threads. A seed's outcome does not depend on the thread that runs it.
@@ -34,7 +34,7 @@ export async function runCampaign({ world, from, seeds, nodes, jobs, onOutcome }
   const playSome = async (): Promise<void> => {
     const worker = new Worker(new URL('./worker.ts', import.meta.url))
     try {
-      for (let played = 0; played < SEEDS_OF_A_WORKER && next < end; played++) {
+      for (let heap = 0; heap < MAX_HEAP_BYTES && next < end; heap = (await worker.getHeapStatistics()).used_heap_size) {
         const outcome = await playOnWorker(worker, { world, seed: String(next++), nodes })
         if (!onOutcome(outcome)) end = next
       }
