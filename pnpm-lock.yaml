@@ -142,8 +142,8 @@ catalogs:
       specifier: 11.0.12
       version: 11.0.12
     bullmq:
-      specifier: 6.7.6
-      version: 6.7.6
+      specifier: 6.9.0
+      version: 6.9.0
     cbor-x:
       specifier: 1.6.8
       version: 1.6.8
@@ -338,6 +338,9 @@ importers:
 
   .:
     dependencies:
+      bullmq:
+        specifier: ^6.0.0
+        version: 6.9.0(ioredis@5.11.1(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
       express-session:
         specifier: ^1.0.1
         version: 1.19.0(supports-color@10.2.2)
@@ -484,6 +487,9 @@ importers:
 
   bench:
     dependencies:
+      '@mosaik/adapters':
+        specifier: workspace:^
+        version: link:../packages/adapters
       '@mosaik/core':
         specifier: workspace:^
         version: link:../packages/core
@@ -529,7 +535,7 @@ importers:
         version: 8.3.0(socket.io-adapter@2.5.9(supports-color@10.2.2))(supports-color@10.2.2)
       bullmq:
         specifier: 'catalog:'
-        version: 6.7.6(ioredis@6.1.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
+        version: 6.9.0(ioredis@6.1.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
       connect-redis:
         specifier: 'catalog:'
         version: 11.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
@@ -582,6 +588,9 @@ importers:
       '@types/express-session':
         specifier: 'catalog:'
         version: 1.19.0
+      bullmq:
+        specifier: 'catalog:'
+        version: 6.9.0(ioredis@6.1.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
       connect-redis:
         specifier: 'catalog:'
         version: 11.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
@@ -920,6 +929,9 @@ importers:
 
   packages/sim:
     dependencies:
+      '@mosaik/adapters':
+        specifier: workspace:^
+        version: link:../adapters
       '@mosaik/collections':
         specifier: workspace:^
         version: link:../collections
@@ -3322,8 +3334,8 @@ packages:
     resolution: {integrity: sha512-yQbXgO/OSZVD2IsiLlro+7Hf6Q18EJrKSEsdoMzKePKXct3gvD8oLcOQdIzGupr5Fj+EDe8gO/lxc1BzfMpxvA==}
     engines: {node: '>=8'}
 
-  bullmq@6.7.6:
-    resolution: {integrity: sha512-ykp2HGMkOz8BtuE/FBFRMetpI6RHDyFvAkUawqKJv7sDWIaZPz1cPtpzIad879iwW2oMJY4CFMPvfBKnWdB3Rw==}
+  bullmq@6.9.0:
+    resolution: {integrity: sha512-35XNWLoMXQkORu/LXpVGjHzs/TMkCNaDtYgg2rEguPQLgRLTEIYmZCZ7iih4Mrj1PQwHDrULER6MVrjnJRDOLg==}
     engines: {node: '>=14.18.0'}
     peerDependencies:
       bullmq-otel: '>=2.0.0'
@@ -3528,8 +3540,8 @@ packages:
     resolution: {integrity: sha512-tJtZBBHA6vjIAaF6EnIaq6laBBP9aq/Y3ouVJjEfoHbRBcHBAHYcMh/w8LDrk2PvIMMq8gmopa5D4V8RmbrxGw==}
     engines: {node: '>= 0.10'}
 
-  cron-parser@5.10.4:
-    resolution: {integrity: sha512-TagNqYzoV/C7Ty7VAQjrQg+57WsEOuQEUh0tWT5Dc+l/GOuoAdWVIzFU0CqYdQswqdjUalrdmOvaMtQhErYZTA==}
+  cron-parser@5.10.7:
+    resolution: {integrity: sha512-ST6Y7vq40qyah/5sGTKpj2DpABiRL9khy8xC+amICUXbwAWXzzzWs11wxyV/hG+SVQHMLyUKRxBZpqElsJo8+Q==}
     engines: {node: '>=18'}
 
   croner@11.2.0:
@@ -7744,9 +7756,20 @@ snapshots:
     dependencies:
       fill-range: 7.1.1
 
-  bullmq@6.7.6(ioredis@6.1.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0)):
+  bullmq@6.9.0(ioredis@5.11.1(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0)):
     dependencies:
-      cron-parser: 5.10.4
+      cron-parser: 5.10.7
+      msgpackr: 2.1.4
+      node-abort-controller: 3.1.1
+      semver: 7.8.6
+      tslib: 2.9.1
+    optionalDependencies:
+      ioredis: 5.11.1(supports-color@10.2.2)
+      redis: 6.4.0(@opentelemetry/api@1.10.0)
+
+  bullmq@6.9.0(ioredis@6.1.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0)):
+    dependencies:
+      cron-parser: 5.10.7
       msgpackr: 2.1.4
       node-abort-controller: 3.1.1
       semver: 7.8.6
@@ -7935,7 +7958,7 @@ snapshots:
       object-assign: 4.1.1
       vary: 1.1.2
 
-  cron-parser@5.10.4:
+  cron-parser@5.10.7:
     dependencies:
       luxon: 3.7.2
 

@@ -4,7 +4,7 @@ allowBuilds:
   node: true # its preinstall takes the platform's binary from the npm registry
   cbor-extract: false # cbor-x's optional native addon is no faster, and the published bundles leave it out
   esbuild: false # VitePress's bundler; its binary is an optional dependency, which needs no script
-  msgpackr-extract: false # comes with the benchmarks' BullMQ; its binary is an optional dependency, which needs no script
+  msgpackr-extract: false # comes with BullMQ; its binary is an optional dependency, which needs no script
   protobufjs: false # comes with the benchmarks' gRPC; its script only prints advice on versions
 overrides:
   # Keyv's test suite imports none of these, and sqlite3 would download a binary.
@@ -63,7 +63,7 @@ catalog:
   '@types/express-session': 1.19.0
   '@types/node': 26.6.6
   bittorrent-dht: 11.0.12
-  bullmq: 6.7.6
+  bullmq: 6.9.0
   cbor-x: 1.6.8
   cborg: 6.1.5
   commander: 15.1.0

@@ -1,6 +1,8 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { launch, openPage } from '../apps/mosaik/test/ui/browser.ts'
 import { freePorts } from '../bench/src/ports.ts'
 import { createProjects } from '../tools/projects.ts'
 import { TIME_FACTOR } from '../tools/test/time.ts'
@@ -139,7 +141,16 @@ describe.each([
   }
   const files = { 'package.json': JSON.stringify({ type }), 'tsconfig.json': JSON.stringify({ compilerOptions }) }
   const nest = ['cli', 'common', 'core', 'platform-express'].map((name) => `@nestjs/${name}@${version}`)
-  beforeAll(() => install(project, ['examples/nest/src/main.ts'], files, [...nest, ...packages, 'cache-manager@7', 'keyv@5']))
+  beforeAll(() =>
+    install(project, ['examples/nest/src/main.ts'], files, [
+      ...nest,
+      ...packages,
+      'cache-manager@7',
+      'keyv@5',
+      '@nestjs/bullmq@12',
+      'bullmq@6',
+    ]),
+  )
 
   it('builds, and shares its cache', async () => {
     await project.run('node', NEST, 'build')
@@ -150,7 +161,83 @@ describe.each([
     expect(await get(servers[1], '/visits')).toBe('{"visits":4}')
   })
 
+  it('completes every job on disks, through a rolling release and a kill of each process', async () => {
+    await using stack = new AsyncDisposableStack()
+    const ports = await freePorts(6)
+    const addresses = ports.slice(3).map((port) => `127.0.0.1:${port}`)
+    const [servers, all, accepted] = [[], [], []]
+    const start = (n) => {
+      const own = { PORT: `${ports[n]}`, MOSAIK_LISTEN: addresses[n], MOSAIK_DATA_DIR: `${project.path}-queue-${n}` }
+      const env = { ...own, MOSAIK_REPLICAS: '3', MOSAIK_BOOTSTRAP: addresses.toSpliced(n, 1).join() }
+      all.push((servers[n] = stack.use(startWebProcess(project.path, ['dist/main.js'], env))))
+      return servers[n].url
+    }
+    await Promise.all([0, 1, 2].map(start))
+    let [orders, isOver] = [0, false]
+    const load = [0, 1, 2].map(async (n) => {
+      for (let order = ++orders; !isOver; order = ++orders) {
+        const response = await fetch(`http://127.0.0.1:${ports[n]}/mail/${order}`, { method: 'POST' }).catch(() => undefined)
+        if (response?.ok) accepted.push(order)
+        await delay(20)
+      }
+    })
+    for (const [signal, n] of ['SIGTERM', 'SIGKILL'].flatMap((each) => [0, 1, 2].map((index) => [each, index]))) {
+      const before = accepted.length
+      await expect.poll(() => accepted.length, { timeout: 30_000 * TIME_FACTOR }).toBeGreaterThan(before + 60)
+      await servers[n].stop(signal)
+      await start(n)
+    }
+    isOver = true
+    await Promise.all(load)
+    const unsent = () => {
+      const lines = new Set(all.flatMap(({ output }) => output))
+      return accepted.filter((order) => !lines.has(`sent the receipt of order ${order}`))
+    }
+    await expect.poll(unsent, { timeout: 100_000 * TIME_FACTOR }).toEqual([])
+    const counts = `import { createNetwork } from 'mosaik'; import { Queue } from 'bullmq'; import { bullmqBackend } from 'mosaik/adapters/bullmq'
+      await using network = await createNetwork('shop', { client: true, bootstrap: ${JSON.stringify(addresses)} })
+      const queue = new Queue('mail', { connection: {} }, bullmqBackend(network.database('shop')))
+      while (await queue.getJobCountByTypes('waiting', 'active')) await new Promise((resolve) => setTimeout(resolve, 500))
+      console.log(await queue.getFailedCount(), await queue.getCompletedCount() >= ${Math.min(1_000, accepted.length)} || 'too few')`
+    expect(await project.run('env', 'NO_COLOR=1', 'node', '--input-type=module', '--eval', counts)).toBe('0 true\n')
+  })
+
   it('keeps its data through a restart by --watch', () => expectReload(project, [NEST, 'start', '--watch'], 'src/main.ts'))
+})
+
+describe('Bull Board', () => {
+  const project = projects.create('bull-board')
+  const program = `
+    import { createBullBoard } from '@bull-board/api'
+    import { BullMQAdapter } from '@bull-board/api/bullMQAdapter'
+    import { ExpressAdapter } from '@bull-board/express'
+    import { Queue, setDefaultBackendFactory, Worker } from 'bullmq'
+    import express from 'express'
+    import { createNetwork } from 'mosaik'
+    import { bullmqBackend } from 'mosaik/adapters/bullmq'
+
+    const network = await createNetwork('board', { env: true, replicas: 1 })
+    setDefaultBackendFactory(bullmqBackend(network.database('shop')))
+    const queue = new Queue('mail', { connection: {} })
+    new Worker('mail', async (job) => {
+      if (job.attemptsMade === 0) throw new Error('the mailbox is full')
+      console.log('sent')
+    }, { connection: {} })
+    await queue.add('receipt', {})
+    const serverAdapter = new ExpressAdapter()
+    createBullBoard({ queues: [new BullMQAdapter(queue)], serverAdapter })
+    const server = express().use(serverAdapter.getRouter()).listen(0, '127.0.0.1', () => console.log('http://127.0.0.1:' + server.address().port))`
+  beforeAll(() => install(project, [], { 'main.mjs': program }, ['@bull-board/api@9', '@bull-board/express@9', 'express@5', 'bullmq@6']))
+
+  it('shows a failed job in a browser, and retries it', async () => {
+    await using server = startWebProcess(project.path, ['main.mjs'], {})
+    await using browser = await launch()
+    const page = await openPage(browser, `${await server.url}/queue/mail?status=failed`)
+    await page.getByText('the mailbox is full').first().waitFor()
+    await page.getByRole('button', { name: 'Retry all' }).click()
+    await page.getByRole('button', { name: 'Confirm' }).click()
+    await expect.poll(() => server.output).toContain('sent')
+  })
 })
 
 describe('Nitro 2', () => {

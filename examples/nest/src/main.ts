@@ -1,12 +1,16 @@
+import { BullModule, InjectQueue, Processor, WorkerHost } from '@nestjs/bullmq'
 import { CacheInterceptor, CacheModule } from '@nestjs/cache-manager'
-import { Controller, Get, Inject, Logger, Module, UseInterceptors } from '@nestjs/common'
+import { Controller, Get, Inject, Logger, Module, Param, Post, UseInterceptors } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
+import { type Job, Queue, setDefaultBackendFactory } from 'bullmq'
 import { Keyv } from 'keyv'
 import { createNetwork, defineMap, type MapWriter } from 'mosaik'
+import { bullmqBackend } from 'mosaik/adapters/bullmq'
 import { keyvStore } from 'mosaik/adapters/keyv'
 
 const network = createNetwork('shop', { env: true, logger: new Logger('Mosaik') })
 const db = network.then((node) => node.database('shop'))
+setDefaultBackendFactory(bullmqBackend(db))
 
 @Controller()
 class VisitsController {
@@ -24,10 +28,31 @@ class VisitsController {
   }
 }
 
+@Controller()
+class MailController {
+  constructor(@InjectQueue('mail') private readonly mail: Queue) {}
+
+  @Post('mail/:order')
+  async send(@Param('order') order: string) {
+    await this.mail.add('receipt', { order }, { jobId: `receipt-${order}`, removeOnComplete: 1_000 })
+  }
+}
+
+@Processor('mail')
+class MailProcessor extends WorkerHost {
+  async process(job: Job<{ order: string }>) {
+    console.log(`sent the receipt of order ${job.data.order}`)
+  }
+}
+
 @Module({
-  imports: [CacheModule.register({ stores: [new Keyv({ store: keyvStore(db) })], ttl: 600_000 })],
-  providers: [{ provide: 'visits', useFactory: async () => (await db).writer(defineMap('visits')) }],
-  controllers: [VisitsController],
+  imports: [
+    CacheModule.register({ stores: [new Keyv({ store: keyvStore(db) })], ttl: 600_000 }),
+    BullModule.forRoot({ connection: {} }),
+    BullModule.registerQueue({ name: 'mail' }),
+  ],
+  providers: [MailProcessor, { provide: 'visits', useFactory: async () => (await db).writer(defineMap('visits')) }],
+  controllers: [VisitsController, MailController],
 })
 class AppModule {
   async onApplicationBootstrap() {

@@ -49,6 +49,19 @@ async function checkSessions(appOf) {
 }
 
 const checks = {
+  async bullmq() {
+    const { bullmqBackend } = require('mosaik/adapters/bullmq')
+    const { FlowProducer, QueueEvents, Worker } = require('bullmq')
+    const [[a, b], settings] = [dbs.map((db) => bullmqBackend(db)), { connection: {} }]
+    const [flows, events] = [new FlowProducer(settings, a), new QueueEvents('sums', settings, a)]
+    const sum = async (job) => Object.values(await job.getChildrenValues()).reduce((x, y) => x + y, job.data)
+    const worker = new Worker('sums', sum, settings, b)
+    const nodeOf = (data) => ({ name: 'sum', queueName: 'sums', data })
+    const { job } = await flows.add({ ...nodeOf(1), children: [2, 3].map(nodeOf) })
+    assert.equal(await job.waitUntilFinished(events), 6)
+    await Promise.all([flows, events, worker].map((each) => each.close()))
+  },
+
   'express-session': () =>
     checkSessions((settings, routes) => {
       // Before version 1.5, the library needs cookie-parser.

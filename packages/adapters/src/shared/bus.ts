@@ -1,6 +1,6 @@
 import { check, type Endpoint, MosaikError, type OptionNames, uniqueId, warnUnknownOptions } from '@mosaik/core'
 import { definePubSub, type PubSub, type Streams } from '@mosaik/streams'
-import { isThenable } from './store-map.ts'
+import { isThenable } from './thenable.ts'
 
 /** The part of a network that a broadcast uses. */
 export interface BusNetwork {

@@ -2,6 +2,7 @@ import { type Collections, defineMap, type MapOptions, type MapReader, type MapW
 import { check, type Duration, type Endpoint, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import { callUser } from '@mosaik/core/internal'
 import { type Access, KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
+import { isThenable } from './thenable.ts'
 
 /** A database, `network.collections`, or a promise of either. */
 export type StoreSource = Collections | PromiseLike<Collections>
@@ -84,10 +85,6 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
   const opened = isThenable(source) ? Promise.resolve(source).then(open) : Promise.resolve(open(source))
   opened.catch(() => {}) // every call reports it
   return opened
-}
-
-export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
-  return typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function'
 }
 
 /** Like `openStoreMap`, with the option `reads`. */

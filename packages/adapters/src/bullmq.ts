@@ -1,0 +1,48 @@
+/**
+ * A backend for BullMQ 6.
+ *
+ * ```ts
+ * import { bullmqBackend } from '@mosaik/adapters/bullmq'
+ * import { setDefaultBackendFactory } from 'bullmq'
+ *
+ * setDefaultBackendFactory(bullmqBackend(db))
+ * ```
+ *
+ * @module
+ */
+import { type Database, defineMap } from '@mosaik/collections'
+import { check, type Duration, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import type { BackendFactory } from 'bullmq'
+import { QueueBackend } from './bullmq/driver/backend.ts'
+import { QueueHost } from './bullmq/driver/host.ts'
+import { isThenable } from './shared/thenable.ts'
+
+export interface BullmqOptions {
+  /** Name of the Map that holds all queues. A second Map, with `.workers` appended, lists the workers. Default `bullmq`. */
+  name?: string
+  /** How long a producer's call waits while the database completes none. A worker's calls wait until it closes. Default 15 s. */
+  timeout?: Duration
+  /** Memory of all queues from which new jobs, logs and data reject with `ERR_FULL`. Default: only the node's `memoryLimit`. */
+  maxBytes?: number
+}
+
+const OPTIONS = optionNames<BullmqOptions>('bullmqBackend', { name: true, timeout: true, maxBytes: true })
+
+/** Returns the argument for BullMQ's `setDefaultBackendFactory`. Throws `ERR_INVALID_OPTION`. */
+export function bullmqBackend(db: Database | PromiseLike<Database>, options?: BullmqOptions): BackendFactory {
+  const given = check.options('options', options)
+  const { name } = defineMap(given.name ?? 'bullmq')
+  const timeout = check.duration<'15s'>('timeout', given.timeout, { min: 1, default: '15s' })
+  const maxBytes = given.maxBytes === Infinity ? Infinity : check.integer('maxBytes', given.maxBytes, { min: 1, default: Infinity })
+  const open = (opened: Database | undefined): QueueHost => {
+    if (typeof opened?.transaction !== 'function' || typeof opened.writer !== 'function')
+      throw new MosaikError('ERR_INVALID_OPTION', 'bullmqBackend needs network.database(name), or a promise of it')
+    warnUnknownOptions(opened.endpoint.logger, OPTIONS, options)
+    return new QueueHost(opened, { name, timeout, maxBytes })
+  }
+  // Without a promise, the Maps open before the caller can await `network.ready()`.
+  const host = isThenable(db) ? Promise.resolve(db).then(open) : Promise.resolve(open(db))
+  host.catch(() => {}) // every call reports it
+  return (queue, settings, role) =>
+    new QueueBackend({ host, name: queue, options: settings, isWorker: role?.withBlockingConnection === true })
+}

@@ -1,0 +1,93 @@
+import type { JobJson, KeepJobs, ParentKeyOpts } from 'bullmq'
+import { type NewJob, Refusal } from '../logic/records.ts'
+import type { AttemptFailure, JobCopy, JobOutcome, Taken } from '../logic/working.ts'
+
+// Converts between BullMQ's values and those of the rules.
+
+/** What the message of a refusal names. `command` is the name of BullMQ's script. */
+export interface Subject {
+  readonly command: string
+  readonly job?: string | undefined
+  readonly state?: string
+  readonly parent?: string | undefined
+}
+
+/** Programs compare BullMQ's messages, and it does not export them. */
+function messageOf(code: Refusal, { command, job, state, parent }: Subject): string {
+  const messages: Record<Refusal, string> = {
+    [Refusal.NoJob]: `Missing key for job ${job}. ${command}`,
+    [Refusal.NoLock]: `Missing lock for job ${job}. ${command}`,
+    [Refusal.WrongState]: `Job ${job} is not in the ${state} state. ${command}`,
+    [Refusal.HasPendingChildren]: `Job ${job} has pending dependencies. ${command}`,
+    [Refusal.NoParent]: `Missing key for parent job ${parent}. ${command}`,
+    [Refusal.OtherLock]: `Lock mismatch for job ${job}. Cmd ${command} from ${state}`,
+    [Refusal.OtherParent]: `The parent job ${parent} cannot be replaced. ${command}`,
+    [Refusal.IsScheduled]: `Job ${job} belongs to a job scheduler and cannot be removed directly. ${command}`,
+    [Refusal.HasFailedChild]: `Cannot complete job ${job} because it has at least one failed child. ${command}`,
+    [Refusal.IdTaken]: `Cannot create job scheduler iteration - job ID already exists. ${command}`,
+    [Refusal.SlotsTaken]: `Cannot create job scheduler iteration - current and next time slots already have jobs. ${command}`,
+  }
+  return messages[code]
+}
+
+/** Throws BullMQ's error if a rule's result is a refusal. */
+export function accepted<T>(result: T | Refusal, subject: Subject): Exclude<T, Refusal> {
+  if (typeof result !== 'number' || result >= 0) return result as Exclude<T, Refusal>
+  const error = Object.assign(new Error(messageOf(result as Refusal, subject)), { code: result })
+  throw result === Refusal.HasFailedChild ? Object.assign(error, { name: 'UnrecoverableError' }) : error
+}
+
+export function newJobOf(job: JobJson, id: string | undefined, { addToWaitingChildren }: ParentKeyOpts = {}): NewJob {
+  const { name, data, opts, timestamp, parent } = job
+  const rule = opts.deduplication
+  return {
+    id: id ? String(id) : undefined,
+    body: { name: String(name), data: (data ?? '{}').toWellFormed(), opts: JSON.stringify(opts) },
+    timestamp,
+    delay: Number(opts.delay ?? 0),
+    priority: Number(opts.priority ?? 0),
+    lifo: Boolean(opts.lifo) || undefined,
+    parent: parent && { ...parent, id: String(parent.id) },
+    scheduler: job.repeatJobKey,
+    deduplication: rule?.id ? { ...rule, id: String(rule.id) } : undefined,
+    waitsForChildren: addToWaitingChildren,
+  }
+}
+
+export function jobJsonOf(job: JobCopy): JobJson {
+  const { id, name, data, timestamp, delay, priority, processedOn, finishedOn, processedBy, parent, deduplicationId } = job
+  const json = {
+    ...{ id, name, data, timestamp, delay, priority, processedOn, finishedOn, processedBy, deduplicationId },
+    opts: JSON.parse(job.opts) as unknown,
+    progress: JSON.parse(job.progress ?? '0') as unknown,
+    attemptsMade: job.made,
+    attemptsStarted: job.started,
+    stalledCounter: job.stalls,
+    failedReason: job.failedReason,
+    deferredFailure: job.deferredFailure,
+    stacktrace: job.stacktrace,
+    returnvalue: job.returnvalue,
+    parent: parent && { ...parent },
+    parentKey: parent && `${parent.queueKey}:${parent.id}`,
+    repeatJobKey: job.scheduler,
+    debounceId: deduplicationId,
+  }
+  return json as JobJson
+}
+
+/** Returns the list that BullMQ expects of a request for a job. */
+export function replyOf(taken: Taken | undefined): unknown[] {
+  if (taken === undefined) return []
+  const { job, limitedFor = 0, dueAt = 0 } = taken
+  return job === undefined ? [null, 0, limitedFor, dueAt] : [jobJsonOf(job), job.id, 0, 0]
+}
+
+export function keepOf(rule: boolean | number | KeepJobs | undefined): JobOutcome['keep'] {
+  if (typeof rule === 'number') return { count: rule }
+  return typeof rule === 'object' ? { ...rule } : { count: rule ? 0 : -1 }
+}
+
+export function failureOf({ failedReason, stacktrace }: Readonly<Record<string, unknown>> = {}): AttemptFailure {
+  const fields = Object.entries({ failedReason, stacktrace }).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(fields.map(([name, value]) => [name, String(value)]))
+}
