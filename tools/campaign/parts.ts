@@ -59,6 +59,7 @@ export const PARTS: readonly Part[] = [
   world('topic', 2),
   world('database', 3),
   world('pressure', 3),
+  world('bullmq', 2),
   {
     name: 'explorer',
     least: 20,

@@ -1,4 +1,5 @@
 export type WorldName =
+  | 'bullmq'
   | 'collections'
   | 'database'
   | 'functions'

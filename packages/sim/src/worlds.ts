@@ -1,4 +1,5 @@
 import { runCollectionsSeed } from './collections/run-seed.ts'
+import { BULLMQ_WORLD } from './coordination/bullmq/workload.ts'
 import { DATABASE_WORLD } from './coordination/database/workload.ts'
 import { seedRunnerOf } from './coordination/harness/run-seed.ts'
 import { JOBS_WORLD } from './coordination/jobs/workload.ts'
@@ -15,6 +16,7 @@ import { runReleasesSeed } from './releases/run-seed.ts'
 
 /** For each kind of simulation (world), the function that runs it for one seed. */
 export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
+  bullmq: seedRunnerOf(BULLMQ_WORLD),
   collections: runCollectionsSeed,
   database: seedRunnerOf(DATABASE_WORLD),
   functions: runFunctionsSeed,

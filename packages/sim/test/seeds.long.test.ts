@@ -52,7 +52,7 @@ const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_
 /** Seeds that keep their collections in a database. The first and every second one also place orders. */
 const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 + 2 * i)
 /** The worlds that have no collections, or only a database. */
-const WITH_ONE_FORM = new Set(['database', 'functions', 'groups', 'network'])
+const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'network'])
 
 const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
 const OPERATIONS = [
@@ -114,6 +114,7 @@ it('fleets are played in both forms', () => {
 it.each([
   ['network', []],
   ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
+  ['bullmq', ['flows', 'completions', 'scheduled jobs', 'merges']],
   ['groups', GATHERED],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],

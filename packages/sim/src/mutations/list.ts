@@ -1,5 +1,6 @@
 import { FIRST_CLIENT_SEED } from '../form.ts'
 import { FIRST_FLEET_SEED } from '../releases/fleets/plan.ts'
+import { BULLMQ_FAULTS } from './bullmq.ts'
 import { CLIENT_MUTATIONS } from './clients.ts'
 import { COLLECTIONS_FAULTS } from './collections.ts'
 import { JOBS_FAULTS, LOCKS_FAULTS, MAP_FAULTS, TOPIC_FAULTS } from './coordination.ts'
@@ -21,6 +22,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...FLEET_FAULTS.map((fault) => ({ ...fault, world: 'releases' as const, from: FIRST_FLEET_SEED })),
   ...FUNCTIONS_FAULTS.map((fault) => ({ ...fault, world: 'functions' as const })),
   ...DATABASE_FAULTS.map((fault) => ({ ...fault, world: 'database' as const })),
+  ...BULLMQ_FAULTS.map((fault) => ({ ...fault, world: 'bullmq' as const })),
   ...MAP_FAULTS.map((fault) => ({ ...fault, world: 'map' as const })),
   ...LOCKS_FAULTS.map((fault) => ({ ...fault, world: 'locks' as const })),
   ...JOBS_FAULTS.map((fault) => ({ ...fault, world: 'jobs' as const })),

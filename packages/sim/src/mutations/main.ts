@@ -25,6 +25,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   releases: 100,
   functions: 20,
   database: 60,
+  bullmq: 60,
   map: 40,
   locks: 40,
   jobs: 40,

@@ -267,6 +267,7 @@ function ignore(code: `ERR_${string}`): (error: unknown) => undefined {
 
 export const DATABASE_WORLD: CoordinationWorld<keyof typeof RULES, (typeof COUNTS)[number]> = {
   name: 'database',
+  needsDatabase: true,
   rules: RULES,
   counts: COUNTS,
   createWorkload: (run) => new DatabaseWorkload(run),

@@ -14,6 +14,7 @@ const DRAIN_MS = 120_000
 /** The simulation of one kind of collection. */
 export interface CoordinationWorld<Rule extends string, Count extends string> extends KindRulebook<Rule, Count> {
   readonly name: WorldName
+  readonly needsDatabase?: boolean
   createWorkload(run: CoordinationRun<Rule, Count>): KindWorkload
 }
 
@@ -23,7 +24,7 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
 ): (seed: string, options?: RunOptions) => Promise<SeedOutcome> {
   return async (seed, options = {}) => {
     const run = new CoordinationRun(kind, createDraw(`${kind.name} ${seed}`), options, usesClients(seed))
-    run.isInDatabase = kind.name === 'database' || usesDatabase(seed)
+    run.isInDatabase = kind.needsDatabase === true || usesDatabase(seed)
     const workload = kind.createWorkload(run)
     const cluster = new CoordinationCluster(run, workload)
     return run.play(kind.name, seed, [describePlan(run.plan)], () => play(run, cluster, workload))
