@@ -12,8 +12,8 @@ const ROOT = join(import.meta.dirname, '../..')
 const OUTPUT = join(ROOT, 'bench/dist')
 
 /**
- * The roles, bundled as plain JavaScript against a built package `mosaik`. A role can run on it only if `@mosaik/node`
- * and `@mosaik/libp2p` are its only Mosaik imports.
+ * The roles, bundled as plain JavaScript against a built package `mosaik`. A role can run on it only if its Mosaik
+ * imports are among the `paths` of `buildRoles`.
  */
 export interface Build {
   readonly entry: string
@@ -52,11 +52,16 @@ export async function buildRelease(commit: string): Promise<Build> {
 async function buildRoles(name: string, dist: string): Promise<Build> {
   const dir = join(OUTPUT, `roles-${name}`)
   const built = (file: string): string => pathToFileURL(join(dist, file)).href
+  const paths = {
+    '@mosaik/node': built('index.js'),
+    '@mosaik/libp2p': built('libp2p.js'),
+    '@mosaik/adapters/bullmq': built('adapters-bullmq.js'),
+  }
   await build({
     input: SOURCE_ROLES,
     platform: 'node',
     external: (id) => !id.startsWith('.') && !isAbsolute(id),
-    output: { dir, cleanDir: true, paths: { '@mosaik/node': built('index.js'), '@mosaik/libp2p': built('libp2p.js') } },
+    output: { dir, cleanDir: true, paths },
   })
   const entry = join(dir, 'role.js')
   return { entry, launch: launcher(entry) }

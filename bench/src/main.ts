@@ -10,6 +10,7 @@ import type { NatsServer } from './nats-server.ts'
 import { versionsOf } from './peers/server.ts'
 import { quick } from './quick/quick.ts'
 import { attestation } from './rows/attestation.ts'
+import { bullmqBench } from './rows/bullmq.ts'
 import { clients } from './rows/clients.ts'
 import { idling, starting } from './rows/clusters.ts'
 import { allKinds } from './rows/collections/kinds.ts'
@@ -53,10 +54,12 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases', 'adapters', 'real clients']
+const WRITTEN = values.quick
+  ? ['']
+  : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases', 'adapters', 'bullmq', 'real clients']
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(
-    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large, databases, adapters or "real clients"',
+    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large, databases, adapters, bullmq or "real clients"',
   )
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
@@ -75,6 +78,7 @@ const allBenches: readonly Bench[] = [
   scale,
   asDeployed,
   adapters,
+  bullmqBench,
   largeState,
   databases,
   clients,

@@ -39,6 +39,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   'grpc-calls': () => import('./roles/grpc-calls.ts'),
   'redis-load': () => import('./roles/redis-load.ts'),
   'bullmq-jobs': () => import('./roles/bullmq-jobs.ts'),
+  'bullmq-replica': () => import('./roles/bullmq-replica.ts'),
   'bullmq-script': () => import('./roles/bullmq-script.ts'),
   'etcd-locks': () => import('./roles/etcd-locks.ts'),
   'jetstream-log': () => import('./roles/jetstream-log.ts'),

@@ -8,7 +8,7 @@ import { beside, calls, OURS, rateOf, section } from '../quick/calls.ts'
 import type { Cluster, Comparison } from '../quick/calls.ts'
 import { measureBuilt } from '../quick/quick.ts'
 import { finely } from '../quick/section.ts'
-import type { Context, Section } from '../quick/section.ts'
+import type { Context, Row, Section } from '../quick/section.ts'
 import { KEPT_BYTES } from '../roles/deliveries.ts'
 import type { Drained } from '../roles/deliveries.ts'
 import type { Grant } from '../roles/holders.ts'
@@ -17,6 +17,7 @@ import type { StoreName } from '../roles/stores.ts'
 import { progress } from '../table.ts'
 import type { Bench } from '../table.ts'
 import { alternate } from './alternate.ts'
+import { startBullmqReplicas } from './bullmq-replicas.ts'
 import { Keepers } from './collections/keepers.ts'
 import { roomFor, sayWhoIsMissing } from './groups/contenders.ts'
 import type { Servers } from './groups/contenders.ts'
@@ -154,24 +155,37 @@ const jobs: Section = section(
   [beside(BULLMQ, 'jobs added and completed', MANY, { floor: 1, goal: 3 })],
 )
 
-const jobLatency: Section = {
-  title: 'job latency',
-  rows: [{ name: `p50 from \`add\` to the handler's start ÷ ${BULLMQ}`, ours: OURS, peer: BULLMQ, unit: 'µs', floor: 1.5, goal: 0.7 }],
-  async run(context) {
-    await using stack = new AsyncDisposableStack()
-    const trials: Record<string, () => Promise<number>> = {}
-    for (const [name, start] of Object.entries({ [OURS]: members('WorkQueue'), [BULLMQ]: bullmq })) {
-      const system = await start(`${this.title}, ${name}`, context, stack)
-      if (system === undefined) continue
-      const pipeline = new Pipeline(system)
-      // Single jobs are too few for V8 to optimize all their code in time.
-      for (const { concurrency } of [MANY, ONE]) await pipeline.rate(concurrency, WARM_MS / 2)
-      await pipeline.latency(context.ms)
-      trials[name] = () => pipeline.latency(context.ms)
-    }
-    return await alternate(this.title, context.runs, trials)
-  },
+function latencyOf(title: string, ours: Start, row: Pick<Row, 'name' | 'floor' | 'goal'>): Section {
+  return {
+    title,
+    rows: [{ ...row, ours: OURS, peer: BULLMQ, unit: 'µs' }],
+    async run(context) {
+      await using stack = new AsyncDisposableStack()
+      const trials: Record<string, () => Promise<number>> = {}
+      for (const [name, start] of Object.entries({ [OURS]: ours, [BULLMQ]: bullmq })) {
+        const system = await start(`${title}, ${name}`, context, stack)
+        if (system === undefined) continue
+        const pipeline = new Pipeline(system)
+        // Single jobs are too few for V8 to optimize all their code in time.
+        for (const { concurrency } of [MANY, ONE]) await pipeline.rate(concurrency, WARM_MS / 2)
+        await pipeline.latency(context.ms)
+        trials[name] = () => pipeline.latency(context.ms)
+      }
+      return await alternate(title, context.runs, trials)
+    },
+  }
 }
+
+const LATENCY = "p50 from `add` to the handler's start"
+const jobLatency = latencyOf('job latency', members('WorkQueue'), { name: `${LATENCY} ÷ ${BULLMQ}`, floor: 1.5, goal: 0.7 })
+
+/** BullMQ itself on three replicas, beside the same on Redis. */
+export const BULLMQ_SECTIONS: readonly Section[] = [
+  section('rate', { [OURS]: warmed(cluster(startBullmqReplicas, delivering)), [BULLMQ]: warmed(warmed(cluster(bullmq, delivering))) }, [
+    { ...beside(BULLMQ, '', MANY, { floor: 0.4, goal: 1 }), name: 'jobs added and completed, 64 in flight ÷ on Redis' },
+  ]),
+  latencyOf('latency', startBullmqReplicas, { name: `${LATENCY} ÷ on Redis`, floor: 2.5, goal: 1.3 }),
+]
 
 /** Runs the holders of `locks[n]` in the `n`th caller. Returns the grants per second, and throws if tokens did not grow. */
 async function hold(callers: readonly Child[], locks: readonly (readonly string[])[], ms: number): Promise<number> {
