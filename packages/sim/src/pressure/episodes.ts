@@ -237,7 +237,9 @@ async function narrowLink(stage: Stage): Promise<void> {
     others.forEach(({ process }) => run.world.shapePath(process.endpoint, late.process.endpoint, { bandwidth: rate }))
   shape(bandwidth)
   // The rest of the link carries the state in 10 s / (1 - share).
-  const end = run.now + 20_000 + 20_000 / (1 - share)
+  // For 10 s after a removal, the last snapshot still has the removed values (docs/sizing.md).
+  const staleBytes = run.now - load.removal.at < 11_000 ? load.removal.count * run.plan.service.valueBytes : 0
+  const end = run.now + 20_000 + (20_000 * (1 + staleBytes / dataBytes)) / (1 - share)
   run.log(`${late.name} needs ${dataBytes} bytes, and the writes take ${share.toFixed(2)} of ${Math.round(bandwidth)} bytes a second`)
   const hasCaughtUp = (): boolean => late.process.network.isReady && late.process.files.size >= count
   await load.overwrite(writer, count, share * bandwidth, () => hasCaughtUp() || run.now >= end)

@@ -22,6 +22,8 @@ export class PressureLoad {
   readonly steady: Call[] = []
   /** The keys of the large values that are stored. */
   readonly stored: Set<string> = new Set()
+  /** When all large values were last removed, and their number. */
+  removal: { readonly at: number; readonly count: number } = { at: -Infinity, count: 0 }
   /** The jobs that must be completed. */
   readonly jobs: string[] = []
   readonly #counts = new Map<string, number>()
@@ -110,6 +112,7 @@ export class PressureLoad {
           ]
     const failure = (await Promise.all(calls.map((call) => this.outcomeOf(call)))).find((outcome) => outcome !== 'ok')
     if (failure !== undefined) this.#run.violate('room-can-be-freed', `${way} fails with ${failure}`)
+    this.removal = { at: this.#run.now, count: this.stored.size }
     this.stored.clear()
   }
 
