@@ -54,12 +54,10 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const WRITTEN = values.quick
-  ? ['']
-  : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases', 'adapters', 'bullmq', 'real clients']
+const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases', 'adapters', 'real clients']
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(
-    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large, databases, adapters, bullmq or "real clients"',
+    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large, databases, adapters or "real clients"',
   )
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),

@@ -1,4 +1,6 @@
+import { Worker } from 'bullmq'
 import { expect, it } from 'vitest'
+import { bullmqBackend } from '../../src/bullmq.ts'
 import { onService } from '../service.ts'
 import { emitted, jobsOf, programOn } from './program.ts'
 
@@ -42,6 +44,18 @@ it(
     const began = world.now
     await Promise.all(objects.flat().map((each) => each.close()))
     expect(world.now - began).toBeLessThan(2_000)
+  }),
+)
+
+it(
+  'a worker closes although its database has never been online',
+  onService({ replicas: 1 }, async ({ start, pass }) => {
+    const node = await start({ client: true })
+    const backend = bullmqBackend(node.database('absent'))
+    const worker = new Worker('mail', async () => {}, { connection: {} }, backend)
+    await pass(60_000)
+    await worker.close()
+    expect(worker.isRunning()).toBe(false)
   }),
 )
 

@@ -23,6 +23,7 @@ import * as working from '../logic/working.ts'
 import type { CallTerms } from './batches.ts'
 import { QueueGetters } from './getters.ts'
 import type { QueueHost } from './host.ts'
+import { Prefetch } from './prefetch.ts'
 import { accepted, failureOf, keepOf, newJobOf, replyOf, type Subject } from './translation.ts'
 
 type AnyJob = Pick<MinimalJob, 'id' | 'opts'>
@@ -37,6 +38,9 @@ const FETCH_PAUSE_MS = 1_000
 
 /** The backend of one Queue, Worker, QueueEvents or FlowProducer. Each method runs a rule, or a series of them for many jobs. */
 export class QueueBackend extends QueueGetters implements IQueueBackend {
+  // A job that cannot be given back counts as stalled later.
+  readonly #prefetch = new Prefetch((jobs) => void this.call((q) => working.giveBack(q, jobs)).catch(() => {}))
+
   forQueue(name: string, prefix: string | undefined = this.init.options.prefix): IQueueBackend {
     const options = { ...this.init.options, ...(prefix !== undefined && { prefix }) }
     return new QueueBackend({ host: this.init.host, name, options, isWorker: false })
@@ -49,6 +53,11 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
       return job === undefined ? Refusal.NoJob : rule(q, job, host)
     }, terms)
     return accepted<R>(result, subject)
+  }
+
+  /** Like `#onJob`, for a rule that ends a worker's hold on an active job. */
+  #endHold<R>(id: string, token: string, command: string, rule: (q: QueueState, job: StoredJob, host: QueueHost) => R | Refusal) {
+    return this.#onJob({ job: id, command, state: 'active' }, rule).finally(() => this.#prefetch.note(token))
   }
 
   async addJob(job: JobJson, id: string, parentOptions?: ParentKeyOpts): Promise<string> {
@@ -88,21 +97,29 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   async moveToActive(token: string, name?: string): Promise<unknown[]> {
-    await this.listing // a new worker does not overtake those that wait
+    await this.listed() // a new worker does not overtake those that wait
     try {
+      const host = await this.init.host
+      const prefetched = this.#prefetch.claim(token, host.clock)
       // After an error of a closed database, BullMQ would pause for 15 s before it could close the worker.
-      if ((await this.init.host).isClosing) return replyOf({})
-      const taken = await this.call((q, host) => {
+      if (prefetched !== undefined || host.isClosing) return replyOf(prefetched ?? {})
+      const tokens = this.#prefetch.tokensFrom(token, this.init.options.concurrency ?? 1)
+      const replies = await this.call((q) => {
         const taker = this.#taker(host, token, name)
-        return taker && working.take(q, taker)
+        return taker === undefined ? [] : working.takeSeveral(q, taker, this.isInterrupted ? [token] : tokens)
       })
       // An `add` of the same batch must return first, because programs attach their listeners after it.
-      if (taken?.job !== undefined) await (await this.init.host).turn()
-      return replyOf(taken ?? {})
+      if (replies[0]?.[1].job !== undefined) await host.turn()
+      return replyOf(this.#prefetch.keep(replies, host.clock))
     } catch (error) {
       await this.rest(FETCH_PAUSE_MS)
       throw error
     }
+  }
+
+  override close(force?: boolean): Promise<void> {
+    this.#prefetch.release()
+    return super.close(force)
   }
 
   async moveToCompleted(job: AnyJob, value: unknown, keep: Keep, token: string, fetchNext: boolean): Finished {
@@ -128,10 +145,11 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
     fetchNext: boolean,
   ): Finished {
     const outcome = { ...given, attempts: opts.attempts, maxDataPoints: this.init.options.metrics?.maxDataPoints }
-    const { taken, finishedOn } = await this.#onJob({ job: id, command: 'moveToFinished', state: 'active' }, (q, job, host) => {
+    const { taken, finishedOn } = await this.#endHold(id as string, token, 'moveToFinished', (q, job, host) => {
       const result = working.finish(q, job, token, outcome, fetchNext ? this.#taker(host, token) : undefined)
       return typeof result === 'number' ? result : { taken: result, finishedOn: q.now }
     })
+    this.#prefetch.note(token, taken)
     return { result: replyOf(taken), finishedOn }
   }
 
@@ -143,25 +161,26 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
     options: MoveToDelayedOpts = {},
   ): Promise<unknown[]> {
     const how = { from, delay, isAttempt: !options.skipAttempt, failure: failureOf(options.fieldsToUpdate) }
-    const taken = await this.#onJob({ job: id, command: 'moveToDelayed', state: 'active' }, (q, job, host) =>
+    const taken = await this.#endHold(id, token, 'moveToDelayed', (q, job, host) =>
       working.delayActive(q, job, token, how, options.fetchNext ? this.#taker(host, token) : undefined),
     )
+    this.#prefetch.note(token, taken)
     return replyOf(taken)
   }
 
   moveToWaitingChildren(id: string, token: string, { child }: MoveToWaitingChildrenOpts = {}): Promise<boolean> {
-    const subject = { job: id, command: 'moveToWaitingChildren', state: 'active' }
-    return this.#onJob(subject, (q, job) => working.awaitChildren(q, job, token, child && `${child.queue}:${child.id}`))
+    return this.#endHold(id, token, 'moveToWaitingChildren', (q, job) =>
+      working.awaitChildren(q, job, token, child && `${child.queue}:${child.id}`),
+    )
   }
 
   async moveJobFromActiveToWait(id: string, token: string = working.NO_TOKEN): Promise<number> {
-    const subject = { job: id, command: 'moveJobFromActiveToWait', state: 'active' }
-    return (await this.#onJob(subject, (q, job) => working.handBack(q, job, token))).limitedFor
+    return (await this.#endHold(id, token, 'moveJobFromActiveToWait', (q, job) => working.handBack(q, job, token))).limitedFor
   }
 
   retryJob(id: string, lifo: boolean, token: string = working.NO_TOKEN, options: RetryJobOpts = {}): Promise<void> {
     const failure = failureOf(options.fieldsToUpdate)
-    return this.#onJob({ job: id, command: 'retryJob', state: 'active' }, (q, job) => working.retryActive(q, job, token, lifo, failure))
+    return this.#endHold(id, token, 'retryJob', (q, job) => working.retryActive(q, job, token, lifo, failure))
   }
 
   async extendLock(id: string, token: string, duration: number): Promise<number> {

@@ -1,4 +1,4 @@
-import { EventEmitter } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import type { IQueueBackend, WorkerOptions } from 'bullmq'
 import type { QueueEvent } from '../logic/events.ts'
 import type { QueueState } from '../logic/queue-state.ts'
@@ -29,14 +29,15 @@ export class QueueConnection extends EventEmitter {
   /** The name under which a worker holds its locks. */
   protected holder = ''
   /** Resolves with the function that removes this connection from the list of workers. */
-  protected listing: Promise<() => Promise<unknown>> | undefined
+  #listing: Promise<() => Promise<unknown>> | undefined
+  #isListed = false
   readonly #closed = new AbortController()
   readonly #running = new Set<Promise<unknown>>()
   #blocking = new AbortController()
   #isReady = false
   /** The id that `$` stands for. */
   #eventsFrom: Promise<string> | undefined
-  readonly #patiently: CallTerms = { isPatient: () => !this.#blocking.signal.aborted }
+  readonly #patiently: CallTerms = { isPatient: () => !this.isInterrupted }
 
   constructor(init: ConnectionInit) {
     super()
@@ -77,7 +78,7 @@ export class QueueConnection extends EventEmitter {
     if (this.#isReady) return
     const host = await this.init.host
     if (!host.batches.hasCommitted) await this.#run(() => {}, this.init.name === '' ? undefined : this.#patiently)
-    await this.listing
+    await this.#listing
     await this.#eventsFrom?.catch(() => {})
     if (!this.#isReady) this.emit('ready')
     this.#isReady = true
@@ -92,7 +93,7 @@ export class QueueConnection extends EventEmitter {
     await this.disconnect()
     if (!force) await Promise.allSettled(this.#running)
     this.#withHost((host) => host.workers.delete(this.holder) && host.review())
-    const unlisted = this.listing?.then((unlist) => unlist())
+    const unlisted = this.#listing?.then((unlist) => unlist())
     if (!force) await unlisted
     this.emit('close')
   }
@@ -107,14 +108,25 @@ export class QueueConnection extends EventEmitter {
   }
 
   async reconnectBlocking(): Promise<void> {
-    if (this.#blocking.signal.aborted && this.closing === undefined) this.#blocking = new AbortController()
+    if (this.isInterrupted && this.closing === undefined) this.#blocking = new AbortController()
   }
 
   async setName(name: string): Promise<void> {
     // QueueEvents calls this first, and must see all that happens after its construction.
     if (!this.init.isWorker) this.#lastEventId().catch(() => {})
-    this.listing ??= this.init.host.then((host) => host.announce(name, this.#closed.signal)).catch(() => async () => {})
-    await this.listing
+    this.#listing ??= this.init.host.then((host) => host.announce(name, this.#closed.signal)).catch(() => async () => {})
+    await this.#listing
+    this.#isListed = true
+  }
+
+  /** Whether the worker is closing or pausing. */
+  protected get isInterrupted(): boolean {
+    return this.#blocking.signal.aborted
+  }
+
+  /** Resolves when this connection is in the list of workers, or is interrupted. */
+  protected async listed(): Promise<void> {
+    if (!this.#isListed && !this.isInterrupted) await Promise.race([this.#listing, once(this.#blocking.signal, 'abort')])
   }
 
   /** Bull Board shows only the lines that have an `addr`. */
@@ -144,6 +156,7 @@ export class QueueConnection extends EventEmitter {
   }
 
   async readEvents(id: string, ms: number): ReturnType<IQueueBackend['readEvents']> {
+    if (this.isInterrupted) throw lostConnection()
     const after = id === '$' ? await this.#lastEventId() : id
     const host = await this.init.host
     let events: QueueEvent[] = []
@@ -156,6 +169,7 @@ export class QueueConnection extends EventEmitter {
   }
 
   async waitForJob(seconds: number): Promise<{ member: string; score: number } | null> {
+    if (this.isInterrupted) throw lostConnection()
     const host = await this.init.host
     const dueAt = (): number => {
       const q = host.isClosing ? undefined : host.peek(this.qualifiedName)
@@ -163,7 +177,7 @@ export class QueueConnection extends EventEmitter {
     }
     await host.wait(dueAt, seconds * 1_000, this.#blocking.signal).catch(() => {}) // the request for a job reports the error
     // A score in the future keeps a closing worker from taking a job.
-    return this.#blocking.signal.aborted ? { member: '0', score: Infinity } : null
+    return this.isInterrupted ? { member: '0', score: Infinity } : null
   }
 
   /** Waits for `ms`, or until the worker closes. */

@@ -70,8 +70,7 @@ export class QueueHost {
     }
     this.#waits.add(look)
     signal?.addEventListener('abort', resolve)
-    // A loop of aborted waits must not starve the event loop.
-    if (signal?.aborted === true) this.turn().then(resolve, reject)
+    if (signal?.aborted === true) resolve(undefined)
     else look()
     try {
       await promise

@@ -76,6 +76,27 @@ export function take(q: QueueState, taker: Taker): Taken | undefined {
   return { job: copyOfJob(q, job) }
 }
 
+/** Makes a request for each token, until one gets no job. */
+export function takeSeveral(q: QueueState, taker: Taker, tokens: readonly string[]): [token: string, taken: Taken][] {
+  const replies: [string, Taken][] = []
+  for (const token of tokens) {
+    const taken = take(q, { ...taker, token }) ?? {}
+    replies.push([token, taken])
+    if (taken.job === undefined) break
+  }
+  return replies
+}
+
+/** Returns jobs that their worker has not started to the front of the queue, in their order. */
+export function giveBack(q: QueueState, copies: readonly JobCopy[]): void {
+  for (const { uid, lock } of copies.toReversed()) {
+    const job = q.jobWithUid(uid)
+    if (job === undefined || unlock(job, lock?.token ?? NO_TOKEN) !== undefined) continue
+    job.started--
+    enqueue(q, job, 'active', true)
+  }
+}
+
 /** Returns whether the caller still holds the job. */
 export function renewLock(q: QueueState, id: string, token: string, duration: number): boolean {
   const job = q.job(id)

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import { onService } from '../service.ts'
+import { emitted, jobsOf, programOn } from './program.ts'
+
+it(
+  'jobs that arrive faster than one for each round trip still start within a few round trips',
+  onService({ replicas: 3 }, async ({ world, nodes, pass }) => {
+    const [queue, waits] = [programOn(nodes[0]).queue(), []]
+    const worker = programOn(nodes[1]).worker(async ({ data }) => void waits.push(world.now - data), { concurrency: 64 })
+    const completed = emitted(worker, 'completed', 200)
+    await worker.waitUntilReady()
+    for (let count = 0; count < 200; count += 2) await Promise.race([pass(1), queue.addBulk(jobsOf(2, world.now)).then(() => pass(1))])
+    await completed
+    expect(Math.max(...waits)).toBeLessThan(20) // a message takes up to 1 ms
+  }),
+)
+
+it(
+  'a worker takes no more jobs than it has places, and gives back those that it does not start',
+  onService({ replicas: 1 }, async ({ nodes, pass }) => {
+    const program = programOn(nodes[0])
+    const [queue, proceed] = [program.queue(), Promise.withResolvers()]
+    await queue.addBulk(jobsOf(10))
+    const worker = program.worker(() => proceed.promise, { concurrency: 4 })
+    await emitted(worker, 'active', 4)
+    expect(await queue.getActiveCount()).toBe(4)
+
+    const pausing = program.worker(() => proceed.promise, { concurrency: 4 })
+    await new Promise((resolve) => pausing.once('active', () => resolve(pausing.pause(true))))
+    await pass(1_100)
+    const waiting = await queue.getWaiting()
+    expect(waiting.map(({ id, attemptsStarted }) => [Number(id), attemptsStarted])).toEqual([6, 7, 8, 9, 10].map((id) => [id, 0]))
+    proceed.resolve()
+  }),
+)
