@@ -1,6 +1,7 @@
 import fastifyRateLimit from '@fastify/rate-limit'
 import fastifySession from '@fastify/session'
 import type { Network } from '@mosaik/node'
+import { setDefaultBackendFactory } from 'bullmq'
 import { rateLimit } from 'express-rate-limit'
 import session from 'express-session'
 import Fastify from 'fastify'
@@ -10,6 +11,7 @@ import type { KeyvStoreAdapter } from 'keyv-5'
 import type { RateLimiterAbstract } from 'rate-limiter-flexible'
 import { Server } from 'socket.io'
 import { createStorage } from 'unstorage'
+import { bullmqBackend } from '../src/bullmq.ts'
 import { graphqlPubSub } from '../src/graphql-subscriptions.ts'
 import { keyvStore } from '../src/keyv.ts'
 import { fastifyRateLimitStore } from '../src/rate-limit.ts'
@@ -24,6 +26,7 @@ declare const network: Network
 declare const secret: string
 const [db, fastify, io] = [network.database('app'), Fastify(), new Server()]
 
+setDefaultBackendFactory(bullmqBackend(db))
 session({ secret, store: sessionStore(db) })
 fastify.register(fastifySession, { secret, store: sessionStore(db) })
 rateLimit({ limit: 100, store: rateLimitStore(db) })

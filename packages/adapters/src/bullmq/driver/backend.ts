@@ -16,21 +16,21 @@ import { addFlow, addJob, removeMark } from '../logic/adding.ts'
 import * as editing from '../logic/editing.ts'
 import type { QueueState } from '../logic/queue-state.ts'
 import { stateNamed } from '../logic/reads.ts'
-import { type FinishedState, type NewJob, PIECE, Refusal, type State, type StoredJob } from '../logic/records.ts'
+import { type FinishedState, type NewJob, PIECE, RefusalCode, type QueuedState, type StoredJob } from '../logic/records.ts'
 import { obliterate, purge, type Purge, removeDependency, removeJob, removePendingChildren } from '../logic/removing.ts'
 import { advanceScheduler, type IterationOptions, removeScheduler, type Rhythm, upsertScheduler } from '../logic/schedulers.ts'
 import * as working from '../logic/working.ts'
-import type { CallTerms } from './batches.ts'
+import type { RuleTerms } from './batches.ts'
 import { QueueGetters } from './getters.ts'
 import type { QueueHost } from './host.ts'
 import { Prefetch } from './prefetch.ts'
-import { accepted, failureOf, keepOf, newJobOf, replyOf, type Subject } from './translation.ts'
+import { accepted, attemptFailureOf, keepOf, newJobOf, nextJobReply, type RefusedCall } from './translation.ts'
 
 type AnyJob = Pick<MinimalJob, 'id' | 'opts'>
 type Keep = boolean | number | KeepJobs | undefined
 type Finished = Promise<{ result: unknown[]; finishedOn: number }>
 
-const ADDS: CallTerms = { adds: true }
+const ADDS: RuleTerms = { adds: true }
 /** The length of the data from which a piece of `addBulk` takes no further job. */
 const PIECE_LENGTH = 1024 * 1024
 /** The pause after a failed request for a job, ms. BullMQ repeats the request at once. */
@@ -47,16 +47,16 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   /** Runs a rule on the job that `subject` names, and throws BullMQ's error if it is refused. */
-  async #onJob<R>(subject: Subject, rule: (q: QueueState, job: StoredJob, host: QueueHost) => R | Refusal, terms?: CallTerms) {
+  async #onJob<R>(subject: RefusedCall, rule: (q: QueueState, job: StoredJob, host: QueueHost) => R | RefusalCode, terms?: RuleTerms) {
     const result = await this.call((q, host) => {
       const job = q.job(String(subject.job))
-      return job === undefined ? Refusal.NoJob : rule(q, job, host)
+      return job === undefined ? RefusalCode.NoJob : rule(q, job, host)
     }, terms)
     return accepted<R>(result, subject)
   }
 
   /** Like `#onJob`, for a rule that ends a worker's hold on an active job. */
-  #endHold<R>(id: string, token: string, command: string, rule: (q: QueueState, job: StoredJob, host: QueueHost) => R | Refusal) {
+  #endHold<R>(id: string, token: string, command: string, rule: (q: QueueState, job: StoredJob, host: QueueHost) => R | RefusalCode) {
     return this.#onJob({ job: id, command, state: 'active' }, rule).finally(() => this.#prefetch.note(token))
   }
 
@@ -66,7 +66,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   async addJobs(entries: Parameters<IQueueBackend['addJobs']>[0], onAdded?: (index: number, id: string) => void): Promise<string[]> {
-    const ids: (string | Refusal)[] = []
+    const ids: (string | RefusalCode)[] = []
     while (ids.length < entries.length) {
       const piece: NewJob[] = []
       let length = 0
@@ -102,7 +102,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
       const host = await this.init.host
       const prefetched = this.#prefetch.claim(token, host.clock)
       // After an error of a closed database, BullMQ would pause for 15 s before it could close the worker.
-      if (prefetched !== undefined || host.isClosing) return replyOf(prefetched ?? {})
+      if (prefetched !== undefined || host.isClosing) return nextJobReply(prefetched ?? {})
       const tokens = this.#prefetch.tokensFrom(token, this.init.options.concurrency ?? 1)
       const replies = await this.call((q) => {
         const taker = this.#taker(host, token, name)
@@ -110,7 +110,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
       })
       // An `add` of the same batch must return first, because programs attach their listeners after it.
       if (replies[0]?.[1].job !== undefined) await host.turn()
-      return replyOf(this.#prefetch.keep(replies, host.clock))
+      return nextJobReply(this.#prefetch.keep(replies, host.clock))
     } catch (error) {
       await this.rest(FETCH_PAUSE_MS)
       throw error
@@ -134,7 +134,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
 
   // oxlint-disable-next-line max-params -- BullMQ defines the signature
   moveToFailed(job: AnyJob, reason: string, keep: Keep, token: string, fetchNext: boolean, more?: Record<string, unknown>): Finished {
-    const fields = { ...failureOf(more), failedReason: String(reason ?? null) }
+    const fields = { ...attemptFailureOf(more), failedReason: String(reason ?? null) }
     return this.#finish(job, { state: 'failed', fields, keep: keepOf(keep ?? this.init.options.removeOnFail) }, token, fetchNext)
   }
 
@@ -150,7 +150,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
       return typeof result === 'number' ? result : { taken: result, finishedOn: q.now }
     })
     this.#prefetch.note(token, taken)
-    return { result: replyOf(taken), finishedOn }
+    return { result: nextJobReply(taken), finishedOn }
   }
 
   async moveToDelayed(
@@ -160,12 +160,12 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
     token: string = working.NO_TOKEN,
     options: MoveToDelayedOpts = {},
   ): Promise<unknown[]> {
-    const how = { from, delay, isAttempt: !options.skipAttempt, failure: failureOf(options.fieldsToUpdate) }
+    const how = { from, delay, isAttempt: !options.skipAttempt, failure: attemptFailureOf(options.fieldsToUpdate) }
     const taken = await this.#endHold(id, token, 'moveToDelayed', (q, job, host) =>
       working.delayActive(q, job, token, how, options.fetchNext ? this.#taker(host, token) : undefined),
     )
     this.#prefetch.note(token, taken)
-    return replyOf(taken)
+    return nextJobReply(taken)
   }
 
   moveToWaitingChildren(id: string, token: string, { child }: MoveToWaitingChildrenOpts = {}): Promise<boolean> {
@@ -179,7 +179,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   retryJob(id: string, lifo: boolean, token: string = working.NO_TOKEN, options: RetryJobOpts = {}): Promise<void> {
-    const failure = failureOf(options.fieldsToUpdate)
+    const failure = attemptFailureOf(options.fieldsToUpdate)
     return this.#endHold(id, token, 'retryJob', (q, job) => working.retryActive(q, job, token, lifo, failure))
   }
 
@@ -280,7 +280,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   async drain(withDelayed: boolean): Promise<void> {
-    const states: State[] = withDelayed ? ['wait', 'delayed', 'prioritized'] : ['wait', 'prioritized']
+    const states: QueuedState[] = withDelayed ? ['wait', 'delayed', 'prioritized'] : ['wait', 'prioritized']
     await this.#inSteps<Purge>(purge, { states, left: Infinity, until: Infinity })
   }
 

@@ -1,6 +1,6 @@
 import type { Database, Transaction } from '@mosaik/collections'
 import { MosaikError } from '@mosaik/core'
-import { type Draft, RepairNeeded } from '../logic/draft.ts'
+import { type QueuesDraft, RepairNeeded } from '../logic/draft.ts'
 import type { QueueState } from '../logic/queue-state.ts'
 import { PIECE } from '../logic/records.ts'
 import { repairStep } from '../logic/repair.ts'
@@ -19,14 +19,14 @@ export function isOutage(error: unknown): boolean {
   return MosaikError.is(error) && OUTAGES.has(error.code)
 }
 
-export interface CallTerms {
+export interface RuleTerms {
   /** Whether the call brings new data, and so is refused when room is short. */
   readonly adds?: boolean
   /** While this returns true, the call has no timeout. */
   readonly isPatient?: () => boolean
 }
 
-interface Call extends CallTerms, PromiseWithResolvers<unknown> {
+interface Call extends RuleTerms, PromiseWithResolvers<unknown> {
   readonly queue: string
   readonly rule: (q: QueueState) => unknown
   /** The monotonic time of the call. */
@@ -38,7 +38,7 @@ interface Call extends CallTerms, PromiseWithResolvers<unknown> {
 /** What one run of a transaction's body has done. */
 interface Batch {
   readonly outcomes: Map<Call, { readonly result: unknown } | { readonly error: unknown }>
-  readonly draft: Draft
+  readonly draft: QueuesDraft
 }
 
 /** Runs the calls of one node in order. One transaction is in flight, with as many of the waiting calls as fit. */
@@ -73,7 +73,7 @@ export class Batches {
   }
 
   /** Resolves with the result of `rule`, once its writes have committed or its reads are confirmed. `rule` may run several times. */
-  run<R>(queue: string, rule: (q: QueueState) => R, terms: CallTerms = {}): Promise<R> {
+  run<R>(queue: string, rule: (q: QueueState) => R, terms: RuleTerms = {}): Promise<R> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended)
     if (this.#calls.size >= MAX_CALLS)
       return Promise.reject(new MosaikError('ERR_BUSY', `${MAX_CALLS} calls of BullMQ are pending; await some of them before making more`))

@@ -3,7 +3,7 @@ import type { IQueueBackend, WorkerOptions } from 'bullmq'
 import type { QueueEvent } from '../logic/events.ts'
 import type { QueueState } from '../logic/queue-state.ts'
 import { workDueAt } from '../logic/reads.ts'
-import { type CallTerms, isOutage } from './batches.ts'
+import { type RuleTerms, isOutage } from './batches.ts'
 import type { QueueHost } from './host.ts'
 
 /** BullMQ recognizes a lost connection by this message, and then tries again without an `error` event. */
@@ -37,7 +37,7 @@ export class QueueConnection extends EventEmitter {
   #isReady = false
   /** The id that `$` stands for. */
   #eventsFrom: Promise<string> | undefined
-  readonly #patiently: CallTerms = { isPatient: () => !this.isInterrupted }
+  readonly #patiently: RuleTerms = { isPatient: () => !this.isInterrupted }
 
   constructor(init: ConnectionInit) {
     super()
@@ -50,7 +50,7 @@ export class QueueConnection extends EventEmitter {
   }
 
   /** Runs a rule on this queue. A worker's call waits out an outage, because BullMQ would pause for 15 s after an error. */
-  protected call<R>(rule: (q: QueueState, host: QueueHost) => R, terms?: CallTerms): Promise<R> {
+  protected call<R>(rule: (q: QueueState, host: QueueHost) => R, terms?: RuleTerms): Promise<R> {
     if (this.closing !== undefined) return Promise.reject(lostConnection())
     const { isWorker } = this.init
     const call: Promise<R> = this.#run(rule, isWorker ? { ...this.#patiently, ...terms } : terms).then(
@@ -64,7 +64,7 @@ export class QueueConnection extends EventEmitter {
     return call
   }
 
-  #run<R>(rule: (q: QueueState, host: QueueHost) => R, terms: CallTerms | undefined): Promise<R> {
+  #run<R>(rule: (q: QueueState, host: QueueHost) => R, terms: RuleTerms | undefined): Promise<R> {
     return this.init.host.then((host) => host.batches.run(this.qualifiedName, (q) => rule(q, host), terms))
   }
 

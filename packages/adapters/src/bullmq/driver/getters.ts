@@ -1,13 +1,13 @@
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState } from 'bullmq'
 import { markOf } from '../logic/adding.ts'
-import { edgeCount, findJob } from '../logic/flows.ts'
+import { edgeCount, jobWithKey } from '../logic/flows.ts'
 import {
   countBetween,
   countNamed,
   idsInState,
   listSchedulers,
   logOf,
-  metricsOf,
+  jobMetricsOf,
   pageOfEdges,
   rateLimitTtl,
   stateNamed,
@@ -86,7 +86,7 @@ export class QueueGetters extends QueueConnection {
   }
 
   getMetrics(state: FinishedState, start: number = 0, end: number = -1): Promise<[string[], string[], number]> {
-    return this.call((q) => metricsOf(q, state, start, end))
+    return this.call((q) => jobMetricsOf(q, state, start, end))
   }
 
   getDependencyCounts(id: string, kinds: readonly string[]): Promise<number[]> {
@@ -128,7 +128,7 @@ export class QueueGetters extends QueueConnection {
     const isProcessed = key.endsWith(':processed')
     const { edges, total, jobs } = await this.call((q) => {
       const found = pageOfEdges(q, id, isProcessed ? 'processed' : 'unprocessed', page.start, page.end)
-      const children = page.fetchJobs ? found.edges.flatMap(([child]) => findJob(q, child) ?? []) : []
+      const children = page.fetchJobs ? found.edges.flatMap(([child]) => jobWithKey(q, child) ?? []) : []
       return { ...found, jobs: children.map((child) => copyOfJob(child.q, child.job)) }
     })
     const items = edges.map(([child, value]) => (isProcessed ? { id: child, v: JSON.parse(value) as unknown } : { id: child }))

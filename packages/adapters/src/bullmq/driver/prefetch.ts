@@ -1,5 +1,5 @@
 import type { Clock } from '@mosaik/core'
-import type { JobCopy, Taken } from '../logic/working.ts'
+import type { JobCopy, TakeReply } from '../logic/working.ts'
 
 /** Maximum number of jobs that one request takes. */
 const MAX_JOBS = 64
@@ -16,7 +16,7 @@ export class Prefetch {
   /** The tokens under which the worker has a job. */
   readonly #busy = new Set<string>()
   /** The replies to the requests that are about to come, by token. */
-  readonly #replies = new Map<string, Taken>()
+  readonly #replies = new Map<string, TakeReply>()
   readonly #giveBack: (jobs: readonly JobCopy[]) => void
   #lastNumber = -1
   #cancelTimer: (() => void) | undefined
@@ -35,13 +35,13 @@ export class Prefetch {
   }
 
   /** Keeps the replies for the tokens after the first, and returns the first. */
-  keep(replies: readonly (readonly [token: string, taken: Taken])[], clock: Clock): Taken {
+  keep(replies: readonly (readonly [token: string, taken: TakeReply])[], clock: Clock): TakeReply {
     for (const [token, taken] of replies) this.#replies.set(token, taken)
     return this.claim(replies[0]?.[0] ?? '', clock) ?? {}
   }
 
   /** Returns the reply to a request, if it is there. */
-  claim(token: string, clock: Clock): Taken | undefined {
+  claim(token: string, clock: Clock): TakeReply | undefined {
     const taken = this.#replies.get(token)
     if (!this.#replies.delete(token)) return undefined
     this.#cancelTimer?.()
@@ -52,7 +52,7 @@ export class Prefetch {
   }
 
   /** Notes which job the worker has under a token now. */
-  note(token: string, taken?: Taken): void {
+  note(token: string, taken?: TakeReply): void {
     if (taken?.job === undefined) this.#busy.delete(token)
     else if (WORKER_TOKEN.test(token)) this.#busy.add(token)
   }

@@ -1,6 +1,6 @@
 import { type Database, defineMap, type MapWriter, type Transaction } from '@mosaik/collections'
 import { MosaikError } from '@mosaik/core'
-import { Draft } from '../logic/draft.ts'
+import { QueuesDraft } from '../logic/draft.ts'
 import type { QueueState } from '../logic/queue-state.ts'
 import { STATES } from '../logic/records.ts'
 import { partsOfKey, type Source } from '../logic/store.ts'
@@ -28,12 +28,12 @@ export class QueueMap {
   readonly newId = (): string => this.#idPrefix + (++this.#lastId).toString(36)
 
   /** Returns a draft for the body of a transaction. */
-  draft(tx: Transaction, purpose: 'calls' | 'repair'): Draft {
+  draft(tx: Transaction, purpose: 'calls' | 'repair'): QueuesDraft {
     const view = tx.in(this.map)
-    return new Draft(this.#source(view), this.#db.endpoint.clock.now(), this.newId, purpose)
+    return new QueuesDraft(this.#source(view), this.#db.endpoint.clock.now(), this.newId, purpose)
   }
 
-  write(tx: Transaction, draft: Draft): void {
+  write(tx: Transaction, draft: QueuesDraft): void {
     const view = tx.in(this.map)
     const { writes, ttls } = draft.store
     draft.flush()
@@ -45,7 +45,7 @@ export class QueueMap {
 
   /** Returns a queue as this node has it now. */
   peek(name: string): QueueState {
-    return new Draft(this.#source(this.map), this.#db.endpoint.clock.now(), () => '', 'peek').queue(name)
+    return new QueuesDraft(this.#source(this.map), this.#db.endpoint.clock.now(), () => '', 'peek').queue(name)
   }
 
   /** Returns the error for calls that add data, if the Map has reached `maxBytes`. */

@@ -1,11 +1,11 @@
 import type { JobJson, KeepJobs, ParentKeyOpts } from 'bullmq'
-import { type NewJob, Refusal } from '../logic/records.ts'
-import type { AttemptFailure, JobCopy, JobOutcome, Taken } from '../logic/working.ts'
+import { type NewJob, RefusalCode } from '../logic/records.ts'
+import type { AttemptFailure, JobCopy, JobOutcome, TakeReply } from '../logic/working.ts'
 
 // Converts between BullMQ's values and those of the rules.
 
 /** What the message of a refusal names. `command` is the name of BullMQ's script. */
-export interface Subject {
+export interface RefusedCall {
   readonly command: string
   readonly job?: string | undefined
   readonly state?: string
@@ -13,28 +13,28 @@ export interface Subject {
 }
 
 /** Programs compare BullMQ's messages, and it does not export them. */
-function messageOf(code: Refusal, { command, job, state, parent }: Subject): string {
-  const messages: Record<Refusal, string> = {
-    [Refusal.NoJob]: `Missing key for job ${job}. ${command}`,
-    [Refusal.NoLock]: `Missing lock for job ${job}. ${command}`,
-    [Refusal.WrongState]: `Job ${job} is not in the ${state} state. ${command}`,
-    [Refusal.HasPendingChildren]: `Job ${job} has pending dependencies. ${command}`,
-    [Refusal.NoParent]: `Missing key for parent job ${parent}. ${command}`,
-    [Refusal.OtherLock]: `Lock mismatch for job ${job}. Cmd ${command} from ${state}`,
-    [Refusal.OtherParent]: `The parent job ${parent} cannot be replaced. ${command}`,
-    [Refusal.IsScheduled]: `Job ${job} belongs to a job scheduler and cannot be removed directly. ${command}`,
-    [Refusal.HasFailedChild]: `Cannot complete job ${job} because it has at least one failed child. ${command}`,
-    [Refusal.IdTaken]: `Cannot create job scheduler iteration - job ID already exists. ${command}`,
-    [Refusal.SlotsTaken]: `Cannot create job scheduler iteration - current and next time slots already have jobs. ${command}`,
+function messageOf(code: RefusalCode, { command, job, state, parent }: RefusedCall): string {
+  const messages: Record<RefusalCode, string> = {
+    [RefusalCode.NoJob]: `Missing key for job ${job}. ${command}`,
+    [RefusalCode.NoLock]: `Missing lock for job ${job}. ${command}`,
+    [RefusalCode.WrongState]: `Job ${job} is not in the ${state} state. ${command}`,
+    [RefusalCode.HasPendingChildren]: `Job ${job} has pending dependencies. ${command}`,
+    [RefusalCode.NoParent]: `Missing key for parent job ${parent}. ${command}`,
+    [RefusalCode.OtherLock]: `Lock mismatch for job ${job}. Cmd ${command} from ${state}`,
+    [RefusalCode.OtherParent]: `The parent job ${parent} cannot be replaced. ${command}`,
+    [RefusalCode.IsScheduled]: `Job ${job} belongs to a job scheduler and cannot be removed directly. ${command}`,
+    [RefusalCode.HasFailedChild]: `Cannot complete job ${job} because it has at least one failed child. ${command}`,
+    [RefusalCode.IdTaken]: `Cannot create job scheduler iteration - job ID already exists. ${command}`,
+    [RefusalCode.SlotsTaken]: `Cannot create job scheduler iteration - current and next time slots already have jobs. ${command}`,
   }
   return messages[code]
 }
 
 /** Throws BullMQ's error if a rule's result is a refusal. */
-export function accepted<T>(result: T | Refusal, subject: Subject): Exclude<T, Refusal> {
-  if (typeof result !== 'number' || result >= 0) return result as Exclude<T, Refusal>
-  const error = Object.assign(new Error(messageOf(result as Refusal, subject)), { code: result })
-  throw result === Refusal.HasFailedChild ? Object.assign(error, { name: 'UnrecoverableError' }) : error
+export function accepted<T>(result: T | RefusalCode, subject: RefusedCall): Exclude<T, RefusalCode> {
+  if (typeof result !== 'number' || result >= 0) return result as Exclude<T, RefusalCode>
+  const error = Object.assign(new Error(messageOf(result as RefusalCode, subject)), { code: result })
+  throw result === RefusalCode.HasFailedChild ? Object.assign(error, { name: 'UnrecoverableError' }) : error
 }
 
 export function newJobOf(job: JobJson, id: string | undefined, { addToWaitingChildren }: ParentKeyOpts = {}): NewJob {
@@ -76,7 +76,7 @@ export function jobJsonOf(job: JobCopy): JobJson {
 }
 
 /** Returns the list that BullMQ expects of a request for a job. */
-export function replyOf(taken: Taken | undefined): unknown[] {
+export function nextJobReply(taken: TakeReply | undefined): unknown[] {
   if (taken === undefined) return []
   const { job, limitedFor = 0, dueAt = 0 } = taken
   return job === undefined ? [null, 0, limitedFor, dueAt] : [jobJsonOf(job), job.id, 0, 0]
@@ -87,7 +87,7 @@ export function keepOf(rule: boolean | number | KeepJobs | undefined): JobOutcom
   return typeof rule === 'object' ? { ...rule } : { count: rule ? 0 : -1 }
 }
 
-export function failureOf({ failedReason, stacktrace }: Readonly<Record<string, unknown>> = {}): AttemptFailure {
+export function attemptFailureOf({ failedReason, stacktrace }: Readonly<Record<string, unknown>> = {}): AttemptFailure {
   const fields = Object.entries({ failedReason, stacktrace }).filter(([, value]) => value !== undefined)
   return Object.fromEntries(fields.map(([name, value]) => [name, String(value)]))
 }

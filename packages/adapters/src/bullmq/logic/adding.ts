@@ -1,18 +1,18 @@
 import { attach, type JobInQueue, parentOf, releaseIfFree } from './flows.ts'
 import { enqueueByLifo, postpone } from './moves.ts'
 import type { QueueState } from './queue-state.ts'
-import { type Deduplication, type DeduplicationMark, type NewJob, Refusal, type StoredJob } from './records.ts'
+import { type Deduplication, type DeduplicationMark, type NewJob, RefusalCode, type StoredJob } from './records.ts'
 
 /** Adds a job, and returns its id or that of the job that stands for it. */
-export function addJob(q: QueueState, given: NewJob, isInFlow: boolean = false): string | Refusal {
+export function addJob(q: QueueState, given: NewJob, isInFlow: boolean = false): string | RefusalCode {
   const parent = parentOf(q, given)
-  if (given.parent !== undefined && parent === undefined) return Refusal.NoParent
+  if (given.parent !== undefined && parent === undefined) return RefusalCode.NoParent
   q.touch()
   const generated = String(++q.head.lastId)
   const known = given.id ? q.job(given.id) : undefined
   if (known === undefined) return deduplicate(q, given.id || generated, given) ?? createJob(q, given.id || generated, given).id
   if (given.parent !== undefined && parent !== undefined) {
-    if ((parentOf(q, known)?.job ?? parent.job) !== parent.job) return Refusal.OtherParent
+    if ((parentOf(q, known)?.job ?? parent.job) !== parent.job) return RefusalCode.OtherParent
     attach(q, known, given.parent, parent)
     if (known.state === 'completed' && !isInFlow) releaseIfFree(parent)
   }
@@ -21,10 +21,10 @@ export function addJob(q: QueueState, given: NewJob, isInFlow: boolean = false):
 }
 
 /** Adds jobs to any queues. A parent whose children have all completed already is released only at the end. */
-export function addFlow(q: QueueState, entries: readonly (readonly [queue: string, job: NewJob])[]): (string | Refusal)[] {
+export function addFlow(q: QueueState, entries: readonly (readonly [queue: string, job: NewJob])[]): (string | RefusalCode)[] {
   const results = entries.map(([name, job]) => addJob(q.context.queue(name), job, true))
   const parents = entries.map(([, job]) => parentOf(q, job))
-  const incomplete = new Set(parents.filter((_, i) => results[i] === Refusal.OtherParent).map((parent) => parent?.job))
+  const incomplete = new Set(parents.filter((_, i) => results[i] === RefusalCode.OtherParent).map((parent) => parent?.job))
   for (const parent of parents) if (parent !== undefined && !incomplete.has(parent.job)) releaseIfFree(parent)
   return results
 }

@@ -1,7 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { QueueState, type RuleContext } from './queue-state.ts'
 import { FORMAT } from './records.ts'
-import { type Source, Store } from './store.ts'
+import { type Source, TextStore } from './store.ts'
 
 /** What a draft is for. Only `calls` insists on repaired queues, and `peek` does not look for merges. */
 type Purpose = 'calls' | 'repair' | 'peek'
@@ -17,15 +17,15 @@ export class RepairNeeded extends Error {
 }
 
 /** The queues that one run of a transaction reads and changes. */
-export class Draft implements RuleContext {
-  readonly store: Store
+export class QueuesDraft implements RuleContext {
+  readonly store: TextStore
   readonly now: number
   readonly newId: () => string
   readonly queues: Map<string, QueueState> = new Map()
   readonly #purpose: Purpose
 
   constructor(source: Source, now: number, newId: () => string, purpose: Purpose) {
-    this.store = new Store(source)
+    this.store = new TextStore(source)
     this.now = Math.floor(now)
     this.newId = newId
     this.#purpose = purpose

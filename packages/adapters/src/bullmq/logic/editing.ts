@@ -1,7 +1,7 @@
 import { reopen } from './flows.ts'
 import { endDelay, enqueueByLifo, postpone } from './moves.ts'
 import type { QueueState } from './queue-state.ts'
-import { type FinishedState, PIECE, Refusal, type StoredJob } from './records.ts'
+import { type FinishedState, PIECE, RefusalCode, type StoredJob } from './records.ts'
 import { sortable } from './store.ts'
 import { limitedFor } from './working.ts'
 
@@ -14,8 +14,8 @@ export interface Rerun {
   readonly resetAttemptsStarted?: boolean | undefined
 }
 
-export function rerun(q: QueueState, job: StoredJob, how: Rerun): Refusal | undefined {
-  if (job.state !== how.state) return Refusal.WrongState
+export function rerun(q: QueueState, job: StoredJob, how: Rerun): RefusalCode | undefined {
+  if (job.state !== how.state) return RefusalCode.WrongState
   reopen(q, job)
   if (how.resetAttemptsMade) job.made = 0
   if (how.resetAttemptsStarted) job.started = 0
@@ -23,9 +23,9 @@ export function rerun(q: QueueState, job: StoredJob, how: Rerun): Refusal | unde
   return undefined
 }
 
-export function promote(q: QueueState, id: string): Refusal | undefined {
+export function promote(q: QueueState, id: string): RefusalCode | undefined {
   const job = q.job(id)
-  if (job?.state !== 'delayed') return Refusal.WrongState
+  if (job?.state !== 'delayed') return RefusalCode.WrongState
   endDelay(q, job)
   return undefined
 }
@@ -41,8 +41,8 @@ export function moveToWait(q: QueueState, state: FinishedState | 'delayed', coun
   return jobs.length > 0 && jobs.length >= Math.min(count, PIECE)
 }
 
-export function setDelay(q: QueueState, job: StoredJob, delay: number): Refusal | undefined {
-  if (job.state !== 'delayed') return Refusal.WrongState
+export function setDelay(q: QueueState, job: StoredJob, delay: number): RefusalCode | undefined {
+  if (job.state !== 'delayed') return RefusalCode.WrongState
   postpone(q, job, q.now, delay)
   return undefined
 }

@@ -1,5 +1,5 @@
 import { PIECE, type QueueHead } from './records.ts'
-import { sortable, type Store } from './store.ts'
+import { sortable, type TextStore } from './store.ts'
 
 /** An event as Redis has it: an id, and a list of names and values. */
 export type QueueEvent = [id: string, fields: string[]]
@@ -10,14 +10,14 @@ const DEFAULT_KEPT = 10_000
 
 /** The events of a queue. The events of one transaction share entries, whose keys have the id of the last one and their number. */
 export class EventLog {
-  readonly #store: Store
+  readonly #store: TextStore
   readonly #prefix: string
   readonly #head: QueueHead
   readonly #write: string
   #chunk: QueueEvent[] = []
   #length = 0
 
-  constructor(store: Store, prefix: string, head: QueueHead, write: string) {
+  constructor(store: TextStore, prefix: string, head: QueueHead, write: string) {
     this.#store = store
     this.#prefix = prefix
     this.#head = head

@@ -12,7 +12,7 @@ export interface JobInQueue {
 }
 
 /** Finds the job with the key `prefix:queue:id`. Only the ids of a scheduler's jobs have colons. */
-export function findJob(q: QueueState, jobKey: string): JobInQueue | undefined {
+export function jobWithKey(q: QueueState, jobKey: string): JobInQueue | undefined {
   const [, queueKey, id] = /^(.*?:.*?):(repeat:.*:\d+)$/s.exec(jobKey) ?? /^(.*):([^:]*)$/s.exec(jobKey) ?? []
   return queueKey === undefined ? undefined : parentOf(q, { parent: { queueKey, id: id as string } })
 }

@@ -1,16 +1,16 @@
 import type { QueueState } from './queue-state.ts'
-import type { State, StoredJob } from './records.ts'
+import type { QueuedState, StoredJob } from './records.ts'
 
 // The moves that several rules share.
 
 /** Lets a job wait for a worker, ahead of the others of its priority or behind them. */
-export function enqueue(q: QueueState, job: StoredJob, previous: State | undefined, isAhead: boolean = false): void {
+export function enqueue(q: QueueState, job: StoredJob, previous: QueuedState | undefined, isAhead: boolean = false): void {
   q.place(job, job.priority > 0 ? 'prioritized' : 'wait', job.priority, isAhead)
   q.emit('waiting', { jobId: job.id, prev: previous })
 }
 
 /** Like `enqueue`, for BullMQ's option `lifo`, which counts only without a priority. */
-export function enqueueByLifo(q: QueueState, job: StoredJob, previous: State | undefined, lifo: boolean | undefined): void {
+export function enqueueByLifo(q: QueueState, job: StoredJob, previous: QueuedState | undefined, lifo: boolean | undefined): void {
   enqueue(q, job, previous, lifo === true && job.priority === 0)
 }
 
@@ -29,6 +29,6 @@ export function isLocked(q: QueueState, job: StoredJob): boolean {
   return job.lock !== undefined && job.lock.until > q.now
 }
 
-export function isFinished({ state }: StoredJob): boolean {
+export function hasFinished({ state }: StoredJob): boolean {
   return state === 'completed' || state === 'failed'
 }

@@ -1,6 +1,6 @@
 import { EventLog } from './events.ts'
-import { FORMAT, type JobBody, PIECE, type QueueHead, type State, type StoredJob } from './records.ts'
-import { type Entry, keyPart, type ScanOptions, sortable, type Store } from './store.ts'
+import { FORMAT, type JobBody, PIECE, type QueueHead, type QueuedState, type StoredJob } from './records.ts'
+import { type TextEntry, keyPart, type ScanOptions, sortable, type TextStore } from './store.ts'
 
 /** How long the head of an obliterated queue stays, ms. A merge needs it to notice writes of the other side. */
 const TOMBSTONE_MS = 7 * 86_400_000
@@ -9,7 +9,7 @@ export type Table = 'marker' | 'job' | 'body' | 'id' | 'place' | 'log' | 'edge' 
 
 /** The transaction in which the rules run. */
 export interface RuleContext {
-  readonly store: Store
+  readonly store: TextStore
   /** The caller's wall-clock time, in whole ms. */
   readonly now: number
   /** Returns a text that no other call returns, on any node. */
@@ -29,7 +29,7 @@ export class QueueState {
   readonly head: QueueHead
   readonly events: EventLog
   isWritten = false
-  readonly #store: Store
+  readonly #store: TextStore
   readonly #prefix: string
   readonly #write: string
   /** One object for each job, by uid, so that nested rules see each other's changes. */
@@ -70,7 +70,7 @@ export class QueueState {
     return `${this.key(table, ...parts)}/`
   }
 
-  scan(table: Table, parts: readonly string[] = [], options?: ScanOptions): Generator<Entry> {
+  scan(table: Table, parts: readonly string[] = [], options?: ScanOptions): Generator<TextEntry> {
     return this.#store.scan(this.prefix(table, ...parts), options)
   }
 
@@ -204,7 +204,7 @@ export class QueueState {
   }
 
   /** Moves a job to a state, behind the jobs with the same `at` or ahead of them. */
-  place(job: StoredJob, state: State, at: number = 0, isAhead: boolean = false): void {
+  place(job: StoredJob, state: QueuedState, at: number = 0, isAhead: boolean = false): void {
     this.unplace(job)
     job.state = state
     job.at = at
@@ -226,12 +226,12 @@ export class QueueState {
     return `${this.#prefix}place/${state}/${sortable(at)}${sortable(turn)}${uid}`
   }
 
-  count(state: State): number {
+  count(state: QueuedState): number {
     return this.head.counts[state] ?? 0
   }
 
   /** Yields the jobs of a state in order. `after` is the key of a place. */
-  *jobs(state: State, options?: ScanOptions): Generator<StoredJob> {
+  *jobs(state: QueuedState, options?: ScanOptions): Generator<StoredJob> {
     if (this.count(state) === 0) return
     for (const [, uid] of this.scan('place', [state], options)) {
       const job = this.jobWithUid(uid)
@@ -239,12 +239,12 @@ export class QueueState {
     }
   }
 
-  first(state: State): StoredJob | undefined {
+  first(state: QueuedState): StoredJob | undefined {
     return this.jobs(state).next().value as StoredJob | undefined
   }
 
   /** Returns the first jobs of a state whose `at` is at most `until`: at most `limit`, and at most one piece. */
-  upTo(state: State, until: number, limit: number = PIECE): StoredJob[] {
+  upTo(state: QueuedState, until: number, limit: number = PIECE): StoredJob[] {
     const found: StoredJob[] = []
     for (const job of this.jobs(state).take(Math.max(0, Math.min(limit, PIECE)))) {
       if (job.at > until) break

@@ -1,12 +1,12 @@
 import { logKey } from './editing.ts'
 import { edgeCount, edgesOf } from './flows.ts'
 import type { QueueState } from './queue-state.ts'
-import { type EdgeKind, type FinishedState, type JobMetrics, type Scheduler, type State, STATES, type StoredJob } from './records.ts'
+import { type EdgeKind, type FinishedState, type JobMetrics, type Scheduler, type QueuedState, STATES, type StoredJob } from './records.ts'
 import { sortable } from './store.ts'
 import { isHalted, limitedFor } from './working.ts'
 
 /** Returns the state that BullMQ means by a name. No job is in its state `paused`. */
-export function stateNamed(name: string): State | undefined {
+export function stateNamed(name: string): QueuedState | undefined {
   return name === 'waiting' ? 'wait' : STATES.find((state) => state === name)
 }
 
@@ -17,7 +17,7 @@ function span<T>(items: IteratorObject<T>, count: number, start: number, end: nu
   return length > 0 ? [...items.drop(from).take(length)] : []
 }
 
-export function idsInState(q: QueueState, state: State | undefined, start: number, end: number, isAscending: boolean): string[] {
+export function idsInState(q: QueueState, state: QueuedState | undefined, start: number, end: number, isAscending: boolean): string[] {
   if (state === undefined) return []
   const places = span(q.scan('place', [state], { reverse: !isAscending }), q.count(state), start, end)
   const ids = places.map(([, uid]) => (q.jobWithUid(uid) as StoredJob).id)
@@ -26,7 +26,7 @@ export function idsInState(q: QueueState, state: State | undefined, start: numbe
 }
 
 /** Counts the jobs of a state whose `at` is from `from` to below `to`. */
-export function countBetween(q: QueueState, state: State, from: number, to: number): number {
+export function countBetween(q: QueueState, state: QueuedState, from: number, to: number): number {
   const prefix = q.prefix('place', state)
   const end = prefix + sortable(to)
   let count = 0
@@ -64,7 +64,7 @@ export function pageOfEdges(
   return { edges: job === undefined ? [] : span(edgesOf({ q, job }, kind), total, start, end), total }
 }
 
-export function metricsOf(q: QueueState, state: FinishedState, start: number, end: number): [string[], string[], number] {
+export function jobMetricsOf(q: QueueState, state: FinishedState, start: number, end: number): [string[], string[], number] {
   const { count = 0, at = 0, countThen = 0, points = [] } = q.read<JobMetrics>('metrics', state) ?? {}
   return [[count, at, countThen].map(String), span(points.values(), points.length, start, end).map(String), points.length]
 }

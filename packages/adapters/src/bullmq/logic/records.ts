@@ -7,7 +7,7 @@ export const FORMAT = 1
 export const PIECE = 250
 
 export const STATES = ['active', 'delayed', 'completed', 'wait', 'prioritized', 'failed', 'waiting-children'] as const
-export type State = (typeof STATES)[number]
+export type QueuedState = (typeof STATES)[number]
 export type FinishedState = 'completed' | 'failed'
 
 /** An *edge* leads from a parent to a child. Its kind says what the parent knows of that child. */
@@ -15,7 +15,7 @@ export const EDGE_KINDS = ['processed', 'ignored', 'failed', 'unprocessed'] as c
 export type EdgeKind = (typeof EDGE_KINDS)[number]
 
 /** BullMQ's error codes. */
-export const Refusal = {
+export const RefusalCode = {
   NoJob: -1,
   NoLock: -2,
   WrongState: -3,
@@ -28,7 +28,7 @@ export const Refusal = {
   IdTaken: -10,
   SlotsTaken: -11,
 } as const
-export type Refusal = (typeof Refusal)[keyof typeof Refusal]
+export type RefusalCode = (typeof RefusalCode)[keyof typeof RefusalCode]
 
 /** The one entry of a queue that every transaction reads, and that every write changes. */
 export interface QueueHead {
@@ -39,7 +39,7 @@ export interface QueueHead {
   turn: number
   /** The last generated id of a job. */
   lastId: number
-  counts: Partial<Record<State, number>>
+  counts: Partial<Record<QueuedState, number>>
   /** BullMQ's settings of the queue. */
   meta: Record<string, string>
   /** The number of stored events, and the time of the last one. */
@@ -77,7 +77,7 @@ export interface StoredJob {
   id: string
   /** Unlike `id`, this is unique even among the lineages of a database. */
   readonly uid: string
-  state?: State | undefined
+  state?: QueuedState | undefined
   /** The order within the state: first by `at`, which is a time or a priority, and then by `turn`. */
   at: number
   turn: number

@@ -1,8 +1,8 @@
 import { removeMark, takeSuccessor } from './adding.ts'
-import { edgesOf, findJob, isFree, type JobInQueue, parentOf, removeEdge } from './flows.ts'
+import { edgesOf, jobWithKey, isFree, type JobInQueue, parentOf, removeEdge } from './flows.ts'
 import { isLocked } from './moves.ts'
 import type { QueueState } from './queue-state.ts'
-import { EDGE_KINDS, PIECE, Refusal, type State, STATES, type StoredJob } from './records.ts'
+import { EDGE_KINDS, PIECE, RefusalCode, type QueuedState, STATES, type StoredJob } from './records.ts'
 import { isUpcoming } from './slots.ts'
 
 /** Why a job is removed. `retention` leaves its deduplication mark, and `bulk` takes a parent in its queue with the last child. */
@@ -28,7 +28,7 @@ export function dropJob(q: QueueState, job: StoredJob, cause: Cause): void {
 
 function childrenOf(parent: JobInQueue, which: 'all' | 'pending'): JobInQueue[] {
   const kinds = which === 'all' ? EDGE_KINDS : (['unprocessed'] as const)
-  return kinds.flatMap((kind) => [...edgesOf(parent, kind)]).flatMap(([key]) => findJob(parent.q, key) ?? [])
+  return kinds.flatMap((kind) => [...edgesOf(parent, kind)]).flatMap(([key]) => jobWithKey(parent.q, key) ?? [])
 }
 
 function isTreeLocked(root: JobInQueue): boolean {
@@ -46,10 +46,10 @@ function removeTree(root: JobInQueue, children: 'none' | 'all' | 'pending'): voi
 }
 
 /** Returns 0 if a worker holds the job or one of those children, and else 1. */
-export function removeJob(q: QueueState, id: string, withChildren: boolean): 0 | 1 | Refusal {
+export function removeJob(q: QueueState, id: string, withChildren: boolean): 0 | 1 | RefusalCode {
   const job = q.job(id)
   if (job === undefined) return 1
-  if (isUpcoming(q, job)) return Refusal.IsScheduled
+  if (isUpcoming(q, job)) return RefusalCode.IsScheduled
   if (withChildren ? isTreeLocked({ q, job }) : isLocked(q, job)) return 0
   removeTree({ q, job }, withChildren ? 'all' : 'none')
   return 1
@@ -59,9 +59,9 @@ export function removePendingChildren(q: QueueState, job: StoredJob): void {
   for (const child of childrenOf({ q, job }, 'pending')) removeTree(child, 'pending')
 }
 
-export function removeDependency(q: QueueState, job: StoredJob, parentKey: string | undefined): boolean | Refusal {
-  const parent = parentKey === undefined ? undefined : findJob(q, parentKey)
-  if (parent === undefined) return Refusal.NoParent
+export function removeDependency(q: QueueState, job: StoredJob, parentKey: string | undefined): boolean | RefusalCode {
+  const parent = parentKey === undefined ? undefined : jobWithKey(q, parentKey)
+  if (parent === undefined) return RefusalCode.NoParent
   if (!detach(q, job, parent)) return false
   job.parent = job.parentUid = undefined
   q.save(job)
@@ -71,7 +71,7 @@ export function removeDependency(q: QueueState, job: StoredJob, parentKey: strin
 /** The progress of a removal that takes several steps. It spares the jobs that have entered their state after it began. */
 export interface Purge {
   /** The states that remain, and the place in the first up to which it is done. */
-  readonly states: readonly State[]
+  readonly states: readonly QueuedState[]
   readonly after?: string | undefined
   /** The number of jobs that it may still look at. */
   readonly left: number

@@ -1,12 +1,12 @@
 import { endMark, markOf, setMark } from './adding.ts'
 import { addToCount, edgeCount, parentOf, release, removeEdge, setEdge, tellParent } from './flows.ts'
-import type { Draft } from './draft.ts'
-import { isFinished } from './moves.ts'
+import type { QueuesDraft } from './draft.ts'
+import { hasFinished } from './moves.ts'
 import type { QueueState, Table } from './queue-state.ts'
 import { EDGE_KINDS, type EdgeKind, PIECE, type QueueHead, type StoredJob } from './records.ts'
 import { detach } from './removing.ts'
 import { saveScheduler, schedulerOf, slotId } from './slots.ts'
-import { type Entry, partsOfKey } from './store.ts'
+import { type TextEntry, partsOfKey } from './store.ts'
 import { requeue } from './working.ts'
 
 // A merge unites the entries of two lineages key by key. The repair makes a queue consistent again, in passes over its tables.
@@ -19,7 +19,7 @@ interface Pass {
   readonly table: Table
   readonly begin?: (head: QueueHead) => void
   /** `previous` is the key that the pass has visited last. */
-  readonly visit: (q: QueueState, entry: Entry, previous: string | undefined) => void
+  readonly visit: (q: QueueState, entry: TextEntry, previous: string | undefined) => void
 }
 
 function overJobs(visit: (q: QueueState, job: StoredJob) => void): Pass {
@@ -37,7 +37,7 @@ function ownerOf(q: QueueState, key: string): StoredJob | undefined {
   return q.jobWithUid(partsOfKey(key)[2] as string)
 }
 
-function removeOrphan(q: QueueState, [key]: Entry): void {
+function removeOrphan(q: QueueState, [key]: TextEntry): void {
   if (ownerOf(q, key) === undefined) q.remove(key)
 }
 
@@ -57,7 +57,7 @@ const PASSES: readonly Pass[] = [
 ]
 
 /** Makes one step of a queue's repair. */
-export function repairStep(draft: Draft, name: string): void {
+export function repairStep(draft: QueuesDraft, name: string): void {
   const q = draft.queue(name)
   const { head } = q
   q.touch()
@@ -78,7 +78,7 @@ export function repairStep(draft: Draft, name: string): void {
 }
 
 /** A change to a parent may concern a pass that the repair of its queue has made already. */
-function restartOthers(draft: Draft, q: QueueState): void {
+function restartOthers(draft: QueuesDraft, q: QueueState): void {
   for (const other of draft.queues.values()) if (other !== q && other.isWritten && other.head.repair) other.head.repair = { pass: 0 }
 }
 
@@ -114,7 +114,7 @@ function restoreId(q: QueueState, job: StoredJob): void {
   q.save(job)
   q.put(q.key('id', job.id), job.uid)
   if (parent !== undefined) setEdge(parent, 'unprocessed', q.jobKey(job))
-  if (parent !== undefined && isFinished(job)) tellParent(q, job, job.state === 'completed')
+  if (parent !== undefined && hasFinished(job)) tellParent(q, job, job.state === 'completed')
   if (mark?.id === twin.id && twin.deduplicationId !== job.deduplicationId)
     setMark(q, job.deduplicationId as string, { ...mark, id: job.id })
   // Its worker knows it by the old id, and cannot finish it.
@@ -123,25 +123,25 @@ function restoreId(q: QueueState, job: StoredJob): void {
 
 /** Makes a parent stop waiting for a finished child, and a scheduler continue from its latest job. */
 function restoreRelations(q: QueueState, job: StoredJob): void {
-  if (isFinished(job)) tellParent(q, job, job.state === 'completed')
+  if (hasFinished(job)) tellParent(q, job, job.state === 'completed')
   const scheduler = job.started === 0 ? schedulerOf(q, job.scheduler) : undefined
   const slot = Number(job.id.slice(job.id.lastIndexOf(':') + 1))
   if (scheduler !== undefined && slot > scheduler.next && job.id === slotId(scheduler.id, slot))
     saveScheduler(q, { ...scheduler, next: slot })
 }
 
-function checkMark(q: QueueState, [key]: Entry): void {
+function checkMark(q: QueueState, [key]: TextEntry): void {
   const id = partsOfKey(key)[2] as string
   const mark = markOf(q, id)
   const holder = mark && q.job(mark.id)
-  if (holder?.deduplicationId?.toWellFormed() !== id || isFinished(holder)) endMark(q, id, undefined)
+  if (holder?.deduplicationId?.toWellFormed() !== id || hasFinished(holder)) endMark(q, id, undefined)
 }
 
-function checkId(q: QueueState, [key, uid]: Entry): void {
+function checkId(q: QueueState, [key, uid]: TextEntry): void {
   if (q.jobWithUid(uid)?.id.toWellFormed() !== partsOfKey(key)[2]) q.remove(key)
 }
 
-function countEdge(q: QueueState, [key]: Entry, previous: string | undefined): void {
+function countEdge(q: QueueState, [key]: TextEntry, previous: string | undefined): void {
   const job = ownerOf(q, key)
   if (job === undefined) return q.remove(key)
   if (previous?.startsWith(q.prefix('edge', job.uid)) !== true) job.edges = {}
@@ -154,7 +154,7 @@ function restorePlace(q: QueueState, job: StoredJob): void {
   else if (q.text(q.placeKey(job)) === undefined) q.put(q.placeKey(job), job.uid)
 }
 
-function countPlace(q: QueueState, [key, uid]: Entry): void {
+function countPlace(q: QueueState, [key, uid]: TextEntry): void {
   const job = q.jobWithUid(uid)
   if (job?.state === undefined || q.placeKey(job) !== key) q.remove(key)
   else q.head.counts[job.state] = q.count(job.state) + 1

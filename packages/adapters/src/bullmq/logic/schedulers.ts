@@ -1,6 +1,6 @@
 import { createJob } from './adding.ts'
 import type { QueueState } from './queue-state.ts'
-import { Refusal, type Scheduler, type StoredJob } from './records.ts'
+import { RefusalCode, type Scheduler, type StoredJob } from './records.ts'
 import { dropJob } from './removing.ts'
 import { saveScheduler, schedulerOf, slotId } from './slots.ts'
 
@@ -53,7 +53,10 @@ function addUpcoming(q: QueueState, scheduler: Scheduler, options: IterationOpti
 }
 
 /** Creates or changes a scheduler. Returns the id and the delay of its upcoming job. */
-export function upsertScheduler(q: QueueState, { id, slot, rhythm, data, template, options }: SchedulerInput): [string, number] | Refusal {
+export function upsertScheduler(
+  q: QueueState,
+  { id, slot, rhythm, data, template, options }: SchedulerInput,
+): [string, number] | RefusalCode {
   const known = schedulerOf(q, id)
   const { every = 0 } = rhythm
   const last = Number(known?.fields['every']) === every ? known?.next : undefined
@@ -71,7 +74,7 @@ export function upsertScheduler(q: QueueState, { id, slot, rhythm, data, templat
   for (let skipped = 0, other = q.job(slotId(id, next)); other !== undefined; other = q.job(slotId(id, next))) {
     if (every && skipped++ < MAX_SKIPPED_SLOTS) next += every
     else if (!every && replaces) dropJob(q, other, 'bulk')
-    else return every ? Refusal.SlotsTaken : Refusal.IdTaken
+    else return every ? RefusalCode.SlotsTaken : RefusalCode.IdTaken
   }
   const storedOffset = replaces ? (rhythm.offset ?? known?.fields['offset']) : offset
   const all = Object.entries({ ...rhythm, offset: storedOffset, ic: known?.fields['ic'] ?? 1, data, opts: template })

@@ -1,4 +1,4 @@
-export type Entry = readonly [key: string, text: string]
+export type TextEntry = readonly [key: string, text: string]
 
 export interface ScanOptions {
   /** Selects only the keys above this one. */
@@ -11,7 +11,7 @@ export interface Source {
   get(key: string): string | undefined
   /** Like `get`, and the commit fails if the value has changed by then. */
   guard(key: string): string | undefined
-  scan(prefix: string, options: ScanOptions): Iterable<Entry>
+  scan(prefix: string, options: ScanOptions): Iterable<TextEntry>
 }
 
 /** Makes any text one part of a key, whose parts are separated by slashes. */
@@ -31,7 +31,7 @@ export function sortable(number: number): string {
 }
 
 /** A source, and the writes that one transaction makes to it. */
-export class Store {
+export class TextStore {
   readonly source: Source
   /** A removal is undefined. */
   readonly writes: Map<string, string | undefined> = new Map()
@@ -67,7 +67,7 @@ export class Store {
   }
 
   /** Yields the entries whose keys begin with `prefix`. It leaves out those that are removed or added during the scan. */
-  *scan(prefix: string, { after, reverse = false }: ScanOptions = {}): Generator<Entry> {
+  *scan(prefix: string, { after, reverse = false }: ScanOptions = {}): Generator<TextEntry> {
     const own = this.#sorted.slice(this.#indexOf(after === undefined ? prefix : `${after}\0`), this.#indexOf(`${prefix}\uffff\uffff`))
     // `own` is a stack, whose top is the next key.
     if (!reverse) own.reverse()
@@ -78,7 +78,7 @@ export class Store {
     while (own.length > 0) yield* this.#written(own.pop() as string)
   }
 
-  *#unwritten(prefix: string, after: string | undefined, reverse: boolean): Generator<Entry> {
+  *#unwritten(prefix: string, after: string | undefined, reverse: boolean): Generator<TextEntry> {
     // Each worker of a batch takes the first job of the same list, and must not pass all that the others took.
     let isAtStart = after === undefined && !reverse
     for (const entry of this.source.scan(prefix, { after: isAtStart ? this.#hiddenUpTo.get(prefix) : after, reverse })) {
@@ -89,7 +89,7 @@ export class Store {
     }
   }
 
-  #written(key: string): Entry[] {
+  #written(key: string): TextEntry[] {
     const text = this.writes.get(key)
     return text === undefined ? [] : [[key, text]]
   }

@@ -2,7 +2,7 @@ import { endMark } from './adding.ts'
 import { edgeCount, hasEdge, tellParent } from './flows.ts'
 import { endDelay, enqueue, enqueueByLifo, isLocked, postpone } from './moves.ts'
 import type { QueueState } from './queue-state.ts'
-import { type FinishedState, type JobBody, type JobMetrics, PIECE, Refusal, type StoredJob } from './records.ts'
+import { type FinishedState, type JobBody, type JobMetrics, PIECE, RefusalCode, type StoredJob } from './records.ts'
 import { dropJob } from './removing.ts'
 import { schedulerOf } from './slots.ts'
 
@@ -24,7 +24,7 @@ export interface Taker {
 export type JobCopy = Readonly<StoredJob> & JobBody
 
 /** The job for a worker, or else the time in ms for which a rate limit holds it back, or the time at which a delay ends. */
-export interface Taken {
+export interface TakeReply {
   readonly job?: JobCopy
   readonly limitedFor?: number
   readonly dueAt?: number
@@ -53,7 +53,7 @@ function endDueDelays(q: QueueState): void {
 }
 
 /** Starts the next job. Returns undefined if the queue has none that waits or is delayed. */
-export function take(q: QueueState, taker: Taker): Taken | undefined {
+export function take(q: QueueState, taker: Taker): TakeReply | undefined {
   endDueDelays(q)
   const { max, duration } = q.head.meta
   const limit = max === undefined ? taker.limiter : { max: Number(max), duration: Number(duration) }
@@ -77,8 +77,8 @@ export function take(q: QueueState, taker: Taker): Taken | undefined {
 }
 
 /** Makes a request for each token, until one gets no job. */
-export function takeSeveral(q: QueueState, taker: Taker, tokens: readonly string[]): [token: string, taken: Taken][] {
-  const replies: [string, Taken][] = []
+export function takeSeveral(q: QueueState, taker: Taker, tokens: readonly string[]): [token: string, taken: TakeReply][] {
+  const replies: [string, TakeReply][] = []
   for (const token of tokens) {
     const taken = take(q, { ...taker, token }) ?? {}
     replies.push([token, taken])
@@ -108,9 +108,9 @@ export function renewLock(q: QueueState, id: string, token: string, duration: nu
 }
 
 /** Ends the caller's hold on an active job. The token decides, not the time: a late worker may finish until its job counts as stalled. */
-function unlock(job: StoredJob, token: string): Refusal | undefined {
-  if (token !== NO_TOKEN && job.lock?.token !== token) return job.lock === undefined ? Refusal.NoLock : Refusal.OtherLock
-  if (job.state !== 'active') return Refusal.WrongState
+function unlock(job: StoredJob, token: string): RefusalCode | undefined {
+  if (token !== NO_TOKEN && job.lock?.token !== token) return job.lock === undefined ? RefusalCode.NoLock : RefusalCode.OtherLock
+  if (job.state !== 'active') return RefusalCode.WrongState
   return (job.lock = undefined)
 }
 
@@ -133,11 +133,11 @@ export function finish(
   token: string,
   outcome: JobOutcome,
   next: Taker | undefined,
-): Taken | undefined | Refusal {
+): TakeReply | undefined | RefusalCode {
   const { state, attempts = 0 } = outcome
   const isCompleted = state === 'completed'
-  if (isCompleted && edgeCount(job, 'unprocessed') > 0) return Refusal.HasPendingChildren
-  if (isCompleted && edgeCount(job, 'failed') > 0) return Refusal.HasFailedChild
+  if (isCompleted && edgeCount(job, 'unprocessed') > 0) return RefusalCode.HasPendingChildren
+  if (isCompleted && edgeCount(job, 'failed') > 0) return RefusalCode.HasFailedChild
   const refusal = unlock(job, token)
   if (refusal !== undefined) return refusal
   Object.assign(job, outcome.fields, { finishedOn: q.now, made: job.made + 1 })
@@ -187,7 +187,7 @@ export function delayActive(
   token: string,
   how: Delaying,
   next: Taker | undefined,
-): Taken | undefined | Refusal {
+): TakeReply | undefined | RefusalCode {
   const refusal = unlock(job, token)
   if (refusal !== undefined) return refusal
   Object.assign(job, how.failure, { made: job.made + Number(how.isAttempt) })
@@ -196,7 +196,7 @@ export function delayActive(
   return taken?.job && taken
 }
 
-export function retryActive(q: QueueState, job: StoredJob, token: string, lifo: boolean, failure: AttemptFailure): Refusal | undefined {
+export function retryActive(q: QueueState, job: StoredJob, token: string, lifo: boolean, failure: AttemptFailure): RefusalCode | undefined {
   endDueDelays(q)
   const refusal = unlock(job, token)
   if (refusal === undefined) enqueueByLifo(q, Object.assign(job, failure, { made: job.made + 1 }), 'active', lifo)
@@ -204,16 +204,16 @@ export function retryActive(q: QueueState, job: StoredJob, token: string, lifo: 
 }
 
 /** Returns an active job to the front of the queue without counting an attempt. */
-export function handBack(q: QueueState, job: StoredJob, token: string): { readonly limitedFor: number } | Refusal {
+export function handBack(q: QueueState, job: StoredJob, token: string): { readonly limitedFor: number } | RefusalCode {
   const refusal = unlock(job, token)
   if (refusal === undefined) enqueue(q, job, 'active', true)
-  else if (refusal !== Refusal.WrongState) return refusal
+  else if (refusal !== RefusalCode.WrongState) return refusal
   return { limitedFor: limitedFor(q, 0) }
 }
 
 /** Lets an active job wait for one child, or for any. Returns false if there is none to wait for. */
-export function awaitChildren(q: QueueState, job: StoredJob, token: string, child: string | undefined): boolean | Refusal {
-  if (edgeCount(job, 'failed') > 0) return Refusal.HasFailedChild
+export function awaitChildren(q: QueueState, job: StoredJob, token: string, child: string | undefined): boolean | RefusalCode {
+  if (edgeCount(job, 'failed') > 0) return RefusalCode.HasFailedChild
   if (child === undefined ? edgeCount(job, 'unprocessed') === 0 : !hasEdge({ q, job }, 'unprocessed', child)) return false
   const refusal = unlock(job, token)
   if (refusal !== undefined) return refusal
