@@ -13,7 +13,7 @@ const HANDLES: ReadonlySet<string> = new Set([
   'CollectionDescription', 'CollectionGroup', 'Collections', 'Committed', 'Coverage', 'Definition', 'Discovery', 'FunctionBase',
   'FunctionDef', 'FunctionDescription', 'FunctionReport', 'Functions', 'Group', 'GroupDescription', 'GroupKey', 'GroupTransition', 'Groups',
   'History', 'MapReader', 'MapWriter', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk', 'SimMember', 'StreamDef',
-  'StreamDescription', 'StreamingFunctionDef', 'Streams', 'TicketCache', 'WorkQueueWriter',
+  'StreamDescription', 'StreamingFunctionDef', 'Streams', 'TicketCache', 'TopicWriter', 'WorkQueueWriter',
 ]) // prettier-ignore
 
 /** What programs do with values of a type. A written type must not narrow, and a read type must not widen. */
