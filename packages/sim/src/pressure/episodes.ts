@@ -135,7 +135,8 @@ async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void, pauseMs
 }
 
 function fillWithOtherFile(disk: SimDisk): void {
-  disk.put('/other', new Uint8Array(4 * MEBIBYTE))
+  // If the stores took a third of the volume, they would count as the cause, and all writes would be refused (docs/sizing.md).
+  disk.put('/other', new Uint8Array(disk.used < 1.75 * MEBIBYTE ? 4 * MEBIBYTE : 3 * disk.used))
   disk.shape({ size: disk.used })
 }
 
