@@ -19,10 +19,7 @@ export interface CampaignOptions {
   readonly onOutcome: (outcome: SeedOutcome) => boolean
 }
 
-/**
- * Size of the heap at which a worker thread is replaced. When the simulator kills a process, that process's promises never
- * settle. Node keeps them in memory, which leaks 3 to 30 MB per seed and slows each garbage collection.
- */
+/** Size of the heap at which a worker thread is replaced. What killed processes leave in memory slows each garbage collection. */
 const MAX_HEAP_BYTES = 1.25 * 2 ** 30
 
 /**
