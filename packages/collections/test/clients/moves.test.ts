@@ -46,6 +46,25 @@ it.each(CASES)(
 )
 
 it(
+  'a client that has failed to connect for a long time still leaves a silent replica quickly',
+  withClients(async (world) => {
+    const replicas = await world.replicas()
+    const db = await world.client()
+    const counts = db.writer(Counts)
+    await db.ready()
+    const heal = world.partition(world.nodeOf(db))
+    await world.sleep(25_000)
+    heal()
+    await counts.increment('n', 1, { timeout: '1m' })
+    await world.sleep(10_000)
+    FAULTS.paused(world, world.serving(db, replicas))
+    const began = world.sim.now
+    await counts.increment('n')
+    expect(world.sim.now - began).toBeLessThan(3_500)
+  }),
+)
+
+it(
   'a client that has missed more than the replicas keep gets all its copies again, at one version',
   withClients(async (world) => {
     const [leader] = await world.replicas()

@@ -308,7 +308,10 @@ export class GroupClient {
       const { lineage, leader, members } = status
       this.#known = status
       this.#lastReplica = this.#link?.peerId
-      if (leader !== null) this.#choice.served(this.#lastReplica as PeerId)
+      if (leader !== null) {
+        this.#choice.served(this.#lastReplica as PeerId)
+        this.#failures = 0
+      }
       if (lineage !== view.lineage) view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
       if (!sameMembers(members, view.members.value)) {
         view.members.set(members)
