@@ -135,7 +135,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
 
   /**
    * Makes a call, and checks that it fails only with a reason. Never resolves if the process is killed meanwhile. `mayWait` marks a
-   * call that may wait although there is a leader: for room in a queue, or for a lock under a `quorum`.
+   * call that may wait although there is a leader: for room in a queue, or for the gate of Locks.
    */
   async call<T>(what: string, send: () => Promise<T>, mayWait: boolean = false): Promise<CallEnd<T>> {
     const run = this.#run

@@ -85,7 +85,7 @@ class LocksWorkload implements KindWorkload<LocksWriter> {
             return null
           throw error
         })
-      const end = await member.call(`tryAcquire(${name}, ${mode})`, ask, this.#run.plan.quorum !== undefined)
+      const end = await member.call(`tryAcquire(${name}, ${mode})`, ask, true)
       if (end.type === 'returned' && end.value === undefined) this.#oracle.refused(request)
       return end.type === 'returned' ? (end.value ?? undefined) : undefined
     }
