@@ -31,6 +31,7 @@ const KEPT = {
   jobs: [
     2083, // after a fork, the earlier of two runs of a job ends last
     3179, // a merge brings the completion of a running job, and frees its key
+    5099, // a client dials a dead replica while another one returns
   ],
   topic: [5001], // clients with and without copies
   functions: [456], // a process stands still past the timeout of its close

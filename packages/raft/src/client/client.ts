@@ -345,7 +345,9 @@ export class GroupClient {
       this.#init.logger.warn('this client waits: %s', this.missing())
     }
     if (link === undefined) return
-    const limit = ({ min, max }: typeof SILENT_TICKS): number => Math.min(max, min * 2 ** Math.max(0, this.#failures - 2))
+    // `ReplicaChoice` continues a slow dial in the background.
+    const doublings = this.#init.peers.endpoint.connections.value.has(link.peerId) ? Math.max(0, this.#failures - 2) : 0
+    const limit = ({ min, max }: typeof SILENT_TICKS): number => Math.min(max, min * 2 ** doublings)
     this.#leaderlessTicks = this.#status?.leader === null ? this.#leaderlessTicks + 1 : 0
     if (++link.silentTicks > limit(SILENT_TICKS)) link.end({ ...CloseReasons.Timeout, detail: 'it does not respond' })
     else if (this.#leaderlessTicks > limit(LEADERLESS_TICKS)) link.end({ ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' })

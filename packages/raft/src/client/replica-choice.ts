@@ -1,4 +1,4 @@
-import { abortable, type GroupId, type PeerId, sleep } from '@mosaik/core'
+import { abortable, deadline, type GroupId, type PeerId, sleep } from '@mosaik/core'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 
 /** A member that is at most this much further away than the nearest one is as good as that one, ms. */
@@ -11,6 +11,9 @@ const MAX_MEASURED = 8
 const AVOID_MS = 30_000
 /** The pause before a client returns to a member that has failed it, ms. It doubles with each failure in a row. */
 const PAUSE_MS = { min: 100, max: 2_000 }
+/** Time after which a client without any connection to a member dials again, ms. */
+const REDIAL_MS = 1_000
+const NO_CHANGE = new Error('no member has connected')
 
 interface Failure {
   readonly at: number
@@ -23,6 +26,8 @@ export class ReplicaChoice {
   readonly #discovery: Discovery
   readonly #group: GroupId
   readonly #trips = new Map<PeerId, number | undefined>()
+  /** The members that are being dialled. */
+  readonly #dialled = new Set<PeerId>()
   readonly #failures = new Map<PeerId, Failure>()
 
   constructor(discovery: Discovery, group: GroupId) {
@@ -40,6 +45,13 @@ export class ReplicaChoice {
 
   /** Resolves with the member to try next. With `isSpread`, it is a random near one other than `leader`, and else the nearest. */
   async next(isSpread: boolean, leader: PeerId | undefined, signal: AbortSignal): Promise<PeerEntry> {
+    for (;;) {
+      const entry = (await this.#nextHealthy(isSpread, leader, signal)) ?? (await this.#nextFailed(signal))
+      if (entry !== undefined) return entry
+    }
+  }
+
+  async #nextHealthy(isSpread: boolean, leader: PeerId | undefined, signal: AbortSignal): Promise<PeerEntry | undefined> {
     const { catalog, endpoint } = this.#discovery
     await catalog.until(() => this.#members().length > 0, { signal })
     const members = this.#members()
@@ -47,15 +59,43 @@ export class ReplicaChoice {
       for (const peerId of known.keys()) if (!members.some((each) => each.peerId === peerId)) known.delete(peerId)
     await this.#measure(members, signal)
     const healthy = this.#healthy(members)
-    if (healthy.length > 0) {
-      const followers = this.#near(healthy).filter(({ peerId }) => peerId !== leader)
-      if (isSpread && followers.length > 0) return followers[endpoint.prng.uint32() % followers.length] as PeerEntry
-      return healthy.reduce((a, b) => (this.#tripOf(b) < this.#tripOf(a) ? b : a))
+    if (healthy.length === 0) return undefined
+    const followers = this.#near(healthy).filter(({ peerId }) => peerId !== leader)
+    if (isSpread && followers.length > 0) return followers[endpoint.prng.uint32() % followers.length]
+    return healthy.reduce((a, b) => (this.#tripOf(b) < this.#tripOf(a) ? b : a))
+  }
+
+  /**
+   * Resolves with the connected member whose pause ends first. The others are dialled in the background, because a dial of a dead
+   * member takes seconds. If none is connected, it resolves with undefined when the connections change, or after a pause.
+   */
+  async #nextFailed(signal: AbortSignal): Promise<PeerEntry | undefined> {
+    const { endpoint } = this.#discovery
+    const { clock, connections } = endpoint
+    const before = connections.value
+    const { connected = [], apart = [] } = Object.groupBy(this.#members(), ({ peerId }) => (before.has(peerId) ? 'connected' : 'apart'))
+    for (const { peerId } of apart) void this.#dial(peerId, signal)
+    if (connected.length === 0) {
+      const change = (ended: AbortSignal): Promise<unknown> => connections.until((now) => now !== before, { signal: ended })
+      return void (await deadline(clock, REDIAL_MS, change, () => NO_CHANGE, { signal }).catch(() => signal.throwIfAborted()))
     }
     const dueOf = ({ peerId }: PeerEntry): number => (this.#failures.get(peerId)?.at ?? 0) + (this.#failures.get(peerId)?.pause ?? 0)
-    const first = members.reduce((a, b) => (dueOf(b) < dueOf(a) ? b : a))
-    await sleep(endpoint.clock, Math.max(0, Math.ceil(dueOf(first) - endpoint.clock.monotonic())), { signal })
+    const first = connected.reduce((a, b) => (dueOf(b) < dueOf(a) ? b : a))
+    await sleep(clock, Math.max(0, Math.ceil(dueOf(first) - clock.monotonic())), { signal })
     return first
+  }
+
+  async #dial(peerId: PeerId, signal: AbortSignal): Promise<void> {
+    if (this.#dialled.has(peerId)) return
+    this.#dialled.add(peerId)
+    try {
+      await this.#discovery.endpoint.connect(peerId, { signal })
+    } catch (error) {
+      const failure = this.#failures.get(peerId)
+      if (failure !== undefined) this.#failures.set(peerId, { ...failure, why: (error as Error).message })
+    } finally {
+      this.#dialled.delete(peerId)
+    }
   }
 
   /** Whether another member than `leader` is near, and has not failed. */
