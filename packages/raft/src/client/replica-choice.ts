@@ -77,7 +77,10 @@ export class ReplicaChoice {
     for (const { peerId } of apart) void this.#dial(peerId, signal)
     if (connected.length === 0) {
       const change = (ended: AbortSignal): Promise<unknown> => connections.until((now) => now !== before, { signal: ended })
-      return void (await deadline(clock, REDIAL_MS, change, () => NO_CHANGE, { signal }).catch(() => signal.throwIfAborted()))
+      await deadline(clock, REDIAL_MS, change, () => NO_CHANGE, { signal }).catch((error: unknown) => {
+        if (error !== NO_CHANGE) throw error
+      })
+      return undefined
     }
     const dueOf = ({ peerId }: PeerEntry): number => (this.#failures.get(peerId)?.at ?? 0) + (this.#failures.get(peerId)?.pause ?? 0)
     const first = connected.reduce((a, b) => (dueOf(b) < dueOf(a) ? b : a))
