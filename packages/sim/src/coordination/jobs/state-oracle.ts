@@ -52,6 +52,8 @@ export class StateOracle {
           shown.clear()
           for (const info of member.handle.jobs()) this.#onJob(member, info.id, info, readAt, false)
         } else if (change.version.index > readAt) this.#onJob(member, change.id, change.job, change.version.index, member.handle.isOnline)
+        // The queue may be full only between two checks.
+        if (shown.size >= this.#capacity) this.#skippedAt = this.#run.now
       }
     })
   }
