@@ -5,13 +5,14 @@ import { isUnlimited, NO_RETENTION } from '../logic/settings.ts'
 import type { RetentionLimits } from '../../../logic/retention.ts'
 import { treeLoader, treeSource } from '../../../logic/structures/key-tree.ts'
 import { detachingElementOf } from '../../../logic/values/stored.ts'
-import { decodeQueueEntry, entryData, type JobElements, workerData, decodeWorker } from './job-records.ts'
+import { decodeQueueEntry, type JobElements, workerData, decodeWorker } from './job-records.ts'
 import type { ElementType } from '../../../logic/values/element.ts'
 import { CHANGES_BACKLOG, CommandScope } from '../../../machine/command-scope.ts'
 import { createMachine } from '../../../machine/machine.ts'
 import { type Section, treeSection, valueSection } from '../../../machine/sections.ts'
 import type { KindMachine, MachineOptions } from '../../../machine/types.ts'
 import { prepareQueuePart, queueCommands } from './commands.ts'
+import { EntryEncodings } from './encodings.ts'
 import { mergeableQueue } from './merge.ts'
 import { JobQueue } from './queue.ts'
 import { infoOf, assignedWorker, WorkQueueState } from './state.ts'
@@ -29,6 +30,7 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
   const elements = { data: detachingElementOf(types.data), result: detachingElementOf(types.result) } as JobElements
   const queue = new JobQueue(elements, options.shared)
   const scope = new CommandScope()
+  const encodings = new EntryEncodings(elements)
   /** The jobs that the current command has changed, as they are now. It is filled only while `changes()` is read. */
   const changed = new Map<string, Job | undefined>()
   queue.listeners.add((id, _, job) => {
@@ -64,7 +66,7 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     use: () => (queue.workers.byId.size > 0 ? 'a worker is registered' : undefined),
     size: () => queue.index.uncompleted + queue.index.count('completed'),
     heapBytes: () => queue.entries.heapBytes + queue.index.memory,
-    source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
+    source: () => treeSource(queue.entries, encodings.forSnapshot(queue.entries.size)),
     loader: (misfit) => {
       const index = new JobIndex()
       const decode = (key: string, bytes: Uint8Array): QueueEntry => {
