@@ -95,6 +95,8 @@ export interface GroupLeadership<Command> {
    * next snapshot may not fit.
    */
   fullDisk(): { readonly cause: string; readonly isExhausted: boolean } | undefined
+  /** @internal Runs `task` just before the calls of this event-loop iteration leave, so that its calls join them. A later task replaces it. */
+  beforeFlush(task: () => void): void
   /** Asked once for each batch of calls that this member sends: whether `onFirstSend` must check them. */
   checksSends?(): boolean
   /** Checks a command just before it is first sent, which may be long after its call. If the hook throws, the call rejects. */

@@ -42,7 +42,10 @@ export class DatabaseTransactions {
           isDraining = false
           return body(this.#view(drafts, completions, () => (isDraining = true)))
         },
-        commit: (parts, limits, isRetry, { maps }) => this.#commitBehind(isRetry ? [] : maps, { parts, isDraining }, limits),
+        commit: (parts, limits, isRetry, { maps }) => {
+          this.#database.log.sendGathered() // it may have to be held
+          return this.#commitBehind(isRetry ? [] : maps, { parts, isDraining }, limits)
+        },
       })
       completions.committed()
       completions.end()

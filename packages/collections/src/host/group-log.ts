@@ -2,13 +2,13 @@ import { type Clock, type GroupId, mapWatch, type PeerId, type WatchSource } fro
 import type { CallOptions, Group, GroupEvent, LineageId } from '@mosaik/raft'
 import type { CollectionCommand, CollectionReply } from '../machine/types.ts'
 import type { Version } from '../types/collection.ts'
-import { type CollectionLog, type Execution, retryTransient } from './log.ts'
+import { type CollectionLog, type Execution, GatheringLog, retryTransient } from './log.ts'
 import { LineageGraph } from './logic/lineage-graph.ts'
 
 export type JoinedGroup = Group<CollectionCommand, unknown, unknown, CollectionReply>
 
 /** The log of a node that is a member of the Raft group. */
-export class GroupLog implements CollectionLog {
+export class GroupLog extends GatheringLog implements CollectionLog {
   readonly id: GroupId
   readonly group: JoinedGroup
   readonly wakeups: WatchSource<number>
@@ -17,6 +17,7 @@ export class GroupLog implements CollectionLog {
   #wakeups = 0
 
   constructor(group: JoinedGroup, clock: Clock) {
+    super()
     const ending = new AbortController()
     this.id = group.id
     this.group = group
@@ -62,15 +63,22 @@ export class GroupLog implements CollectionLog {
   }
 
   execute(command: CollectionCommand, options?: CallOptions): Execution {
+    this.sendGathered()
     return this.group.execute(command, options)
   }
 
   read(options?: CallOptions): Promise<unknown> {
+    this.sendGathered()
     return this.group.query(null, { ...options, consistency: 'strong' })
   }
 
   close(): Promise<void> {
+    this.sendGathered()
     return this.group.close()
+  }
+
+  protected beforeFlush(task: () => void): void {
+    this.group.leadership.beforeFlush(task)
   }
 
   #wake(): void {

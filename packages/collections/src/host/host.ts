@@ -45,6 +45,7 @@ export class Host<State> implements ReplicaHost {
   hasMoved = false
   isRewound = false
   isEarly: boolean
+  wasRead = false
   readonly #renewalBatches = new Map<number, RenewalBatch>()
 
   constructor(init: HostInit<State>) {

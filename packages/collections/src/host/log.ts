@@ -91,7 +91,34 @@ export interface CollectionLog {
   execute(command: CollectionCommand, options?: CallOptions): Execution
   /** A strong read: resolves when the state machine includes every write that was acknowledged before the call. */
   read(options?: CallOptions): Promise<unknown>
+  /**
+   * Calls `send` once: before the next command, read or `gather`, and at the latest when the calls of this event-loop iteration
+   * leave. A caller can thus collect writes into one command, without a delay and without changing their order.
+   */
+  gather(send: () => void): void
+  /** Calls the function of `gather` now, if it is still due. */
+  sendGathered(): void
   close(): Promise<void>
+}
+
+/** Implements `CollectionLog.gather`. */
+export abstract class GatheringLog {
+  #gathered: (() => void) | undefined
+
+  gather(send: () => void): void {
+    this.sendGathered()
+    this.#gathered = send
+    this.beforeFlush(this.sendGathered)
+  }
+
+  readonly sendGathered = (): void => {
+    const send = this.#gathered
+    this.#gathered = undefined
+    send?.()
+  }
+
+  /** Runs `task` just before the calls of this event-loop iteration leave. A later task replaces it. */
+  protected abstract beforeFlush(task: () => void): void
 }
 
 /** Whether a call has failed for a reason that may pass, such as a missing leader or a lost lease. */

@@ -86,6 +86,8 @@ export interface ReplicaHost {
   readonly isReplaying: boolean
   /** Whether the log has never caught up, and no read has warned of that. */
   isEarly: boolean
+  /** Whether a program has read the state of a replica since this was last cleared. See `Attempt.hasReadHandles`. */
+  wasRead: boolean
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
   assertRoom(command: CollectionCommand): void
   submit(command: CollectionCommand, options?: CallOptions): Execution

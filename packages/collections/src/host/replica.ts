@@ -176,6 +176,7 @@ export class Replica<State> {
   get state(): State {
     const { mismatch } = this
     if (mismatch !== undefined) throw mismatch
+    this.host.wasRead = true
     return this.machine.state
   }
 

@@ -4,7 +4,7 @@ import type { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand, KindMachine } from '../machine/types.ts'
 import type { Write } from '../types/index.ts'
 import type { Contention } from '../kinds/map/driver/contention.ts'
-import { MapDraft, type Turn } from '../kinds/map/driver/draft.ts'
+import { MapDraft, type Turn, type Uncommitted } from '../kinds/map/driver/draft.ts'
 import type { FollowedKeys } from './followed-keys.ts'
 import type { Replica } from './replica.ts'
 
@@ -36,12 +36,16 @@ export class Attempt<R> implements Drafts {
   /** Monotonic time at which the body ended, if it has added parts. */
   readonly #endedAt: number | undefined
   readonly #followed: FollowedKeys | undefined
+  readonly #uncommitted: Uncommitted | undefined
   /** Whether the body has read a key that this client lacks, so that its outcome means nothing. */
   readonly isStopped: boolean
+  /** Whether the body has also read through a handle. Such a read cannot see uncommitted values, so the run is never part of a chain. */
+  hasReadHandles = false
   #isOver = false
 
   /** Runs `body`. Throws `ERR_INVALID_OPTION` if it is asynchronous. */
-  constructor(body: (drafts: Drafts) => R, followed?: FollowedKeys) {
+  constructor(body: (drafts: Drafts) => R, followed?: FollowedKeys, uncommitted?: Uncommitted) {
+    this.#uncommitted = uncommitted
     this.#followed = followed
     try {
       this.#outcome = { result: body(this) }
@@ -69,6 +73,20 @@ export class Attempt<R> implements Drafts {
     return this.maps.every(({ isValid }) => isValid)
   }
 
+  /** If the body has written exactly one of the keys that it has read: that key, with its new value. See `ChainLink`. */
+  get rewritten(): Uncommitted | undefined {
+    if (this.hasReadHandles) return undefined
+    let found: Uncommitted | undefined
+    for (const { replica, reads, writes } of this.maps) {
+      for (const text of reads.keys()) {
+        if (!writes.has(text)) continue
+        if (found !== undefined) return undefined
+        found = { replica, text, value: writes.get(text)?.value }
+      }
+    }
+    return found
+  }
+
   isOutdatedAt(now: number): boolean {
     return this.#endedAt !== undefined && now > this.#endedAt + MAX_AGE_MS
   }
@@ -85,7 +103,7 @@ export class Attempt<R> implements Drafts {
     let draft = maps.findLast((each) => each.replica === replica)
     if (draft === undefined) {
       if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
-      maps.push((draft = new MapDraft(replica, contention, this.#followed)))
+      maps.push((draft = new MapDraft(replica, contention, this.#followed, this.#uncommitted)))
     }
     if (draft.mismatch !== undefined) throw draft.mismatch
     return draft

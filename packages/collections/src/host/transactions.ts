@@ -1,6 +1,9 @@
 import { abortable, type CallSite, check, located, MosaikError, optionNames, type OptionNames } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { Committed } from '../types/index.ts'
+import type { Basis, ChainLink } from '../kinds/map/driver/chain.ts'
+import type { MapDraft, Uncommitted } from '../kinds/map/driver/draft.ts'
+import type { Place } from '../kinds/map/driver/key-queues.ts'
 import type { Delay } from '../kinds/map/driver/fair-queues.ts'
 import { FollowedKeys } from './followed-keys.ts'
 import type { Replica } from './replica.ts'
@@ -99,14 +102,20 @@ export class Transactions {
     return this.#attempt(call, progress)
   }
 
-  #attempt<R>(call: TransactionCall<R>, { followed }: Progress): Attempt<R> {
+  #attempt<R>(call: TransactionCall<R>, { followed }: Progress, uncommitted?: Uncommitted): Attempt<R> {
     this.#replica.signal.throwIfAborted()
     call.closed?.throwIfAborted()
     call.options?.signal?.throwIfAborted()
+    const { host } = this.#replica
+    const wasRead = host.wasRead // a body may start another transaction
+    host.wasRead = false
     this.isInBody = true
     try {
-      return new Attempt(call.body, followed)
+      const attempt = new Attempt(call.body, followed, uncommitted)
+      attempt.hasReadHandles = host.wasRead
+      return attempt
     } finally {
+      host.wasRead ||= wasRead
       this.isInBody = false
     }
   }
@@ -114,24 +123,28 @@ export class Transactions {
   /** Retries until the transaction has committed. If a run of its body writes nothing, returns that run instead. */
   async #write<R>(call: TransactionCall<R>, first: Attempt<R>, progress: Progress): Promise<Committed<R> | Attempt<R>> {
     let attempt = first
-    const places = attempt.maps.map((map) => map.enqueue())
+    const { rewritten } = attempt
+    const places = attempt.maps.map((map) => map.enqueue(map.replica === rewritten?.replica ? rewritten.text : undefined))
+    const at = places.findIndex(({ link }) => link !== undefined)
+    const hot = at < 0 ? undefined : { place: places[at] as Place, link: places[at]?.link as ChainLink, map: attempt.maps[at] as AnyDraft }
     try {
-      for (const { ready } of places) if (ready !== undefined) await this.#wait({ ms: Infinity, event: ready }, call, progress)
+      const isFollower = hot?.place.isReady === false
+      const followed = isFollower ? await this.#follow(call, hot, progress) : undefined
+      if (followed !== undefined) return followed
+      for (const { ready, isReady } of places) if (ready && !isReady) await this.#wait({ ms: Infinity, event: ready }, call, progress)
+      // Only the body's latest run may be committed, and that may have been one on an uncommitted value.
+      if (isFollower) attempt = this.#attempt(call, progress)
       progress.arrival = this.#replica.log.applied
       for (;;) {
         if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call, progress)
         if (!attempt.hasWrites) return attempt
-        const delay = this.#delay(attempt, progress)
+        const delay = this.#delay(attempt, progress.arrival)
         if (delay !== undefined) {
           await this.#wait(delay, call, progress)
           continue
         }
-        const { version, result: isCommitted } = await this.#commit(call, attempt, progress)
+        const { version, result: isCommitted } = await this.#commit(call, attempt, progress, hot)
         if (isCommitted) return { version, result: attempt.result() }
-        for (const { contention, reads } of attempt.maps) if (reads.size > 0) contention.conflicts.add()
-        // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.
-        if (progress.followed !== undefined) progress.followed.rounds = 0
-        Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: version.index })
         attempt = this.#attempt(call, progress)
         if (!attempt.hasWrites) return attempt
         this.#assertTimeLeft(progress)
@@ -148,7 +161,31 @@ export class Transactions {
     }
   }
 
-  #delay<R>({ maps }: Attempt<R>, { arrival }: Progress): Delay | undefined {
+  /** Commits the transaction as part of a `Chain`. Returns undefined if it must run by itself, after those in front of it. */
+  async #follow<R>(call: TransactionCall<R>, hot: HotKey, progress: Progress): Promise<Committed<R> | undefined> {
+    const { place, link, map } = hot
+    while (!place.isReady) {
+      const basis = link.basis(map.contention.fairQueues.isContested(link.text, this.#node, this.#now()))
+      if (basis === undefined) {
+        await this.#wait({ ms: Infinity, event: link.changed(place.ready as Promise<unknown>) }, call, progress)
+        continue
+      }
+      const attempt = this.#attempt(call, progress, { replica: map.replica, text: link.text, value: basis.value })
+      // Only a commit shows that the value has existed, so the caller never gets any other outcome of this run.
+      if (!attempt.hasWrites || valueAt(hot, attempt) === undefined || this.#delay(attempt, basis.chain.arrival) !== undefined) break
+      try {
+        const { version, result: isCommitted } = await this.#commit(call, attempt, progress, hot, basis)
+        if (isCommitted) return { version, result: attempt.result() }
+      } catch (error) {
+        if (MosaikError.is(error, 'ERR_FULL') || MosaikError.is(error, 'ERR_TOO_LARGE')) break
+        throw error
+      }
+      this.#assertTimeLeft(progress)
+    }
+    return undefined
+  }
+
+  #delay<R>({ maps }: Attempt<R>, arrival: number): Delay | undefined {
     for (const draft of maps) {
       const delay = draft.contention.fairQueues.delay(this.#node, arrival, draft, this.#now())
       if (delay !== undefined) return delay
@@ -156,17 +193,34 @@ export class Transactions {
     return undefined
   }
 
-  async #commit<R>(call: TransactionCall<R>, attempt: Attempt<R>, progress: Progress): Promise<Committed<boolean>> {
+  async #commit<R>(
+    call: TransactionCall<R>,
+    attempt: Attempt<R>,
+    progress: Progress,
+    hot?: HotKey,
+    basis?: Basis,
+  ): Promise<Committed<boolean>> {
     const began = this.#now()
     const limits = this.#limits(call, progress)
     // Further conflicts show that the others have not waited long enough, for example because the body is slow.
     const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - PATIENT_AFTER))
     // A commit that `StarvationGuard` delays must not raise the patience, since that would lengthen the next such delay.
     const isHeld = progress.conflicts === 0 && attempt.maps.some(({ contention }) => contention.starvationGuard.isHolding)
-    const outcome = await attempt.send([this.#node, patience], limits, (parts) =>
-      call.commit(parts, limits, progress.conflicts > 0, attempt),
-    )
+    const sending = attempt.send([this.#node, patience], limits, (parts) => call.commit(parts, limits, progress.conflicts > 0, attempt))
+    const written = hot && valueAt(hot, attempt)
+    if (written !== undefined) hot?.link.sent(written.value, basis, progress.arrival)
+    let outcome: Committed<boolean> | undefined
+    try {
+      outcome = await sending
+    } finally {
+      hot?.link.settled(outcome?.result === true)
+    }
     if (!isHeld) this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
+    if (outcome.result) return outcome
+    for (const { contention, reads } of attempt.maps) if (reads.size > 0) contention.conflicts.add()
+    // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.
+    if (progress.followed !== undefined) progress.followed.rounds = 0
+    Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: outcome.version.index })
     return outcome
   }
 
@@ -207,6 +261,20 @@ export class Transactions {
   #now(): number {
     return this.#replica.clock.monotonic()
   }
+}
+
+type AnyDraft = MapDraft<unknown, unknown>
+
+/** The key on which a transaction can be part of a `Chain`. `map` is the draft of the body's first run. */
+interface HotKey {
+  readonly place: Place
+  readonly link: ChainLink
+  readonly map: AnyDraft
+}
+
+/** Returns the new value of the key, if `attempt` is still a link on it. */
+function valueAt({ link, map }: HotKey, { rewritten }: Attempt<unknown>): Uncommitted | undefined {
+  return rewritten?.replica === map.replica && rewritten.text === link.text ? rewritten : undefined
 }
 
 interface Progress {

@@ -32,6 +32,18 @@ describe('a transaction beside a stream of plain writes', () => {
     expect(maps[0].get('n')).toBe(6e6 + count)
   })
 
+  it('commits beside calls of set, which keep their order among the other writes', async () => {
+    await using world = new CollectionWorld('sets')
+    const { maps } = await trio(world)
+    const events = collected(maps[2].watch({ prefix: 'n' }))
+    let [next, runs] = [0, 0]
+    const write = (map) => Promise.all([map.set('n', next++), map.insert('next', next++), map.set('next', next++)])
+    const copy = () => maps[1].transaction((tx) => tx.insert('copy', runs++ + tx.get('n')), { timeout: '1s' })
+    await beside(world, [maps[0]], write, copy)
+    expect(events.flatMap(({ entries }) => entries.map(({ value }) => value))).toEqual(Array.from({ length: next }, (_, i) => i))
+    expect(runs).toBeLessThan(8)
+  })
+
   it.each([0, 1] as const)('commits if it only reads the key, and the writes of node %d keep their order and values', async (writer) => {
     await using world = new CollectionWorld('order')
     const { maps } = await trio(world)

@@ -91,16 +91,16 @@ describe('a transaction', () => {
 })
 
 describe('transactions that compete', () => {
-  it('take turns: 150 updates of one key from three nodes cost few more than 150 writes', async () => {
+  it('commit 150 updates of one key from three nodes in a few round trips, and waste at most one chain of each node', async () => {
     await using world = new CollectionWorld('hot')
     const { nodes, maps } = await trio(world)
-    const before = maps[0].version.index
+    const [before, began] = [maps[0].version.index, world.sim.now]
     const results = await world.run(Promise.all(maps.map((map) => Promise.all(Array.from({ length: 50 }, () => map.update('n', plusOne))))))
     const values = results.map((list) => list.map(({ result }) => result as number))
     expect(values.flat().sort((a, b) => a - b)).toEqual(Array.from({ length: 150 }, (_, i) => i + 1))
+    expect(world.sim.now - began).toBeLessThan(60)
     await world.pass(100)
-    expect(maps[0].version.index - before).toBeLessThan(165)
-    for (const list of values) expect(list[4]).toBeLessThan(25)
+    expect(maps[0].version.index - before).toBeLessThan(300)
     expect(nodes.reduce((sum, node) => sum + counted(node, 'map_conflicts'), 0)).toBeGreaterThan(1)
   })
 
@@ -147,7 +147,8 @@ describe('transactions that compete', () => {
   it('let a later write overtake them', async () => {
     await using world = new CollectionWorld('overtaken')
     const map = await alone(world)
-    const [, second, later] = await world.run(Promise.all([map.update('n', plusOne), map.update('n', plusOne), map.insert('n', 10)]))
+    const both = (tx) => (tx.insert('m', plusOne(tx.get('m'))), tx.insert('n', plusOne(tx.get('n'))), tx.get('n'))
+    const [, second, later] = await world.run(Promise.all([map.update('n', plusOne), map.transaction(both), map.insert('n', 10)]))
     expect([later.result, second.result]).toEqual([1, 11])
   })
 
@@ -168,6 +169,65 @@ describe('transactions that compete', () => {
     await world.run(map.when.offline())
     const calls = ['2s', '1s'].map((timeout) => outcome(map.update('n', plusOne, { timeout: timeout as '1s' })))
     expect(await world.run(Promise.all(calls))).toEqual(['ERR_OFFLINE', 'ERR_OFFLINE'])
+  })
+})
+
+describe('a chain of transactions on one key', () => {
+  it('lets a node send each without waiting for the one before it', async () => {
+    await using world = new CollectionWorld('chain')
+    const { nodes, maps } = await trio(world)
+    world.sim.shapePath(nodes[0].endpoint, nodes[1].endpoint, { latency: 20 })
+    const timed = async () => {
+      const began = world.sim.now
+      return [(await maps[1].update('n', plusOne)).result, world.sim.now - began]
+    }
+    const [, single] = await world.run(timed())
+    const calls = []
+    for (let i = 0; i < 200; i++) await world.pass(calls.push(timed()) % 2 === 0 ? 3 : 0)
+    const outcomes = await world.run(Promise.all(calls))
+    expect(outcomes.map(([sum]) => sum)).toEqual(calls.map((_, i) => i + 2))
+    expect(Math.max(...outcomes.map(([, ms]) => ms))).toBeLessThan(2 * single)
+  })
+
+  it('gives each node a fair share, with few conflicts', async () => {
+    await using world = new CollectionWorld('shares')
+    const { nodes, maps } = await trio(world)
+    const [end, shares] = [world.sim.now + 1_000, [0, 0, 0]]
+    const loop = async (i) => {
+      for (; world.sim.now < end; shares[i]++) await maps[i].update('n', plusOne)
+    }
+    await world.run(Promise.all(Array.from({ length: 63 }, (_, i) => loop(i % 3))))
+    const total = shares.reduce((a, b) => a + b)
+    expect((await world.run(maps[0].fetch('n'))) === total && total).toBeGreaterThan(2_000)
+    expect(Math.min(...shares) / total).toBeGreaterThan(0.3)
+    expect(nodes.reduce((sum, node) => sum + (counted(node, 'map_conflicts') || 0), 0) / total).toBeLessThan(0.1)
+  })
+
+  it.each([
+    ['error', () => JSON.parse('{')],
+    ['result', () => 'sold out'],
+  ])('never gives a caller the %s of a value that was not committed', async (_, soldOut) => {
+    await using world = new CollectionWorld('uncommitted')
+    const map = await alone(world)
+    await world.run(map.insert('stock', 1))
+    const buy = (tx) => (tx.get('stock') === 0 ? soldOut() : (tx.insert('stock', tx.get('stock') - 1), tx.get('stock')))
+    const [, ...bought] = await world.run(Promise.all([map.insert('stock', 5), map.transaction(buy), map.transaction(buy)]))
+    expect(bought.map(({ result }) => result)).toEqual([4, 3])
+  })
+
+  it('recovers from a conflict, so that later transactions are sent only once', async () => {
+    await using world = new CollectionWorld('recovers')
+    const { nodes, maps } = await trio(world)
+    world.sim.shapePath(nodes[0].endpoint, nodes[1].endpoint, { latency: 10 })
+    const calls = []
+    for (let i = 0; i < 300; i++) {
+      if (i === 20) calls.push(maps[0].increment('n', 1_000))
+      calls.push(maps[1].update('n', plusOne))
+      await world.pass(4)
+    }
+    await world.run(Promise.all(calls))
+    expect(maps[1].get('n')).toBe(1_300)
+    expect(counted(nodes[1], 'map_conflicts')).toBeLessThan(30)
   })
 })
 

@@ -82,6 +82,7 @@ export class GroupClient {
   #isFlushDue = false
   /** Number of links in a row that have ended without a leader. */
   #failures = 0
+  #beforeFlush: (() => void) | undefined
   #leaderlessTicks = 0
   #hasWarned = false
 
@@ -188,6 +189,12 @@ export class GroupClient {
     this.#init.peers.clock.turn(() => this.#flush())
   }
 
+  /** See `GroupLeadership.beforeFlush`. */
+  beforeFlush(task: () => void): void {
+    this.#beforeFlush = task
+    this.wake()
+  }
+
   close(): Promise<void> {
     return this.#closing.run(async () => {
       const link = this.#link
@@ -217,6 +224,8 @@ export class GroupClient {
   }
 
   #flush(): void {
+    this.#beforeFlush?.()
+    this.#beforeFlush = undefined
     this.#isFlushDue = false
     const notices = this.#hasGreeted ? this.#init.sink.notices().map((notice): Request => ['tell', notice]) : []
     const calls = this.#status?.leader && this.#isFed ? [this.#lanes[1], this.#reads, this.#lanes[0]] : []

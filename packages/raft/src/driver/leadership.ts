@@ -62,6 +62,10 @@ export class MemberLeadership implements GroupLeadership<unknown> {
     return this.#context.env.settings.timing.memberGrace
   }
 
+  beforeFlush(task: () => void): void {
+    this.#context.calls.beforeFlush(task)
+  }
+
   contactWith(peer: PeerId): ReturnType<GroupLeadership<unknown>['contactWith']> {
     const { bonds, clock } = this.#context.env
     const ended = this.#endedBonds.get(peer)

@@ -1,6 +1,6 @@
 import type { MapWriter, Retention, TopicWriter } from '@mosaik/collections'
 import { expect, it } from 'vitest'
-import { current, heldBack, type Join, MixedGroup, type Part } from './mixed.ts'
+import { current, heldBack, type Join, MixedGroup, type Part, previous } from './mixed.ts'
 
 const NO_LINES = { write: () => Promise.resolve(true), lines: () => [] }
 
@@ -30,6 +30,17 @@ it('a script that appends before it has caught up keeps the retention of a topic
     await Promise.all(['b', 'c', 'd'].map((value) => topic.append(value)))
     await group.settled()
     expect(group.runs.map((run) => run.topic.snapshot().join(''))).toEqual(['cd', 'cd'])
+  })
+})
+
+it('set, delete and chained updates work beside a member of the previous release', async () => {
+  await using group = new MixedGroup('batches', 'memory', logins)
+  await group.world.run(async () => {
+    const [old, { map }] = [(await group.add(previous)).run!.map, (await group.add(current)).run!]
+    const append = () => map.update('text', (text = '') => `${text}x`)
+    await Promise.all([map.set('a', '1'), map.set('b', '2', { ttl: '1h' }), map.delete('a'), append(), append(), append()])
+    await old.when.current()
+    expect([Object.fromEntries(old), old.ttlOf('b')! > 3_500_000]).toEqual([{ b: '2', text: 'xxx' }, true])
   })
 })
 

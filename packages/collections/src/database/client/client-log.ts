@@ -1,7 +1,7 @@
 import { type CanonicalValue, check, createWatch, deadline, type Endpoint, type GroupId, MosaikError } from '@mosaik/core'
 import type { PeerId, WatchSource } from '@mosaik/core'
 import type { CallOptions, FeedSink, GroupClient, LineageId } from '@mosaik/raft'
-import { type ClientSide, type CollectionLog, type Execution, type LocalPart, retryTransient } from '../../host/log.ts'
+import { type ClientSide, type CollectionLog, type Execution, GatheringLog, type LocalPart, retryTransient } from '../../host/log.ts'
 import { LineageGraph } from '../../host/logic/lineage-graph.ts'
 import type { MemoryBudget } from '../../host/memory-budget.ts'
 import { replicaLoggerOf } from '../../host/replica.ts'
@@ -22,7 +22,7 @@ export interface ClientLogInit {
 }
 
 /** The log of a database's client. Its state machine holds only the collections that are open on this node. */
-export class ClientLog implements CollectionLog, ClientSide {
+export class ClientLog extends GatheringLog implements CollectionLog, ClientSide {
   readonly id: GroupId
   readonly group = undefined
   readonly client: ClientSide = this
@@ -38,11 +38,12 @@ export class ClientLog implements CollectionLog, ClientSide {
   #catchingUp: AbortController | undefined
 
   constructor(init: ClientLogInit) {
+    super()
     const { endpoint, machine, memory, isPublic } = init
     const logger = replicaLoggerOf(endpoint)
     this.#init = init
     this.#holdings = new ClientHoldings(endpoint, machine.state, memory, {
-      ask: (question, options) => this.#client.ask(question as CanonicalValue, options),
+      ask: (question, options) => this.#ask(question as CanonicalValue, options),
       wake: () => this.#client.wake(),
       changed: () => endpoint.clock.turn(() => this.#client.settle()),
       settled: () => this.#settled(),
@@ -110,11 +111,11 @@ export class ClientLog implements CollectionLog, ClientSide {
   }
 
   list(options: CallOptions | undefined): Promise<CanonicalValue> {
-    return this.#client.ask([null, null] satisfies Question, options)
+    return this.#ask([null, null] satisfies Question, options)
   }
 
   room(slot: Slot, maxBytes: number, options: CallOptions): Promise<CanonicalValue> {
-    return this.#client.ask([slot.address, null, maxBytes] satisfies Question, options)
+    return this.#ask([slot.address, null, maxBytes] satisfies Question, options)
   }
 
   compare(version: Version): 'reached' | 'ahead' | 'never' {
@@ -123,6 +124,7 @@ export class ClientLog implements CollectionLog, ClientSide {
   }
 
   execute(command: DatabaseCommand, options?: CallOptions): Execution {
+    this.sendGathered()
     const slots = (transactionParts(command) ?? [command]).map(({ to }) => to)
     const mustWait = (): boolean => slots.some((slot) => slot !== undefined && this.#holdings.partOf(slot)?.isOnline === false)
     const needsRoom = !this.#init.memory.jobCredit.hasPaid(command.args)
@@ -132,7 +134,7 @@ export class ClientLog implements CollectionLog, ClientSide {
   async read(options?: CallOptions): Promise<void> {
     const { clock } = this.#init.endpoint
     const began = clock.monotonic()
-    await this.#client.ask(null, options)
+    await this.#ask(null, options)
     if (!this.#holdings.isLoading) return
     const left = began + check.duration('timeout', options?.timeout, { default: 15_000 }) - clock.monotonic()
     const late = (): Error => new MosaikError('ERR_OFFLINE', `the query timed out: ${this.missing ?? 'a copy has not arrived yet'}`)
@@ -141,7 +143,17 @@ export class ClientLog implements CollectionLog, ClientSide {
   }
 
   close(): Promise<void> {
+    this.sendGathered()
     return this.#client.close()
+  }
+
+  protected beforeFlush(task: () => void): void {
+    this.#client.beforeFlush(task)
+  }
+
+  #ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue> {
+    this.sendGathered()
+    return this.#client.ask(question, options)
   }
 
   /** A replica that knows a leader again may still lack writes. */

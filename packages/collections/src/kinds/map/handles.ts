@@ -3,6 +3,7 @@ import {
   type CanonicalValue,
   check,
   type Duration,
+  located,
   MosaikError,
   type OptionNames,
   type WaitOptions,
@@ -16,13 +17,15 @@ import { limitHistoryAge } from './driver/history-age.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
 import { type GivenLimits, MapLimitSender } from './driver/limits.ts'
 import { undoRevivals } from './driver/revivals.ts'
+import { WriteBatches } from './driver/write-batches.ts'
+import type { KeyWrite } from './machine/arguments.ts'
 import { storeAccess, ttlIn } from './driver/store-access.ts'
 import { TRANSACTION, type TransactionCall, Transactions } from '../../host/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from './logic/key-range.ts'
-import { findKeyText, keyOfText } from '../../logic/keys/key-text.ts'
+import { findKeyText, keyOfText, keyText } from '../../logic/keys/key-text.ts'
 import type { Stored } from '../../logic/values/stored.ts'
 import { type Drafts, isPromise } from '../../host/transaction-attempt.ts'
-import { type DraftWriter, endingOf, type MapDraft } from './driver/draft.ts'
+import { type DraftWriter, endingOf, type MapDraft, valueToStore } from './driver/draft.ts'
 import type { TransactionMap } from '../../types/database.ts'
 import { type MapEntries, NEVER } from './machine/entries.ts'
 import { within } from './machine/tree-map.ts'
@@ -35,6 +38,7 @@ import {
   checkLifetime,
   checkRemovedRange,
   checkTtl,
+  DELETE,
   FETCH_RANGE,
   hasLifetime,
   LIFETIME,
@@ -214,12 +218,34 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     },
   }
   readonly #limits: MapLimitSender<K, V>
+  #batches: WriteBatches<V> | undefined
 
   constructor(context: HandleContext<MapEntries<K, V>>, limits: GivenLimits) {
     super(context)
     this.#limits = new MapLimitSender(context.replica, limits)
   }
 
+  set(key: K, value: V, options?: WriteOptions): Write<undefined> {
+    const entry = [key, value]
+    return rejecting(entry, () => {
+      const { keyToPut, value: element } = this.replica.machine.state
+      const [text, stored] = [keyText(keyToPut.accept(key)), valueToStore(element, value)]
+      if (options === undefined) return this.#gather({ text, value: stored, ending: NEVER }, entry, undefined)
+      const [lifetime, call] = [checkLifetime(this.known(WRITE_OPTIONS, options)), callOptionsOf(options)]
+      return this.#withLease(lifetime.lease, call, (lease) =>
+        this.#gather({ text, value: stored, ending: endingOf(lifetime, lease) }, entry, call),
+      )
+    })
+  }
+  delete(key: K, options?: CallOptions): Write<undefined> {
+    return rejecting(key, () => {
+      const text = keyText(this.replica.machine.state.keyToFind.accept(key))
+      const call = callOptionsOf(this.known(DELETE, check.options('options', options)))
+      const removal = this.#gather({ text, value: undefined, ending: null }, key, call)
+      this.#leased?.removing(removal, () => (other) => other === text)
+      return removal
+    })
+  }
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
     const entry = [key, value]
     return hasLifetime(options) ? this.#sendWithLifetime('insert', entry, entry, options) : this.send('insert', entry, entry, options)
@@ -328,11 +354,25 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   }
 
   protected override drain(): undefined {
+    this.replica.log.sendGathered()
     this.#drivers.contention.starvationGuard.release()
   }
 
   protected override needsLease(id: string): boolean {
     return this.#leased?.needs(id) === true
+  }
+
+  #gather(write: KeyWrite<V>, given: unknown, options: CallOptions | undefined): Write<undefined> {
+    const { contention, transactions } = this.#drivers
+    const site = callSite(this.#gather)
+    this.#batches ??= new WriteBatches(this.replica, (args, limits) => this.send('transaction', args, undefined, limits))
+    // An open batch would overtake the held writes when they are released.
+    const isAlone = contention.starvationGuard.isHolding || transactions.isInBody || this.closed.aborted
+    return ofWrite(
+      this.#batches.add(write, options, isAlone).catch((error: unknown) => {
+        throw error === options?.signal?.reason ? error : located(attachInput(error, given), site)
+      }),
+    )
   }
 
   /** Sends a write whose options have `ttl` or `lease`. */

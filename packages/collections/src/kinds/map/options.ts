@@ -30,6 +30,7 @@ export const WRITE_OPTIONS: OptionNames = optionNames<CallOptions & Lifetime>('a
   ttl: true,
   lease: true,
 })
+export const DELETE: OptionNames = optionNames<CallOptions>('delete', { signal: true, timeout: true })
 export const LIFETIME: OptionNames = optionNames<Lifetime>('tx.insert', { ttl: true, lease: true })
 
 export function givenLimits(options: MapOptions | undefined): GivenLimits {

@@ -37,7 +37,7 @@ export interface KeyRange<K> {
  * Makes an entry of a Map end by itself. If both options are given, the first one that applies ends it. By default an
  * entry stays until it is removed.
  *
- * `insert`, `extend` and `compareExchange` give the entry exactly the lifetime of the call, so without these options
+ * `set`, `insert`, `extend` and `compareExchange` give the entry exactly the lifetime of the call, so without these options
  * they make it permanent. `update` changes the lifetime only if it gets one. `increment` uses the options only when it
  * creates the entry.
  */
@@ -119,6 +119,13 @@ export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange
  * output types of the key and value schemas. `KeyInput` and `ValueInput` are their input types. Writes accept both.
  */
 export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends MapReader<K, V> {
+  /**
+   * Sets a key's value. It is faster than `insert`: consecutive calls of `set` and `delete` in one event-loop iteration become
+   * one write with one version, if their `signal` and `timeout` are the same. An invalid key or value fails only its own call.
+   */
+  set(key: K | KeyInput, value: V | ValueInput, options?: CallOptions & Lifetime): Write<undefined>
+  /** Removes a key. Like `set`, it has no result, and is faster than `remove`. */
+  delete(key: K | KeyInput, options?: CallOptions): Write<undefined>
   /** Sets a key's value. Returns the previous one. */
   insert(key: K | KeyInput, value: V | ValueInput, options?: CallOptions & Lifetime): Write<V | undefined>
   /** Inserts all entries in one write; among equal keys, the last wins. Returns the number of entries given. */

@@ -52,6 +52,10 @@ export class CallLanes {
     return lane.call(method, commands, payloads, limits, site)
   }
 
+  beforeFlush(task: () => void): void {
+    this.#ordinary.beforeFlush(task)
+  }
+
   flush(): void {
     this.#ordinary.flush()
   }

@@ -89,6 +89,7 @@ export class PendingProposals {
   #backoff: { readonly factor: number; readonly at: number } | undefined
   /** Whether a retry has found the window full, so that the next proposal must have {@link Proposal.again}. */
   #owesAgain = false
+  #beforeFlush: (() => void) | undefined
   readonly #isUrgent: boolean
   /** Whether a call is in flight until it is applied, rather than until the leader has appended it. */
   readonly #holdsUntilApplied: boolean
@@ -175,8 +176,16 @@ export class PendingProposals {
     this.#context.env.afterCalls(this.flush)
   }
 
+  beforeFlush(task: () => void): void {
+    this.#beforeFlush = task
+    this.#lowest(this.#next)
+    this.#flushSoon()
+  }
+
   /** Proposes the calls that were made since the last flush. */
   readonly flush = (): void => {
+    this.#beforeFlush?.()
+    this.#beforeFlush = undefined
     this.#isFlushDue = false
     if (this.#hasLeader && !this.#mustRetry) this.#proposeNext()
   }

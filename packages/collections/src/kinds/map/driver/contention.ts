@@ -31,6 +31,7 @@ export class Contention<K, V> {
 
   /** Sends a write of a handle. A retried transaction overtakes the writes that are held back, since they were called after it. */
   execute(command: CollectionCommand, options: CallOptions | undefined, isInBody: boolean): Execution {
+    this.#replica.log.sendGathered() // it may have to be held too
     const isRetry = options !== undefined && this.retries.has(options)
     if (isInBody) this.starvationGuard.release() // a write from inside a transaction's body precedes that transaction
     return isRetry || isInBody ? this.#replica.submit(command, options) : this.starvationGuard.execute(command, options)

@@ -2,7 +2,7 @@ import { MosaikError } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import { findKeyText, keyOfText, keyText } from '../../../logic/keys/key-text.ts'
-import { isSameStored, type Stored, storedOf } from '../../../logic/values/stored.ts'
+import { isSameStored, type Stored, type StoredElement, storedOf } from '../../../logic/values/stored.ts'
 import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../machine/arguments.ts'
 import { type EntryEnding, type MapEntries, incremented } from '../machine/entries.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
@@ -23,6 +23,19 @@ export interface CheckedLifetime {
 
 export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: string | null): EntryEnding {
   return [ttl, isLeased ? lease : null]
+}
+
+/** Converts a caller's value. Encoding refuses what cannot be stored, and detaches the value from an object that may still change. */
+export function valueToStore<V>(element: StoredElement<V>, given: V): Stored<V> {
+  if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; remove the entry instead', given)
+  return storedOf(element, given, LIMITS)
+}
+
+/** A value that a body reads in place of the replica's. See `Chain`. */
+export interface Uncommitted {
+  readonly replica: object
+  readonly text: string
+  readonly value: unknown
 }
 
 /** A handle through which a transaction writes. Its lease holds the leased entries that are written through it. */
@@ -55,11 +68,13 @@ export class MapDraft<K, V> {
   #leaseHolder: DraftWriter | undefined
   readonly #entries: MapEntries<K, V>
   readonly #followed: FollowedKeys | undefined
+  readonly #uncommitted: Uncommitted | undefined
   readonly #keys = {
     has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#stored(text) !== undefined,
   }
 
-  constructor(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>, followed?: FollowedKeys) {
+  constructor(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>, followed?: FollowedKeys, uncommitted?: Uncommitted) {
+    this.#uncommitted = uncommitted?.replica === replica ? uncommitted : undefined
     this.#followed = followed
     this.replica = replica
     this.contention = contention
@@ -76,11 +91,11 @@ export class MapDraft<K, V> {
   }
 
   /** Joins this node's `KeyQueues`. An increment queues like a read, unless the body has also read its key. */
-  enqueue(): Place {
-    if (this.increments.size === 0) return this.contention.queues.enter(this.reads.keys(), this.writes.keys())
+  enqueue(chained: string | undefined): Place {
+    if (this.increments.size === 0) return this.contention.queues.enter(this.reads.keys(), this.writes.keys(), chained)
     const [reads, writes] = [[...this.reads.keys()], [...this.writes.keys()]]
     for (const text of this.increments.keys()) (this.reads.has(text) ? writes : reads).push(text)
-    return this.contention.queues.enter(reads, writes)
+    return this.contention.queues.enter(reads, writes, chained)
   }
 
   /** Sets the handle of the next write. */
@@ -103,11 +118,9 @@ export class MapDraft<K, V> {
 
   insert(key: K, given: V, lifetime: CheckedLifetime | null): void {
     const { keyToPut, value: element } = this.#entries
-    if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; use remove() to delete an entry', given)
-    const text = keyText(keyToPut.accept(key))
+    const [text, value] = [keyText(keyToPut.accept(key)), valueToStore(element, given)]
     if (lifetime?.lease === true) this.#takeLease()
-    // Encoding refuses what cannot be stored, and detaches the value from an object that the body may still modify.
-    this.writes.set(text, { value: storedOf(element, given, LIMITS), lifetime })
+    this.writes.set(text, { value, lifetime })
     this.increments.delete(text)
   }
 
@@ -141,6 +154,7 @@ export class MapDraft<K, V> {
   }
 
   #stored(text: string): Stored<V> | undefined {
+    if (this.#uncommitted?.text === text) return this.#uncommitted.value as Stored<V> | undefined
     this.#followed?.need(this.replica, text)
     return this.#entries.tree.get(text)
   }

@@ -84,6 +84,11 @@ export class FairQueues {
     return undefined
   }
 
+  /** Whether a node other than `node` waits for the key. */
+  isContested(text: string, node: string, now: number): boolean {
+    return this.#queueOf(text, now)?.claims.some((claim) => claim.node !== node) === true
+  }
+
   /** Returns a key's queue without the nodes that have missed their turn, or undefined if no node is left. */
   #queueOf(text: string, now: number): NodeQueue | undefined {
     const queue = this.#queues.get(text)

@@ -1,12 +1,14 @@
-interface KeyQueue {
+import { ChainLink, type KeyWriters } from './chain.ts'
+
+interface KeyQueue extends KeyWriters {
   /** Resolves when the latest transaction that writes the key has left. */
   writer: Promise<unknown> | undefined
   /** Resolves when the transactions that came after `writer` and only read the key have left. */
   readers: Promise<unknown> | undefined
   /** Number of transactions in the queue. */
   size: number
-  /** Number of those transactions that write the key. */
-  writers: number
+  /** The latest transaction, if it can be part of a chain. */
+  tail: ChainLink | undefined
 }
 
 /**
@@ -16,14 +18,18 @@ interface KeyQueue {
 export class KeyQueues {
   readonly #queues = new Map<string, KeyQueue>()
 
-  /** Whether more than one transaction in the queues writes the key. */
+  /** Whether more than one transaction that writes the key has yet to be sent. */
   isWanted(text: string): boolean {
-    return (this.#queues.get(text)?.writers ?? 0) > 1
+    const queue = this.#queues.get(text)
+    return queue !== undefined && queue.writers - queue.sent > 1
   }
 
-  /** Queues a transaction behind those that write any of its keys, and behind those that read a key that it writes. */
-  enter(reads: Iterable<string>, writes: Iterable<string>): Place {
-    return new Place(this, this.#queues, reads, writes)
+  /**
+   * Queues a transaction behind those that write any of its keys, and behind those that read a key that it writes. With
+   * `chained`, one of the written keys, its place has a `link`.
+   */
+  enter(reads: Iterable<string>, writes: Iterable<string>, chained?: string): Place {
+    return new Place(this, this.#queues, reads, writes, chained)
   }
 }
 
@@ -32,18 +38,22 @@ export class Place {
   readonly owner: KeyQueues
   /** Resolves when the transactions in front have left. Undefined if there are none. */
   readonly ready: Promise<unknown> | undefined
+  /** Whether `ready` has resolved. */
+  isReady: boolean
+  link: ChainLink | undefined
   readonly #queues: Map<string, KeyQueue>
   /** The transaction's keys, and whether it writes each. */
   readonly #keys = new Map<string, boolean>()
   readonly #left = Promise.withResolvers<unknown>()
 
-  constructor(owner: KeyQueues, queues: Map<string, KeyQueue>, reads: Iterable<string>, writes: Iterable<string>) {
+  constructor(owner: KeyQueues, queues: Map<string, KeyQueue>, reads: Iterable<string>, writes: Iterable<string>, chained?: string) {
     this.owner = owner
     this.#queues = queues
     const front: Promise<unknown>[] = []
-    for (const text of writes) this.#join(text, true, front)
+    for (const text of writes) this.#join(text, true, front, text === chained)
     for (const text of reads) this.#join(text, false, front)
-    this.ready = front.length === 0 ? undefined : Promise.all(front).then(() => {})
+    this.isReady = front.length === 0
+    this.ready = this.isReady ? undefined : Promise.all(front).then(() => void (this.isReady = true))
   }
 
   /** Makes later writers of these keys wait too. This transaction does not wait for their current users, which may be waiting for it. */
@@ -58,15 +68,17 @@ export class Place {
       if (isWritten) queue.writers--
       if (--queue.size === 0) this.#queues.delete(text)
     })
+    this.link?.leave()
     this.#left.resolve(this.ready) // a transaction that gives up must not let later ones pass those in front of it
   }
 
-  #join(text: string, isWritten: boolean, front: Promise<unknown>[]): void {
+  #join(text: string, isWritten: boolean, front: Promise<unknown>[], isChained: boolean = false): void {
     if (this.#keys.has(text)) return
     this.#keys.set(text, isWritten)
     const left = this.#left.promise
-    const queue = this.#queues.get(text) ?? { writer: undefined, readers: undefined, size: 0, writers: 0 }
+    const queue = this.#queues.get(text) ?? { writer: undefined, readers: undefined, tail: undefined, size: 0, writers: 0, sent: 0 }
     if (queue.size++ === 0) this.#queues.set(text, queue)
+    queue.tail = isChained ? (this.link = new ChainLink(text, queue, queue.tail)) : undefined
     if (queue.writer !== undefined) front.push(queue.writer)
     if (isWritten) {
       if (queue.readers !== undefined) front.push(queue.readers)

@@ -2,7 +2,8 @@ import type { CallOptions } from '@mosaik/raft'
 import { findKeyText } from '../../../logic/keys/key-text.ts'
 import type { Contender } from '../logic/history.ts'
 import type { MapEntries } from '../machine/entries.ts'
-import type { MapMethod } from '../machine/commands.ts'
+import type { KeyWrite } from '../machine/arguments.ts'
+import { BATCHER, type MapMethod } from '../machine/commands.ts'
 import type { CollectionCommand } from '../../../machine/types.ts'
 import { HeldWrites } from '../../../host/held-writes.ts'
 import type { Execution } from '../../../host/log.ts'
@@ -82,14 +83,17 @@ export class StarvationGuard<K, V> {
   #beginsToWait({ method, args }: CollectionCommand): boolean {
     const { machine } = this.#replica
     const keys = (machine.methods.get(method) as MapMethod | undefined)?.key
-    if (keys === 'none') return false
+    const batch = method === 'transaction' && args[2] === BATCHER ? (args[1] as readonly KeyWrite<V>[]) : undefined
+    if (keys === 'none' && batch === undefined) return false
     const { key, tree } = machine.state
-    const text = keys === 'first' ? findKeyText(key, args[0] as K, tree) : undefined
+    const first = keys === 'first' ? findKeyText(key, args[0] as K, tree) : undefined
+    const mayChange = (claim: Claim): boolean =>
+      batch?.some(({ text }) => claim.keys.has(text)) ?? (first === undefined || claim.keys.has(first))
     const awaited: Claim[] = []
     this.#since = this.#replica.clock.monotonic()
     for (const claim of this.#claims) {
       if (claim.until <= this.#since) this.#claims.delete(claim)
-      else if (claim.conflicts > 1 && (text === undefined || claim.keys.has(text))) awaited.push(claim)
+      else if (claim.conflicts > 1 && mayChange(claim)) awaited.push(claim)
     }
     this.#awaited = awaited
     return awaited.length > 0

@@ -44,6 +44,9 @@ import { type EntryEnding, type MapEntries, NEVER, incremented } from './entries
  */
 export const ANNOUNCER = '~removed'
 
+/** The `node` argument of a transaction that carries calls of `set` and `delete`, and has no reads. See `WriteBatches`. */
+export const BATCHER = 'set'
+
 /** A command of a Map. */
 export interface MapMethod extends Method {
   /**
