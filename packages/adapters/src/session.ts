@@ -37,7 +37,10 @@ export interface SessionStoreOptions extends AdapterOptions {
   disableTTL?: boolean
   /** Whether only a change renews a session. Default false. */
   disableTouch?: boolean
-  /** Time for which express-session renews an unchanged session only once. It may then end that much early. Default 0. */
+  /**
+   * Time for which express-session renews an unchanged session only once. It may then end that much early. Without this option,
+   * a session is stored for 1 % longer than its lifetime and renewed before that margin is used up, so it never ends early.
+   */
   touchAfter?: Duration
 }
 
@@ -69,6 +72,11 @@ export function sessionStore(source: StoreSource, options?: SessionStoreOptions)
 }
 
 const UNHEARD = 'a call of the session store without a callback'
+
+/** The share of a session's lifetime that is added to it, so that most requests need not renew it. */
+const MARGIN = 0.01
+/** Upper estimate of the error of `ttlOf`, ms. */
+const TTL_ERROR_MS = 1_000
 
 const KIND = {
   factory: 'sessionStore',
@@ -105,14 +113,14 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   readonly #ttl: ReturnType<typeof checkTtl>
   readonly #expires: boolean
   readonly #touches: boolean
-  readonly #touchAfter: number
+  readonly #touchAfter: number | undefined
 
   constructor(source: StoreSource, options: SessionStoreOptions | undefined) {
     super()
     this.#ttl = checkTtl(options?.ttl)
     this.#expires = !options?.disableTTL
     this.#touches = this.#expires && !options?.disableTouch
-    this.#touchAfter = check.duration('touchAfter', options?.touchAfter, { default: 0 })
+    this.#touchAfter = check.duration('touchAfter', options?.touchAfter, { default: undefined })
     this.#opened = openStoreMap(source, KIND, options)
     const ms = options?.ttl
     if (typeof ms !== 'number') return
@@ -137,11 +145,10 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   touch(id: string, session: object, done?: Done): Promise<void> {
     return this.#run(done, async (store) => {
       if (!this.#touches) return
-      // A copy is recent enough, and without `touchAfter` the time left does not matter.
+      // A copy is recent enough, and with a `touchAfter` of 0 the time left does not matter.
       const view = store.hasCopy || this.#touchAfter === 0 ? store : await store.read([id])
       const [ttl, left = Infinity] = [this.#ttlOf(store, session), view.ttlOf(id)]
-      // A session that is shorter than `touchAfter` must still be renewed.
-      if (Math.abs(ttl - left) >= Math.min(this.#touchAfter, ttl / 2)) await store.expire(id, ttl)
+      if (this.#needsRenewal(ttl, left)) await store.expire(id, ttl + this.#marginOf(ttl))
     })
   }
 
@@ -160,7 +167,7 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
   }
 
   destroy(id: string, done?: Done): Promise<void> {
-    return this.#run(done, async (store) => void (await store.remove(id)))
+    return this.#run(done, (store) => store.delete(id))
   }
 
   clear(done?: Done): Promise<void> {
@@ -207,7 +214,19 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
 
   #lifetimeOf(store: StoreMap<string>, session: object): number | undefined {
     const ms = this.#ttlOf(store, session)
-    return this.#expires || ms === 0 ? ms : undefined
+    return this.#expires || ms === 0 ? ms + this.#marginOf(ms) : undefined
+  }
+
+  #marginOf(ttl: number): number {
+    return this.#touches && this.#touchAfter === undefined ? ttl * MARGIN : 0
+  }
+
+  /** Whether a session that should last for `ttl` ms, and is stored for `left` more, must be renewed. */
+  #needsRenewal(ttl: number, left: number): boolean {
+    // A session that is shorter than `touchAfter` must still be renewed.
+    if (this.#touchAfter !== undefined) return Math.abs(ttl - left) >= Math.min(this.#touchAfter, ttl / 2)
+    const margin = this.#marginOf(ttl)
+    return left < ttl + Math.min(TTL_ERROR_MS, margin / 2) || left > Math.ceil(ttl + margin) + TTL_ERROR_MS
   }
 
   #run<T>(done: Done<T> | undefined, work: (store: StoreMap<string>) => Promise<T>): Promise<T> {

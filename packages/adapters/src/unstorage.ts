@@ -52,7 +52,7 @@ export function unstorageDriver(source: StoreSource, options?: UnstorageOptions)
     setItem: set,
     setItemRaw: set,
     setItems: async (items, common) => void (await writeAll(items, (item) => set(item.key, item.value, { ...common, ...item.options }))),
-    removeItem: async (key) => void (await (await opened).remove(key)),
+    removeItem: async (key) => (await opened).delete(key),
     clear: async (base) => await (await opened).clear(base),
     watch: async (report) => {
       const [store, watch] = [await opened, new AbortController()]

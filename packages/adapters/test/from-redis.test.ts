@@ -25,7 +25,7 @@ it(
     rateLimitStore(db, { resetExpiryOnChange: true })
     new RateLimiterMosaik({ storeClient: db, points: 1, duration: 1, customIncrTtlLuaScript: 'return 1', rejectIfRedisNotReady: true })
     await sessions.set('kim', {})
-    expect(db.reader(defineMap('sessions')).ttlOf('kim')).toBeCloseTo(86_400, -3)
+    expect(db.reader(defineMap('sessions')).ttlOf('kim')).toBeCloseTo(1.01 * 86_400, -3)
     const named = ['prefix.*write name', 'serializer', 'namespace.*new Keyv', 'base.*write name', 'resetExpiry', 'Lua', 'NotReady.*timeout']
     expect(logged).toEqual([...named, "counts seconds; write '86400s'"].map((text) => expect.stringMatching(text)))
     await expect(unstorageDriver(db).setItem('a', '1', { ttl: '1h' })).rejects.toThrow('ttl is "1h"')

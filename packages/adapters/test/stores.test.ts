@@ -56,7 +56,7 @@ it(
     'replicas',
     (db) => keyvStore(db),
     async ([store], { world, nodes }) => {
-      for (const node of nodes.slice(1)) world.shapePath(nodes[0], node, { bandwidth: 400_000 })
+      for (const node of nodes.slice(1)) world.shapePath(nodes[0], node, { bandwidth: 110_000 })
       const began = world.now
       await Promise.all(Array.from({ length: 8_000 }, (_, n) => store.set(`key ${n}`, 'x'.repeat(10))))
       expect(world.now - began).toBeGreaterThan(1_750)
@@ -100,6 +100,34 @@ describe.each(ROLES)('sessions on %s', (role) => {
       await expect(store.compareAndSet('id', 'id', {})).rejects.toMatchObject({ code: 'ENOENT' })
       expect(await store.all()).toEqual([])
     }),
+  )
+})
+
+describe.each(ROLES)('sessions with the default options on %s', (role) => {
+  it(
+    'cost few writes, never end early, and end at most 1 % late',
+    onNodes(
+      role,
+      (db) => sessionStore(db, { ttl: '5m' }),
+      async (all, { pass, map }) => {
+        const [store, stored] = [balanced(all), map('sessions')]
+        await store.set('id', {})
+        const versions = new Set()
+        for (let i = 0; i < 100; i++) {
+          await pass(100)
+          await store.touch('id', {})
+          await stored.when.current()
+          expect(stored.ttlOf('id')).toBeGreaterThanOrEqual(300_000)
+          expect(stored.ttlOf('id')).toBeLessThanOrEqual(303_000)
+          versions.add(stored.version.index)
+        }
+        expect(versions.size).toBeLessThan(8)
+        await pass(299_000)
+        expect(await store.get('id')).toEqual({})
+        await pass(5_000)
+        expect(await store.get('id')).toBeNull()
+      },
+    ),
   )
 })
 

@@ -43,8 +43,11 @@ export interface StoreKind {
 export const SESSIONS = 'sessions'
 /** A new group waits 3 s for further members. */
 const FIRST_TIMEOUT_MS = 5_000
-/** A call waits for the store's earlier writes, so its default timeout grows by `each` ms per pending write, up to `max`. */
-const BURST_MS = { each: 0.25, max: 10_000 }
+/**
+ * A call waits for the store's earlier writes, so its default timeout grows by `step` ms for each `writes` pending ones, up to
+ * `max`. It grows in steps, because only writes with the same timeout travel together.
+ */
+const BURST_MS = { step: 64, writes: 256, max: 10_000 }
 /** The longest `ttl` of a Map. */
 const MAX_TTL_MS = 36_500 * 86_400_000
 
@@ -73,7 +76,10 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
     const map = collections.writer(definition, (isFetched ? { copy: false } : {}) as object)
     const access = (map as Required<typeof map>).storeAccess()
     const call = (pending = 0): { timeout: number } => ({
-      timeout: ms ?? (map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) + Math.min(BURST_MS.max, BURST_MS.each * pending),
+      timeout:
+        ms ??
+        (map.group.lineage === undefined ? FIRST_TIMEOUT_MS : 1_500) +
+          Math.min(BURST_MS.max, BURST_MS.step * Math.floor(pending / BURST_MS.writes)),
     })
     const isReserved = name === SESSIONS && kind.name !== SESSIONS
     const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, isReserved, logger, clock, call } as const
@@ -241,14 +247,19 @@ export class StoreMap<V> implements StoreView<V> {
   /** A `ttl` of 0 or less removes the entry. */
   async set(key: string, value: V, ttl: number | undefined): Promise<void> {
     const stored = typeof value === 'string' ? (value.toWellFormed() as V) : value
-    if (ttl !== undefined && ttl <= 0) await this.remove(key)
-    else await this.write(key, (at) => this.map.insert(at, stored, { ...lasting(ttl), ...this.call }))
+    if (ttl !== undefined && ttl <= 0) await this.delete(key)
+    else await this.write(key, (at) => this.map.set(at, stored, { ...lasting(ttl), ...this.call }))
   }
 
   async expire(key: string, ttl: number): Promise<void> {
-    await (ttl <= 0 ? this.remove(key) : this.map.expire(storedKey(key), lasting(ttl).ttl as number, this.call))
+    await (ttl <= 0 ? this.delete(key) : this.map.expire(storedKey(key), lasting(ttl).ttl as number, this.call))
   }
 
+  async delete(key: string): Promise<void> {
+    await this.map.delete(storedKey(key), this.call)
+  }
+
+  /** Like `delete`, but resolves with whether the key existed. */
   async remove(key: string): Promise<boolean> {
     return (await this.map.removeMany([storedKey(key)], this.call)).result > 0
   }

@@ -67,7 +67,7 @@ const map: KindAdapter<MapWriter<unknown, unknown>> = {
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
   add: (handle, entries) => {
     const { expiring = [], lasting = [] } = Object.groupBy(entries, ({ ttl }) => (ttl === undefined ? 'lasting' : 'expiring'))
-    const writes: Written[] = expiring.map(({ key, value, ttl }) => handle.insert(key, value, { ttl: ttl as number }))
+    const writes: Written[] = expiring.map(({ key, value, ttl }) => handle.set(key, value, { ttl: ttl as number }))
     if (lasting.length === 1) writes.push(handle.insert(lasting[0]?.['key'], onlyOne(lasting)))
     else if (lasting.length > 1) writes.push(handle.extend(lasting.map(({ key, value }) => [key, value])))
     return Promise.all(writes)
