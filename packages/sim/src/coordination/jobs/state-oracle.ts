@@ -148,7 +148,10 @@ export class StateOracle {
     const known = job.results.get(lineage) ?? result
     if (!job.runs.some(({ number, outcome }) => number === result && outcome === 'returned'))
       run.violate('completed-once', `${name} shows ${job.id} with the result ${result}, which no valid run has returned`)
-    if (known !== result && job.removingAt === Infinity) run.violate('completed-once', `${job.id} has the results ${known} and ${result}`)
+    // Two calls of `add` that are in flight at a fork may each have created the job on one side.
+    const mayBeTwoJobs = job.adds > 1 && run.interruptions.hasForkedBetween(job.calledAt, job.addedAt)
+    if (known !== result && job.removingAt === Infinity && !mayBeTwoJobs)
+      run.violate('completed-once', `${job.id} has the results ${known} and ${result}`)
     job.results.set(lineage, result)
     job.completedAt = Math.min(job.completedAt, run.now)
   }
