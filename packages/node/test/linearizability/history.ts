@@ -35,12 +35,14 @@ export class History {
   /** The newest value written to each key, which `cas` expects. */
   readonly #latest = new Map<string, number>()
   #values = 0
+  #hotKey = 0
   #isStopped = false
 
   constructor(cluster: Cluster, prng: Prng) {
     this.#cluster = cluster
     this.#prng = prng
     for (const member of cluster.clients.length > 0 ? cluster.clients : cluster.hosts) {
+      this.#loops.push(this.#writeHotKey(member))
       for (const subject of SUBJECTS)
         this.#loops.push(this.#write(member, subject), this.#read(member, subject, 'weak-read'), this.#read(member, subject, 'read'))
     }
@@ -81,6 +83,20 @@ export class History {
       const draw = this.#prng.float()
       const expected = this.#latest.get(key) ?? 0
       await this.#call(member, { subject, key, kind: draw < 0.6 ? 'swap' : 'cas', expected, value: draw < 0.1 ? 0 : ++this.#values })
+      await this.#pause()
+    }
+  }
+
+  /** All callers swap one key in bursts of transactions, which form chains. After a failure they move to a new key, to bound the search. */
+  async #writeHotKey(member: number): Promise<void> {
+    while (!this.#isStopped) {
+      const [number, from] = [this.#hotKey, this.calls.length]
+      const key = `map/hot ${number}`
+      await Promise.all(
+        Array.from({ length: 4 }, () => this.#call(member, { subject: 'map', key, kind: 'swap', expected: 0, value: ++this.#values })),
+      )
+      if (this.calls.slice(from).some((call) => call.key === key && call.result === undefined))
+        this.#hotKey = Math.max(this.#hotKey, number + 1)
       await this.#pause()
     }
   }

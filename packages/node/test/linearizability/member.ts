@@ -59,6 +59,7 @@ const SERVERS = { map: callMap, registers: callRegisters, accounts: serveAccount
 async function callMap({ kind, key, expected, value }: Request): Promise<number> {
   if (kind === 'weak-read') return map.get(key) ?? 0
   if (kind === 'read') return (await map.fetch(key, CALL)) ?? 0
+  if (key.startsWith('map/hot')) return (await map.transaction((tx) => [tx.get(key) ?? 0, tx.insert(key, value)], CALL)).result[0] as number
   if (kind === 'cas') return Number((await map.compareExchange(key, expected || undefined, value, CALL)).result)
   return (await (value === 0 ? map.remove(key, CALL) : map.insert(key, value, CALL))).result ?? 0
 }

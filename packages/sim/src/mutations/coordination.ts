@@ -19,6 +19,37 @@ export const MAP_FAULTS: readonly Fault[] = [
     seed: 2,
   },
   {
+    name: 'chain-trusts-its-basis',
+    file: 'collections/src/kinds/map/driver/draft.ts',
+    find: 'if (own === undefined) this.reads.set(text, stored)',
+    replacement: 'if (own === undefined) this.reads.set(text, this.#uncommitted ? this.#entries.tree.get(text) : stored)',
+    invariant: 'transactions-are-atomic',
+    seed: 1,
+  },
+  {
+    name: 'chain-answers-from-its-basis',
+    file: 'collections/src/host/transactions.ts',
+    find: '      // Only a commit shows that the value has existed',
+    replacement: '      if (!attempt.hasWrites) attempt.result()\n      // Only a commit shows that the value has existed',
+    invariant: 'reads-are-current',
+    seed: 1,
+  },
+  {
+    name: 'writes-overtake-a-batch',
+    file: 'collections/src/kinds/map/driver/contention.ts',
+    find: 'this.#replica.log.sendGathered()',
+    replacement: '',
+    also: [
+      {
+        file: 'collections/src/host/group-log.ts',
+        find: 'this.sendGathered()\n    return this.group.execute',
+        replacement: 'return this.group.execute',
+      },
+    ],
+    invariant: 'writes-keep-order',
+    seed: 1,
+  },
+  {
     name: 'merge-drops-increments',
     file: 'collections/src/kinds/map/machine/merge.ts',
     find: '(this.tree.get(text) as number) + gain',

@@ -97,7 +97,8 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     this.#databases.set(member.handle, db)
     for (const tenant of TENANTS) shop.open(tenant) // an open handle keeps its machine across a drop
     if (member.hasCopy) mapWatch(db.group.position, () => member.isRunning && this.#checkState(member, shop))
-    member.repeat(1_500, () => this.#transfer(member, db, shop))
+    // All transfers rewrite one sum, so those of a burst form a chain.
+    member.repeat(2_500, () => Promise.all(Array.from({ length: member.draw.pick([1, 1, 3]) }, () => this.#transfer(member, db, shop))))
     member.repeat(3_000, () => this.#useTenant(member, db, shop))
     if (this.#run.plan.clients.length > 0) member.repeat(2_000, () => this.#useOtherKind(member, db, shop))
     const others = this.#run.plan.clients.length > 0 && !member.isClient ? shop.open(ReplicaLocks) : undefined
@@ -178,7 +179,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     const definition = isLogin ? numbers('logins') : member.draw.pick(TENANTS)
     await using map = open(definition)
     if (isLogin || member.draw.chance(0.6))
-      return void (await member.call('insert', () => map.insert(`${++this.#ids}`, 1, isLogin ? { ttl: 3_000 } : {})))
+      return void (await member.call('set', () => map.set(`${++this.#ids}`, 1, isLogin ? { ttl: 3_000 } : {})))
     const [keys, { lineage }] = [[...map.keys()], db.version]
     const end = await member.call('drop', () => db.drop(definition))
     if (end.type !== 'returned' || end.value.version.lineage !== lineage) return

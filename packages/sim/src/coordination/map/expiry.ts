@@ -89,6 +89,7 @@ export class ExpiryFeature implements MapFeature {
     const ttl = draw.pick(TTLS_MS)
     const lifetime = this.#lifetime(ttl)
     const ways: Record<string, () => Write<unknown>> = {
+      set: () => handle.set(key, FIRST, { ttl }),
       insert: () => handle.insert(key, FIRST, { ttl }),
       extend: () => handle.extend([[key, FIRST]], { ttl }),
       compareExchange: () => handle.compareExchange(key, undefined, FIRST, { ttl }),

@@ -60,7 +60,11 @@ export class PresenceFeature implements MapFeature {
     const { owner } = record
     const value = record.value !== undefined && owner.draw.chance(0.4) ? undefined : ++this.#values
     Object.assign(record, { value: 'open', hasExpired: false })
-    const write = value === undefined ? owner.handle.remove(key) : owner.handle.insert(key, value, { lease: true })
+    const [store, remove] = owner.draw.pick([
+      ['insert', 'remove'],
+      ['set', 'delete'],
+    ] as const)
+    const write = value === undefined ? owner.handle[remove](key) : owner.handle[store](key, value, { lease: true })
     // A leased write may report that its lease has ended meanwhile. The handle then does not insert the entry again.
     const onError = (error: unknown): unknown =>
       MosaikError.is(error, 'ERR_LEASE_LOST') && owner.mayLoseLease ? undefined : Promise.reject(error)

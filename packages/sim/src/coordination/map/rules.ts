@@ -8,6 +8,7 @@ export const MAP_RULES = {
   'reads-are-current': 'the reads of a transaction were current at one moment during the call (MapWriter.transaction)',
   'conflicts-are-reported':
     'in a merge, a transaction of the ended lineage gives way, and no value is lost unreported (docs/reference/partitions.md)',
+  'writes-keep-order': 'the writes of one node take effect in the order of their calls, also in a batch (MapWriter.set)',
   'increments-add-up': 'each increment is added exactly once, also across a merge (MapWriter.increment)',
   'never-early': 'an entry stays until its `ttl` is over, and one without a lifetime stays (Lifetime)',
   'at-most-1s-late': 'an entry expires at most 1 s late while there is a leader (Lifetime.ttl)',
@@ -20,6 +21,8 @@ export const MAP_COUNTS = [
   'transactions',
   'transactions run again',
   'read-only transactions',
+  'bursts on a hot key',
+  'writes that shared a version',
   'displaced values',
   'increments',
   'increments in a fork',

@@ -4,6 +4,7 @@ import type { CallEnd } from '../harness/member.ts'
 import type { MapFeature, MapMember, MapRun, ShownMap, MapStep } from './rules.ts'
 
 const KEYS = Array.from({ length: 5 }, (_, i) => `reg/${i}`)
+const METHODS = ['transaction', 'transaction', 'transaction', 'update', 'update', 'compareExchange', 'insert']
 const REFUSAL = new Error('the body refuses')
 
 type Values = Map<string, number | undefined>
@@ -38,6 +39,8 @@ export class TransactionFeature implements MapFeature {
   /** For each lineage, the highest index that a write has returned. */
   readonly #acknowledged = new Map<string | undefined, number>()
   readonly #steps = new Map<MapMember, MapStep[]>()
+  /** The values on which the bodies have thrown whose callers got that error. */
+  readonly #refused: { readonly call: RegisterCall; readonly value: number | undefined }[] = []
   /** Checks that wait until the watches have caught up. */
   readonly #deferred: (() => void)[] = []
 
@@ -49,6 +52,10 @@ export class TransactionFeature implements MapFeature {
     const { draw } = member
     this.#steps.set(member, [])
     member.repeat(1_500, () => Promise.all(Array.from({ length: draw.pick([1, 1, 3]) }, () => this.#write(member))))
+    member.repeat(5_000, () => {
+      this.#run.count('bursts on a hot key')
+      return Promise.all(Array.from({ length: draw.int(2, 6) }, () => this.#write(member, 'hot update')))
+    })
     if (!member.hasCopy) return member.repeat(1_500, () => this.#fetch(member))
     member.repeat(1_500, () => this.#read(member))
     member.spawn(async () => {
@@ -82,6 +89,11 @@ export class TransactionFeature implements MapFeature {
 
   conclude(state: ShownMap): void {
     const run = this.#run
+    for (const { call, value } of run.interruptions.hasForkedSince(0) ? [] : this.#refused) {
+      const author = this.#authors.get(value)
+      if (author !== undefined && (author.call.end === 'refused' || author !== author.call.attempts.at(-1)))
+        run.violate('reads-are-current', `${call.text} has failed on the value ${value}, which was never committed`)
+    }
     const unseen = this.#calls.filter(({ end, applied }) => end !== 'refused' && applied.size === 0)
     for (const { text, end, calledAt, endedAt, attempts, applied } of this.#calls) {
       const last = attempts.at(-1)
@@ -100,9 +112,8 @@ export class TransactionFeature implements MapFeature {
     }
   }
 
-  async #write(member: MapMember): Promise<void> {
+  async #write(member: MapMember, method: string = member.draw.pick(METHODS)): Promise<void> {
     const run = this.#run
-    const method = member.draw.pick(['transaction', 'transaction', 'transaction', 'update', 'update', 'compareExchange', 'insert'] as const)
     const text = `${method} ${this.#calls.length} of ${member.name}`
     const [calledAt, { lineage }, isPlain] = [run.now, member, method === 'insert']
     const call: RegisterCall = { text, calledAt, isPlain, end: 'unknown', endedAt: Infinity, attempts: [], applied: new Map() }
@@ -128,6 +139,7 @@ export class TransactionFeature implements MapFeature {
   ): Promise<Committed<number | undefined> | undefined> {
     const [key, other, third] = draw.some(KEYS, 3) as [string, string, string]
     const attempt = (reads: Iterable<[string, number | undefined]>): number => this.#newValue(this.#begin(call, reads), key)
+    if (method === 'hot update') return this.#updateHotKey(handle, call, draw.chance(0.3))
     if (method === 'update') return handle.update(key, (value) => attempt([[key, value]]))
     if (method === 'transaction') {
       const shape = draw.pick(['two writes', 'two writes', 'write skew', 'removal', 'throws'] as const)
@@ -153,6 +165,20 @@ export class TransactionFeature implements MapFeature {
     const value = attempt(call.isPlain ? [] : [[key, expected]])
     const { version, result } = await (call.isPlain ? handle.insert(key, value) : handle.compareExchange(key, expected, value))
     return { version, result: result === false ? undefined : value }
+  }
+
+  /** All processes update one key, so that their transactions form chains. A picky body throws on every second value. */
+  #updateHotKey(handle: MapMember['handle'], call: RegisterCall, isPicky: boolean): Promise<Committed<number | undefined> | undefined> {
+    const key = KEYS[0] as string
+    const change = (value: number | undefined): number => {
+      const attempt = this.#begin(call, [[key, value]])
+      if (isPicky && (value ?? 1) % 2 === 0) throw REFUSAL
+      return this.#newValue(attempt, key)
+    }
+    return handle.update(key, change).catch((error: unknown) => {
+      if (error !== REFUSAL) throw error
+      return void this.#refused.push({ call, value: call.attempts.at(-1)?.reads.get(key) })
+    })
   }
 
   #begin(call: RegisterCall, reads: Iterable<[string, number | undefined]>): Attempt {

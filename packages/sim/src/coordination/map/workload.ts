@@ -2,6 +2,7 @@ import { defineMap, type MapWriter } from '@mosaik/node'
 import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
+import { BatchFeature } from './batches.ts'
 import { CounterFeature } from './counters.ts'
 import { ExpiryFeature } from './expiry.ts'
 import { PresenceFeature } from './presence.ts'
@@ -15,7 +16,13 @@ class MapWorkload implements KindWorkload<MapWriter<string, number>> {
   readonly #watches: MapWatches
 
   constructor(run: MapRun) {
-    this.#features = [new TransactionFeature(run), new CounterFeature(run), new ExpiryFeature(run), new PresenceFeature(run)]
+    this.#features = [
+      new TransactionFeature(run),
+      new CounterFeature(run),
+      new ExpiryFeature(run),
+      new PresenceFeature(run),
+      new BatchFeature(run),
+    ]
     this.#watches = new MapWatches(run, (step) => this.#features.forEach((feature) => feature.onStep(step)))
   }
 
