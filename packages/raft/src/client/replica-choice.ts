@@ -11,7 +11,7 @@ const MAX_MEASURED = 8
 const AVOID_MS = 30_000
 /** The pause before a client returns to a member that has failed it, ms. It doubles with each failure in a row. */
 const PAUSE_MS = { min: 100, max: 2_000 }
-/** Time after which a client without any connection to a member dials again, ms. */
+/** Time after which a waiting client dials again, ms. */
 const REDIAL_MS = 1_000
 const NO_CHANGE = new Error('no member has connected')
 
@@ -66,26 +66,23 @@ export class ReplicaChoice {
   }
 
   /**
-   * Resolves with the connected member whose pause ends first. The others are dialled in the background, because a dial of a dead
-   * member takes seconds. If none is connected, it resolves with undefined when the connections change, or after a pause.
+   * Resolves with the connected member whose pause has ended first. The others are dialled in the background, because a dial of a
+   * dead member takes seconds. If there is none, it resolves with undefined when that may have changed.
    */
   async #nextFailed(signal: AbortSignal): Promise<PeerEntry | undefined> {
-    const { endpoint } = this.#discovery
-    const { clock, connections } = endpoint
+    const { clock, connections } = this.#discovery.endpoint
     const before = connections.value
     const { connected = [], apart = [] } = Object.groupBy(this.#members(), ({ peerId }) => (before.has(peerId) ? 'connected' : 'apart'))
     for (const { peerId } of apart) void this.#dial(peerId, signal)
-    if (connected.length === 0) {
-      const change = (ended: AbortSignal): Promise<unknown> => connections.until((now) => now !== before, { signal: ended })
-      await deadline(clock, REDIAL_MS, change, () => NO_CHANGE, { signal }).catch((error: unknown) => {
-        if (error !== NO_CHANGE) throw error
-      })
-      return undefined
-    }
     const dueOf = ({ peerId }: PeerEntry): number => (this.#failures.get(peerId)?.at ?? 0) + (this.#failures.get(peerId)?.pause ?? 0)
-    const first = connected.reduce((a, b) => (dueOf(b) < dueOf(a) ? b : a))
-    await sleep(clock, Math.max(0, Math.ceil(dueOf(first) - clock.monotonic())), { signal })
-    return first
+    const [first] = connected.sort((a, b) => dueOf(a) - dueOf(b))
+    const left = first === undefined ? REDIAL_MS : Math.ceil(dueOf(first) - clock.monotonic())
+    if (left <= 0) return first
+    const change = (ended: AbortSignal): Promise<unknown> => connections.until((now) => now !== before, { signal: ended })
+    await deadline(clock, Math.min(left, REDIAL_MS), change, () => NO_CHANGE, { signal }).catch((error: unknown) => {
+      if (error !== NO_CHANGE) throw error
+    })
+    return undefined
   }
 
   async #dial(peerId: PeerId, signal: AbortSignal): Promise<void> {
