@@ -1,6 +1,4 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'rolldown'
@@ -24,33 +22,12 @@ export interface Build {
 export async function buildCurrent(): Promise<Build> {
   progress('building the package')
   run(ROOT, 'pnpm', 'run', 'prepack')
-  return await buildRoles('current', join(ROOT, 'dist'))
-}
-
-/** Builds the package of an earlier commit with that commit's lockfile. The result is kept for later runs. */
-export async function buildRelease(commit: string): Promise<Build> {
-  const dist = join(OUTPUT, commit)
-  if (!existsSync(dist)) {
-    progress(`building release ${commit}`)
-    const tree = mkdtempSync(join(tmpdir(), 'bench-release-'))
-    try {
-      run(ROOT, 'git', 'archive', `--output=${join(tree, 'tree.tar')}`, commit)
-      run(tree, 'tar', '-xf', 'tree.tar')
-      run(tree, 'pnpm', 'install', '--frozen-lockfile', '--ignore-scripts')
-      run(tree, 'pnpm', 'run', 'prepack')
-      mkdirSync(OUTPUT, { recursive: true })
-      cpSync(join(tree, 'dist'), `${dist}.partial`, { recursive: true })
-      renameSync(`${dist}.partial`, dist)
-    } finally {
-      rmSync(tree, { recursive: true, force: true })
-    }
-  }
-  return await buildRoles(commit, dist)
+  return await buildRoles(join(ROOT, 'dist'))
 }
 
 /** Bundles the roles, because stripping types at run time would add to the start time and memory of every process. */
-async function buildRoles(name: string, dist: string): Promise<Build> {
-  const dir = join(OUTPUT, `roles-${name}`)
+async function buildRoles(dist: string): Promise<Build> {
+  const dir = join(OUTPUT, 'roles')
   const built = (file: string): string => pathToFileURL(join(dist, file)).href
   const paths = {
     '@mosaik/node': built('index.js'),

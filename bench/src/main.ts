@@ -1,5 +1,5 @@
 /**
- * `pnpm bench [--quick] [--only text] [--rows text] [--write] [--runs n] [--seconds n] [--trials n] [--json file]`
+ * `pnpm bench [--quick] [--only text] [--rows text] [--write] [--runs n] [--seconds n] [--json file]`
  * compares Mosaik with other systems. bench/README.md describes the flags.
  */
 import { readFile, writeFile } from 'node:fs/promises'
@@ -9,34 +9,15 @@ import { startNats } from './nats-server.ts'
 import type { NatsServer } from './nats-server.ts'
 import { versionsOf } from './peers/server.ts'
 import { quick } from './quick/quick.ts'
-import { attestation } from './rows/attestation.ts'
 import { bullmqBench } from './rows/bullmq.ts'
 import { clients } from './rows/clients.ts'
-import { idling, starting } from './rows/clusters.ts'
-import { allKinds } from './rows/collections/kinds.ts'
-import { lateReader } from './rows/collections/late.ts'
-import { localCalls } from './rows/collections/local.ts'
-import { stampCosts } from './rows/collections/stamps.ts'
-import { replicatedWrites } from './rows/collections/writes.ts'
 import { coordination } from './rows/coordination.ts'
-import { databases } from './rows/databases.ts'
-import { fanOut, latency, oneToOne } from './rows/flow-tables.ts'
 import { functions } from './rows/functions.ts'
-import { growth } from './rows/growth.ts'
-import { inMemory, onDisk } from './rows/groups/calls.ts'
-import { coreAlone } from './rows/groups/core.ts'
-import { coldStart, failOver } from './rows/groups/lives.ts'
-import { footprint } from './rows/groups/footprint.ts'
-import { lateJoiner } from './rows/groups/late.ts'
-import { manyGroups, thousandGroups } from './rows/groups/many.ts'
 import { largeState } from './rows/large-state.ts'
 import { original } from './rows/original.ts'
-import { orderBook } from './rows/orderbook.ts'
-import { scale } from './rows/scale.ts'
 import { adapters } from './rows/adapters.ts'
 import { asDeployed } from './rows/service.ts'
 import { simulatedClients } from './rows/simulated-clients.ts'
-import { syncing } from './rows/sync.ts'
 import { withResults } from './readme.ts'
 import { failed, markdown, progress } from './table.ts'
 import type { Bench, Settings, Table } from './table.ts'
@@ -46,7 +27,6 @@ const { values } = parseArgs({
     quick: { type: 'boolean', default: false },
     runs: { type: 'string' },
     seconds: { type: 'string' },
-    trials: { type: 'string', default: '20' },
     only: { type: 'string', default: '' },
     rows: { type: 'string', default: '' },
     write: { type: 'boolean', default: false },
@@ -54,53 +34,26 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large', 'databases', 'adapters', 'real clients']
+const TABLES = ['deployed', 'adapters', 'bullmq', 'real clients', 'large', 'functions', 'coordination']
+const WRITTEN = values.quick ? [''] : TABLES
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
-  throw new Error(
-    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed, large, databases, adapters or "real clients"',
-  )
+  throw new Error(`--write replaces a whole table: use it with --quick alone, or with --only and one of: ${TABLES.join(', ')}`)
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
   ms: positive('seconds', values.seconds ?? (values.quick ? '0.8' : '3')) * 1_000,
-  trials: positive('trials', values.trials),
   only: values.only.toLowerCase(),
   rows: values.rows.toLowerCase(),
 }
 const allBenches: readonly Bench[] = [
-  original,
-  oneToOne,
-  latency,
-  fanOut,
-  functions,
-  coordination,
-  scale,
   asDeployed,
   adapters,
   bullmqBench,
-  largeState,
-  databases,
   clients,
   simulatedClients,
-  starting,
-  idling,
-  syncing,
-  growth,
-  inMemory,
-  onDisk,
-  coldStart,
-  failOver,
-  lateJoiner,
-  manyGroups,
-  thousandGroups,
-  footprint,
-  coreAlone,
-  localCalls,
-  stampCosts,
-  replicatedWrites,
-  allKinds,
-  lateReader,
-  orderBook,
-  attestation,
+  largeState,
+  functions,
+  coordination,
+  original,
 ]
 const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))
 

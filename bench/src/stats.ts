@@ -17,9 +17,6 @@ export function short(value: number): string {
   return value >= 10 ? value.toFixed(1) : value.toFixed(3)
 }
 
-/** Formats a number with `digits` decimals, or as `–` if it is not finite. */
-export const fixed = (value: number, digits: number): string => (Number.isFinite(value) ? value.toFixed(digits) : '–')
-
 /** Formats a number with at least three significant digits: 1234, 12.3, 1.23, 0.123. */
 export function figure(value: number): string {
   if (!Number.isFinite(value)) return '–'

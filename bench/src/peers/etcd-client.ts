@@ -11,31 +11,34 @@ const WINDOW_BYTES = 16 * 1024 * 1024
 const BYTES = 2
 const KEY = 1
 const VALUE = 2
-const SERIALIZABLE = 7
-const PEER_URLS = 1
-const IS_LEARNER = 2
 const HEADER = 1
 const MEMBER_ID = 2
 const LEADER = 4
-const APPLIED_INDEX = 7
 const REVISION = 3
 const TTL = 1
 const LEASE_ID = 2
 const PUT_LEASE = 3
-const TXN = { compare: 1, success: 2, responses: 3 }
-const COMPARE = { target: 2, key: 3, createRevision: 5 }
+const TXN = { compare: 1, success: 2, failure: 3, succeeded: 2, responses: 3 }
+const ENTRY = { revision: 3, value: 5 }
+const COMPARE = { target: 2, key: 3, createRevision: 5, revision: 6 }
 const OPERATION = { range: 1, put: 2 }
 const RANGE = { end: 2, limit: 3, sortOrder: 5, sortTarget: 6, keys: 2 }
 const LOCK = { name: 1, lease: 2 }
 /** Values of the enumerations used. */
 const BY_CREATION = { compare: 1n, sort: 2n }
+const BY_REVISION = 2n
 const ASCENDING = 1n
 
 export interface EtcdStatus {
   readonly member: bigint
   /** The leader's member id, or 0 if none is known. */
   readonly leader: bigint
-  readonly applied: bigint
+}
+
+/** A key's value and the revision of its last write. A missing key has an empty value and the revision 0. */
+export interface EtcdEntry {
+  readonly value: string
+  readonly revision: bigint
 }
 
 /** A minimal client of one etcd member, on one connection. All calls reject once the connection is lost. */
@@ -59,22 +62,36 @@ export class EtcdClient {
     await this.#call('/etcdserverpb.KV/Put', [field(KEY, key), field(VALUE, value)], timeoutMs)
   }
 
-  /** Reads a key. The read is linearizable unless `serializable` is true. */
-  async get(key: Uint8Array, serializable = false): Promise<void> {
-    const flags = serializable ? [Buffer.from([SERIALIZABLE << 3, 1])] : []
-    await this.#call('/etcdserverpb.KV/Range', [field(KEY, key), ...flags])
+  /** Makes a linearizable read. */
+  async get(key: Uint8Array): Promise<void> {
+    await this.#call('/etcdserverpb.KV/Range', [field(KEY, key)])
+  }
+
+  /** Like a linearizable `get`, but decodes the entry. */
+  async entry(key: string): Promise<EtcdEntry> {
+    return entryOf(await this.#call('/etcdserverpb.KV/Range', [field(KEY, Buffer.from(key))]))
+  }
+
+  /** Stores `writes` if `key` still has this revision. Otherwise returns the key's current entry. */
+  async exchange(key: string, revision: bigint, writes: Readonly<Record<string, string>>): Promise<EtcdEntry | undefined> {
+    const name = Buffer.from(key)
+    const isSame = field(TXN.compare, integer(COMPARE.target, BY_REVISION), field(COMPARE.key, name), integer(COMPARE.revision, revision))
+    const put = ([each, value]: [string, string]): Buffer =>
+      field(TXN.success, field(OPERATION.put, field(KEY, Buffer.from(each)), field(VALUE, Buffer.from(value))))
+    const read = field(TXN.failure, field(OPERATION.range, field(KEY, name)))
+    const answer = await this.#call('/etcdserverpb.KV/Txn', [isSame, ...Object.entries(writes).map(put), read])
+    return fieldsOf(answer).get(TXN.succeeded) === 1n ? undefined : entryOf(nested(answer, TXN.responses, OPERATION.range))
+  }
+
+  async removeRange(from: string, to: string): Promise<void> {
+    await this.#call('/etcdserverpb.KV/DeleteRange', [field(KEY, Buffer.from(from)), field(RANGE.end, Buffer.from(to))])
   }
 
   async status(timeoutMs?: number): Promise<EtcdStatus> {
     const answer = fieldsOf(await this.#call('/etcdserverpb.Maintenance/Status', [], timeoutMs))
     const header = fieldsOf(answer.get(HEADER) as Uint8Array)
     const number = (value: unknown): bigint => (typeof value === 'bigint' ? value : 0n)
-    return { member: number(header.get(MEMBER_ID)), leader: number(answer.get(LEADER)), applied: number(answer.get(APPLIED_INDEX)) }
-  }
-
-  async addLearner(peerUrl: string): Promise<void> {
-    const request = [field(PEER_URLS, Buffer.from(peerUrl)), Buffer.from([IS_LEARNER << 3, 1])]
-    await this.#call('/etcdserverpb.Cluster/MemberAdd', request)
+    return { member: number(header.get(MEMBER_ID)), leader: number(answer.get(LEADER)) }
   }
 
   /** Creates a lease, and returns its id. */
@@ -127,6 +144,14 @@ export class EtcdClient {
         request.setTimeout(timeoutMs, () => request.destroy(new Error(`etcd: no response to ${path} within ${timeoutMs} ms`)))
       request.end(body)
     })
+  }
+}
+
+function entryOf(range: Uint8Array): EtcdEntry {
+  const fields = fieldsOf((fieldsOf(range).get(RANGE.keys) as Uint8Array | undefined) ?? new Uint8Array())
+  return {
+    value: Buffer.from((fields.get(ENTRY.value) as Uint8Array | undefined) ?? []).toString(),
+    revision: (fields.get(ENTRY.revision) as bigint | undefined) ?? 0n,
   }
 }
 

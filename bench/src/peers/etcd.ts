@@ -13,12 +13,6 @@ const STATUS_MS = 500
 
 export const hasEtcd: boolean = spawnSync('etcd', ['--version']).status === 0
 
-/** etcd's timing. Its defaults are a heartbeat of 100 ms and an election timeout of 1000 ms. */
-export interface EtcdTiming {
-  readonly heartbeatMs: number
-  readonly electionMs: number
-}
-
 export interface EtcdMember {
   /** Port for clients on loopback, or the path of a Unix socket if the member is on another machine. */
   readonly port: number | string
@@ -30,23 +24,21 @@ export class EtcdCluster implements AsyncDisposable {
   readonly members: EtcdMember[] = []
   readonly #directory: string
   readonly #ports: readonly number[]
-  readonly #timing: EtcdTiming | undefined
   readonly #machines: Machines | undefined
 
-  private constructor(directory: string, ports: readonly number[], timing?: EtcdTiming, machines?: Machines) {
+  private constructor(directory: string, ports: readonly number[], machines?: Machines) {
     this.#directory = directory
     this.#ports = ports
-    this.#timing = timing
     this.#machines = machines
-    for (let n = 0; n < MEMBERS; n += 1) this.members.push(this.#start(n, MEMBERS))
+    for (let n = 0; n < MEMBERS; n += 1) this.members.push(this.#start(n))
   }
 
   /**
    * Starts the cluster with its data below the directory `room`. With `machines`, each member runs on a machine of its
    * own.
    */
-  static async start(room: string, timing?: EtcdTiming, machines?: Machines): Promise<EtcdCluster> {
-    return new EtcdCluster(await mkdtemp(join(room, 'bench-etcd-')), await freePorts(2 * (MEMBERS + 1)), timing, machines)
+  static async start(room: string, machines?: Machines): Promise<EtcdCluster> {
+    return new EtcdCluster(await mkdtemp(join(room, 'bench-etcd-')), await freePorts(2 * MEMBERS), machines)
   }
 
   get pids(): readonly number[] {
@@ -63,37 +55,22 @@ export class EtcdCluster implements AsyncDisposable {
     })
   }
 
-  /**
-   * Adds a fourth member as a learner. Resolves when it has applied everything that `leader` had applied at the call.
-   */
-  async learn(leader: EtcdMember): Promise<void> {
-    const { applied } = await this.#status(leader)
-    const client = new EtcdClient(leader.port)
-    await client.addLearner(this.#peerUrl(MEMBERS))
-    client.close()
-    const learner = this.#start(MEMBERS, MEMBERS + 1)
-    this.members.push(learner)
-    await until('a learner of etcd', async () => (await this.#status(learner)).applied >= applied || undefined)
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     for (const member of this.members) member.process.kill('SIGKILL')
     await Promise.all(this.members.map(({ process }) => ended(process)))
     await rm(this.#directory, { recursive: true, force: true })
   }
 
-  #start(n: number, count: number): EtcdMember {
+  #start(n: number): EtcdMember {
     const port = this.#ports[2 * n] as number
     const socket = `m${n}:${port}` // etcd 3.4 accepts only this form, and creates the file in its working directory
     const client = this.#machines === undefined ? `http://127.0.0.1:${port}` : `unix://${socket}`
-    const cluster = Array.from({ length: count }, (_, i) => `m${i}=${this.#peerUrl(i)}`).join(',')
-    const timing = this.#timing
+    const cluster = Array.from({ length: MEMBERS }, (_, i) => `m${i}=${this.#peerUrl(i)}`).join(',')
     const args = [
       ...['--name', `m${n}`, '--data-dir', join(this.#directory, `m${n}`), '--logger', 'zap', '--log-level', 'error'],
       ...['--listen-client-urls', client, '--advertise-client-urls', client],
       ...['--listen-peer-urls', this.#peerUrl(n), '--initial-advertise-peer-urls', this.#peerUrl(n)],
-      ...['--initial-cluster', cluster, '--initial-cluster-state', count === MEMBERS ? 'new' : 'existing'],
-      ...(timing === undefined ? [] : ['--heartbeat-interval', `${timing.heartbeatMs}`, '--election-timeout', `${timing.electionMs}`]),
+      ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
     ]
     const [command = '', ...words] = [...(this.#machines?.wrapper(n + 1) ?? []), 'etcd', ...args]
     return {

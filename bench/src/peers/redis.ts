@@ -7,21 +7,31 @@ import { ended, until } from './until.ts'
 
 export const hasRedis: boolean = spawnSync('redis-server', ['--version']).status === 0
 
-/** One Redis server, without replicas. With a `directory`, it syncs each write before it responds. */
+/** One Redis server. With a `directory`, it syncs each write before it responds. */
 export class RedisServer implements AsyncDisposable {
   readonly port: number
   readonly #process: ChildProcess
 
-  private constructor(port: number, directory: string | undefined) {
+  private constructor(port: number, directory: string | undefined, flags: readonly string[]) {
     const log = directory === undefined ? ['no'] : ['yes', '--appendfsync', 'always', '--dir', directory]
     this.port = port
-    this.#process = startServer('redis-server', ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--appendonly', ...log])
+    this.#process = startServer('redis-server', [
+      '--bind',
+      '127.0.0.1',
+      '--port',
+      `${port}`,
+      '--save',
+      '',
+      '--appendonly',
+      ...log,
+      ...flags,
+    ])
   }
 
   /** Starts the server, and resolves when it responds. */
-  static async start(directory?: string): Promise<RedisServer> {
+  static async start(directory?: string, flags: readonly string[] = []): Promise<RedisServer> {
     const [port = 0] = await freePorts(1)
-    const server = new RedisServer(port, directory)
+    const server = new RedisServer(port, directory, flags)
     try {
       await until('a Redis server', async () => {
         const client = new RedisClient(port)

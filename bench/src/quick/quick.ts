@@ -1,4 +1,4 @@
-import { buildCurrent, buildRelease } from '../builds.ts'
+import { buildCurrent } from '../builds.ts'
 import { canMakeMachines } from '../machines.ts'
 import type { NatsServer } from '../nats-server.ts'
 import type { Figures } from '../rows/alternate.ts'
@@ -6,17 +6,15 @@ import { sayWhoIsMissing } from '../rows/groups/contenders.ts'
 import { figure, median } from '../stats.ts'
 import { failed, progress } from '../table.ts'
 import type { Settings, Table } from '../table.ts'
-import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, ownSignals, queueInserts } from './calls.ts'
+import { inMemory, mapInserts, onDisk } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
-import { lateReader, localReads } from './readers.ts'
-import { atLength, briefly, finely, RELEASE, RELEASE_COMMIT, repeated } from './section.ts'
+import { briefly, finely } from './section.ts'
 import type { Row, Section } from './section.ts'
 import { fanOut, oneToOne } from './streams.ts'
 
 const SECTIONS: readonly Section[] = [
-  ...[inMemory, callOptions, ownSignals, briefly(onDisk)],
-  ...[atLength(hundredGroups), briefly(mapInserts), atLength(repeated(queueInserts)), finely(oneToOne), finely(fanOut)],
-  ...[localReads, lateReader, nodeStart, firstWrite, failover, manyNodes],
+  ...[inMemory, briefly(onDisk), briefly(mapInserts), finely(oneToOne), finely(fanOut)],
+  ...[nodeStart, firstWrite, failover, manyNodes],
 ]
 
 export function quick(settings: Settings, nats: NatsServer | undefined): Promise<Table> {
@@ -43,13 +41,11 @@ export async function measureBuilt(
     throw new Error(`no row matches '${only}'; give a part of a row's name or of: ${sections.map((section) => section.title).join('; ')}`)
   }
   const current = await buildCurrent()
-  const needsRelease = selected.some(({ rows }) => rows.some(({ name }) => name.includes(RELEASE)))
-  const release = needsRelease ? await buildRelease(RELEASE_COMMIT).catch((error: unknown) => (failed(error), undefined)) : undefined
   const lines: string[][] = []
   for (const { section, rows } of selected) {
     progress(`${section.title} (at ${process.uptime().toFixed(0)} s)`)
     const wanted = [...new Set(rows.flatMap(({ ours, peer }) => (peer === undefined ? [ours] : [ours, peer])))]
-    const figures = await section.run({ runs, ms, wanted, current, release, nats }).catch((error: unknown): Figures => {
+    const figures = await section.run({ runs, ms, wanted, current, nats }).catch((error: unknown): Figures => {
       failed(error)
       return new Map()
     })

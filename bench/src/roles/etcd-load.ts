@@ -13,7 +13,6 @@ export async function run({ port }: { port: number | string }): Promise<void> {
   serveLoads({
     write: () => client.put(key(), value()),
     read: () => client.get(key()),
-    stale: () => client.get(key(), true),
   })
   tell({ type: 'ready' })
 }

@@ -1,7 +1,8 @@
 import { createNetwork, defineMap, defineWorkQueue } from '@mosaik/node'
 import { collectGarbage } from './garbage.ts'
 import { tell, told } from './role.ts'
-import { closedLoop, orderOf } from './service.ts'
+import { orderOf } from './service-calls.ts'
+import { closedLoop } from './service.ts'
 
 const KEYS = 1_000
 const CONCURRENCY = 16

@@ -13,12 +13,12 @@ import { KEPT_BYTES } from '../roles/deliveries.ts'
 import type { Drained } from '../roles/deliveries.ts'
 import type { Grant } from '../roles/holders.ts'
 import { now } from '../roles/role.ts'
-import type { StoreName } from '../roles/stores.ts'
+import type { StoreName } from '../roles/keeper.ts'
 import { progress } from '../table.ts'
 import type { Bench } from '../table.ts'
 import { alternate } from './alternate.ts'
 import { startBullmqReplicas } from './bullmq-replicas.ts'
-import { Keepers } from './collections/keepers.ts'
+import { startKeepers } from './keepers.ts'
 import { roomFor, sayWhoIsMissing } from './groups/contenders.ts'
 import type { Servers } from './groups/contenders.ts'
 import { WARM_MS } from './groups/measure.ts'
@@ -45,11 +45,7 @@ interface System {
 type Start = (row: string, context: Context, stack: AsyncDisposableStack) => Promise<System | undefined>
 
 function members(store: StoreName): Start {
-  return async (row, { current }, stack) => {
-    const keepers = stack.use(await Keepers.start(row, [store], current.launch))
-    const { leader, pids } = keepers.drive(store)
-    return { callers: [leader, ...keepers.children.filter((child) => child !== leader)], pids }
-  }
+  return async (row, { current }, stack) => stack.use(await startKeepers(row, store, current.launch))
 }
 
 /** Starts the servers of another system, and one process in `role` for each port that `portsOf` returns. */
@@ -237,7 +233,7 @@ const oneLock: Section = section('one lock', { [OURS]: cluster(members('Locks'),
 ])
 
 function writing(store: StoreName): Cluster {
-  return async (row, { current }, stack) => rateOf(stack.use(await Keepers.start(row, [store], current.launch)).drive(store))
+  return async (row, { current }, stack) => rateOf(stack.use(await startKeepers(row, store, current.launch)))
 }
 
 const counters: Section = section('counters', { [OURS]: writing('increments'), [INSERTS]: warmed(writing('inserts')) }, [

@@ -88,17 +88,6 @@ export async function withChildren<T>(row: string, work: (start: Start) => Promi
   }
 }
 
-/** Measures writes of 64 KiB on one raw byte stream, or `perSecond` writes of 256 bytes. */
-export function rawFlow(row: string, listen: string, ms: number, perSecond?: number): Promise<Flow> {
-  return withChildren(row, async (start) => {
-    const sink = start('raw-sink', { listen, timed: perSecond !== undefined })
-    const { address } = await sink.next<Ready>('ready')
-    const source = start('raw-source', { listen, address, perSecond })
-    await source.next('ready')
-    return measure({ sender: source, receivers: [sink] }, ms, perSecond !== undefined)
-  })
-}
-
 export interface StreamFlow {
   readonly listen: string | readonly string[]
   readonly items: 'bytes' | 'objects'
@@ -122,32 +111,10 @@ export async function startStream(start: Start, { listen, items, consumers, perS
   return { sender, receivers: [first, ...rest] }
 }
 
-export function natsFlow(row: string, port: number, subscribers: number, ms: number, perSecond?: number): Promise<Flow> {
-  return withChildren(row, async (start) => measure(await startSubject(start, port, subscribers, perSecond), ms, perSecond !== undefined))
-}
-
 export async function startSubject(start: Start, port: number, subscribers: number, perSecond?: number): Promise<Ends> {
   const receivers = Array.from({ length: subscribers }, () => start('nats-subscriber', { port, timed: perSecond !== undefined }))
   await Promise.all(receivers.map((child) => child.next('ready')))
   const sender = start('nats-publisher', { port, perSecond })
   await sender.next('ready')
   return { sender, receivers }
-}
-
-/** Measures round trips on one raw byte stream. Only the client is measured, since it both sends and receives. */
-export function echoFlow(row: string, listen: string, perSecond: number, ms: number): Promise<Flow> {
-  return withChildren(row, async (start) => {
-    const server = start('echo-server', { listen })
-    const { address } = await server.next<Ready>('ready')
-    const client = start('echo-client', { listen, address, perSecond })
-    await client.next('ready')
-    await warm()
-    client.tell({ type: 'measure', ms })
-    const { items, seconds, cpu, threadCpu, p50, p99, rss } = await client.next<Measured>('measured', 2 * ms + 30_000)
-    const each = (cpuTime: number): number => (cpuTime / items) * 1e6
-    return {
-      ...{ rate: items / seconds, p50, p99, senderRss: rss },
-      ...{ senderCpu: each(cpu), senderThreadCpu: each(threadCpu), receiverCpu: NaN, receiverThreadCpu: NaN },
-    }
-  })
 }

@@ -1,9 +1,9 @@
 import { mkdtempDisposable } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Build, buildRelease } from '../builds.ts'
+import type { Build } from '../builds.ts'
 import { measureBuilt } from '../quick/quick.ts'
-import { type Context, PREVIOUS, PREVIOUS_COMMIT, type Row, type Section } from '../quick/section.ts'
+import type { Context, Section } from '../quick/section.ts'
 import type { LargeStateOptions } from '../roles/large-state.ts'
 import type { Bench } from '../table.ts'
 import { alternate, type Figures } from './alternate.ts'
@@ -15,7 +15,7 @@ const MILLION = 1_000_000
 interface Holder extends AsyncDisposable {
   readonly online: { readonly addresses: readonly string[]; readonly size: number; readonly cpu: number; readonly stall: number }
   measure(figure: string, entries?: number): Promise<number>
-  /** Starts another process of the same release, by default on the same directory. */
+  /** Starts another process, by default on the same directory. */
   another(options?: Partial<LargeStateOptions>): Promise<Holder>
 }
 
@@ -34,50 +34,40 @@ async function holder(build: Build, options: LargeStateOptions): Promise<Holder>
   }
 }
 
-/** Fills a Map of each release, lets them take turns at the figures `repeated`, and then `runs` turns at those of `last`. */
-async function compare(
+/** Fills a Map, measures the figures `repeated` several times, and then those of `last` for `runs` times. */
+async function filled(
   context: Context,
   isLarge: boolean,
   repeated: readonly string[],
   runs: number,
   last: (holder: Holder) => Promise<Record<string, number>>,
 ): Promise<Figures> {
-  await using stack = new AsyncDisposableStack()
-  const { path } = stack.use(await mkdtempDisposable(join(roomFor('disk'), 'bench-state-')))
-  const sides: [string, Holder][] = []
-  for (const [side, build] of Object.entries({ current: context.current, release: await buildRelease(PREVIOUS_COMMIT) }))
-    sides.push([side, stack.use(await holder(build, { isLarge, dataDir: join(path, side), bootstrap: [] }))])
-  await Promise.all(sides.map(([, each]) => each.measure('fill', isLarge ? MILLION / 10 : MILLION)))
-  const trials = repeated.flatMap((figure) => sides.map(([side, each]) => [`${side} ${figure}`, () => each.measure(figure)]))
-  const figures = new Map(await alternate('large state', context.runs, Object.fromEntries(trials)))
-  for (const [side, each] of Array.from({ length: runs }, () => sides).flat()) {
-    for (const [figure, value] of Object.entries(await last(each)))
-      figures.set(`${side} ${figure}`, [...(figures.get(`${side} ${figure}`) ?? []), value])
-  }
+  await using room = await mkdtempDisposable(join(roomFor('disk'), 'bench-state-'))
+  await using node = await holder(context.current, { isLarge, dataDir: room.path, bootstrap: [] })
+  await node.measure('fill', isLarge ? MILLION / 10 : MILLION)
+  const trials = Object.fromEntries(repeated.map((figure) => [figure, () => node.measure(figure)]))
+  const figures = new Map(await alternate('large state', context.runs, trials))
+  for (let run = 0; run < runs; run++)
+    for (const [figure, value] of Object.entries(await last(node))) figures.set(figure, [...(figures.get(figure) ?? []), value])
   return figures
-}
-
-function ratio(label: string, figure: string, unit: Row['unit'], limits: Pick<Row, 'floor' | 'goal'> = {}): Row {
-  return { name: `${label} ÷ ${PREVIOUS}`, ours: `current ${figure}`, peer: `release ${figure}`, unit, ...limits }
 }
 
 const largeValues: Section = {
   title: 'values of 1 kB',
   rows: [
-    { name: 'heap for 100 MB', ours: 'current heap', unit: 'MiB', floor: 50, goal: 20 },
-    ratio('`get` of an object of 1 kB', 'get', 'µs', { floor: 2, goal: 1 }),
+    { name: 'heap for 100 MB', ours: 'heap', unit: 'MiB', floor: 50, goal: 20 },
+    { name: '`get` of an object of 1 kB', ours: 'get', unit: 'µs' },
     {
       name: 'resident memory for 500 MB ÷ the values as JSON',
-      ours: 'current resident',
-      peer: 'current json',
+      ours: 'resident',
+      peer: 'json',
       unit: 'MiB',
       floor: 2,
       goal: 1.4,
     },
-    ratio('resident memory for 500 MB', 'resident', 'MiB'),
   ],
   run: (context) =>
-    compare(context, true, ['get'], 1, async ({ measure }) => {
+    filled(context, true, ['get'], 1, async ({ measure }) => {
       const heap = await measure('heap')
       await measure('fill', MILLION / 2)
       return { heap, resident: await measure('resident'), json: await measure('json') }
@@ -87,14 +77,14 @@ const largeValues: Section = {
 const smallValues: Section = {
   title: 'a million entries',
   rows: [
-    ratio('`get` of an object of 100 B', 'get', 'µs', { floor: 2, goal: 1 }),
-    ratio('CPU time of a full garbage collection', 'collection', 'ms', { floor: 0.25, goal: 0.05 }),
-    ratio('CPU time of a restart', 'restart', 's', { floor: 0.6, goal: 0.15 }),
-    { name: 'longest stall in a restart', ours: 'current restartStall', unit: 'ms', floor: 200, goal: 50 },
-    { name: 'longest stall in a catch-up', ours: 'current joinStall', unit: 'ms', floor: 200, goal: 50 },
+    { name: '`get` of an object of 100 B', ours: 'get', unit: 'µs' },
+    { name: 'CPU time of a full garbage collection', ours: 'collection', unit: 'ms' },
+    { name: 'CPU time of a restart', ours: 'restart', unit: 's' },
+    { name: 'longest stall in a restart', ours: 'restartStall', unit: 'ms', floor: 200, goal: 50 },
+    { name: 'longest stall in a catch-up', ours: 'joinStall', unit: 'ms', floor: 200, goal: 50 },
   ],
   run: (context) =>
-    compare(context, false, ['get', 'collection'], context.runs, async (first) => {
+    filled(context, false, ['get', 'collection'], context.runs, async (first) => {
       await first.measure('close')
       await using restarted = await first.another()
       await using joined = await first.another({ dataDir: false, bootstrap: restarted.online.addresses })

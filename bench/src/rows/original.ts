@@ -1,4 +1,3 @@
-import { loadavg } from 'node:os'
 import type { Child, Launcher } from '../child.ts'
 import { LISTEN } from '../listen.ts'
 import { buildOriginal, Originals } from '../peers/original.ts'
@@ -6,10 +5,9 @@ import { now } from '../roles/role.ts'
 import { figure, median, short } from '../stats.ts'
 import { failed, progress } from '../table.ts'
 import type { Bench, Settings } from '../table.ts'
-import { Keepers } from './collections/keepers.ts'
+import { startKeepers } from './keepers.ts'
 import { streamFlow, withChildren } from './flows.ts'
 import type { Flow, StreamFlow } from './flows.ts'
-import { conditions, halved } from './groups/calls.ts'
 import type { Running } from './groups/contenders.ts'
 import { idleOf } from './groups/footprint.ts'
 import { closed, WARM_MS } from './groups/measure.ts'
@@ -54,7 +52,6 @@ const ROWS: readonly Row[] = [...STREAMS, FIRST, ...WRITES, ...INSERTS, IDLE, ME
 export const original: Bench = {
   title: 'Beside the original, in Rust',
   async run(settings) {
-    const load = loadavg()[0] ?? NaN
     buildOriginal()
     await using theirs = await Originals.start()
     const sides: Readonly<Record<string, Side>> = { [OURS]: ourSide(), ...(theirs !== undefined && { original: theirSide(theirs) }) }
@@ -74,7 +71,7 @@ export const original: Bench = {
         ...[OURS, 'original'].map((side) => shown(median(of(side, row)), row)),
         figure(advantage(row, of)),
       ]),
-      note: conditions(settings, load, { foreign: [] }),
+      note: `Each run starts new processes from the sources. Calls are measured for ${settings.ms / 2_000} s.`,
     }
   },
 }
@@ -101,7 +98,7 @@ const ourSide = (): Side => ({
     const members = await startMembers(row, () => ({ consensus: { minMembers: MEMBERS } }))
     return { ...(await members.roles()), pids: members.pids, [Symbol.asyncDispose]: () => members[Symbol.asyncDispose]() }
   },
-  map: async (row) => (await Keepers.start(row, ['Map'])).drive('Map'),
+  map: (row) => startKeepers(row, 'Map'),
 })
 
 const theirSide = (originals: Originals): Side => ({
@@ -157,7 +154,7 @@ async function measured(title: string, side: Side, settings: Settings): Promise<
         figures.set(IDLE.name, cpu).set(MEMORY.name, rss)
       }
       await closed(running, WRITES[1] as Case, WARM_MS)
-      for (const each of cases) figures.set(each.name, (await closed(running, each, halved(settings).ms)).rate)
+      for (const each of cases) figures.set(each.name, (await closed(running, each, settings.ms / 2)).rate)
     })
   return figures
 }

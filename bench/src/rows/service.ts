@@ -1,145 +1,171 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { buildRelease } from '../builds.ts'
 import type { Child } from '../child.ts'
 import { EtcdCluster, hasEtcd } from '../peers/etcd.ts'
 import { hasRedis, RedisServer } from '../peers/redis.ts'
 import { freePorts } from '../ports.ts'
 import { measureBuilt } from '../quick/quick.ts'
-import { type Context, PREVIOUS, PREVIOUS_COMMIT, type Row, type Section } from '../quick/section.ts'
-import type { Operation, Served, ServiceLoad } from '../roles/service.ts'
-import { median, quantile } from '../stats.ts'
+import type { Context, Row, Section } from '../quick/section.ts'
+import type { Calls, Operation, ServiceOptions } from '../roles/service-calls.ts'
+import type { Served, ServiceLoad } from '../roles/service.ts'
+import { quantile } from '../stats.ts'
 import { type Bench, progress } from '../table.ts'
 import { alternate } from './alternate.ts'
-import { roomFor } from './groups/contenders.ts'
+import { roomFor, type Storage } from './groups/contenders.ts'
 
 const REPLICAS = [0, 1, 2]
 const RATE = 600
-const OURS = 'Mosaik'
+/** The p99 falls for this long after a start, while V8 compiles the code of single writes. */
+const PACED_WARM_UP_MS = 60_000
 
-type Storage = Parameters<typeof roomFor>[0]
+type Side = ServiceOptions['system']
+/** The figures of one turn, by name. */
+type Turn = Readonly<Record<string, number>>
 
 /** Three application processes on one system. */
 class Service {
   readonly apps: Child[] = []
-  follower: Child | undefined
 
-  async serve(operation: Operation, loadOf: (n: number) => ServiceLoad, ms: number): Promise<Served[]> {
-    this.apps.forEach((app, n) => app.tell({ type: 'serve', operation, load: loadOf(n), ms }))
-    return await Promise.all(this.apps.map((app) => app.next<Served>('served')))
-  }
-
-  async rate(operation: Operation, inFlight: number, ms: number): Promise<number> {
-    const all = await this.serve(operation, (n) => ({ inFlight: Math.floor((inFlight + n) / REPLICAS.length) }), ms)
+  async saturated(operation: Operation, inFlight: number, ms: number): Promise<Turn> {
+    const before = operation === 'hot' ? await this.once('hotCount') : 0
+    const all = await this.#serve(operation, (n) => ({ inFlight: Math.floor((inFlight + n) / REPLICAS.length) }), ms)
     await delay(60) // for work that is left, such as a snapshot
-    return all.reduce((sum, { rate }) => sum + rate, 0)
+    const [rates, calls] = [all.map(({ rate }) => rate), sumOf(all.map((each) => each.calls))]
+    if (operation === 'hot' && (await this.once('hotCount')) !== before + calls) throw new Error('an update of the hot key was lost')
+    if (operation === 'transaction') await this.once('dropJobs')
+    return { rate: sumOf(rates), slowest: Math.min(...rates) }
   }
 
-  async moderate(ms: number): Promise<{ p50: number; p99: number; cpu: number }> {
+  async paced(ms: number): Promise<Turn> {
     const before = this.#cpuUs()
-    const all = await this.serve('insert', () => ({ perSecond: RATE / REPLICAS.length }), ms)
+    const all = await this.#serve('set', () => ({ perSecond: RATE / REPLICAS.length }), ms)
     const sorted = Float64Array.from(all.flatMap(({ latencies }) => latencies)).sort()
     return { p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99), cpu: (this.#cpuUs() - before) / sorted.length }
   }
 
-  async turns(operation: Operation): Promise<number> {
-    const all = await this.serve(operation, (n) => (this.apps[n] === this.follower ? 'busy' : 'bystander'), 500)
-    return median(all.flatMap(({ latencies }) => latencies))
+  async once(operation: keyof Calls, load: ServiceLoad = 'once'): Promise<number> {
+    const [first] = this.apps as [Child]
+    first.tell({ type: 'serve', operation, load })
+    return (await first.next<{ result: number }>('served')).result
+  }
+
+  #serve(operation: Operation, loadOf: (n: number) => ServiceLoad, ms: number): Promise<Served[]> {
+    this.apps.forEach((app, n) => app.tell({ type: 'serve', operation, load: loadOf(n), ms }))
+    return Promise.all(this.apps.map((app) => app.next<Served>('served', ms + 60_000)))
   }
 
   #cpuUs(): number {
     const threads = this.apps.flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}/schedstat`))
-    return threads.reduce((sum, path) => sum + Number.parseInt(readFileSync(path, 'utf8')) / 1_000, 0)
+    return sumOf(threads.map((path) => Number.parseInt(readFileSync(path, 'utf8')) / 1_000))
   }
 }
 
-async function start(side: string, storage: Storage, context: Context, stack: AsyncDisposableStack): Promise<Service> {
-  const { path } = stack.use(await mkdtempDisposable(join(roomFor(storage), 'bench-service-')))
-  const system = side === OURS || side === PREVIOUS ? 'mosaik' : side.toLowerCase()
-  let all: readonly (number | string)[] = await freePorts(REPLICAS.length)
-  if (system === 'redis') all = [stack.use(await RedisServer.start(storage === 'memory' ? undefined : path)).port]
-  if (system === 'etcd') {
+const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
+
+/** Starts the servers of a system, if it has any. Returns the port of each server or replica. */
+async function portsOf(side: Side, storage: Storage, path: string, stack: AsyncDisposableStack): Promise<readonly (number | string)[]> {
+  if (side === 'etcd') {
     const cluster = stack.use(await EtcdCluster.start(path))
     await cluster.roles()
-    all = cluster.members.map(({ port }) => port)
+    return cluster.members.map(({ port }) => port)
   }
-  const { launch } = side === PREVIOUS ? await buildRelease(PREVIOUS_COMMIT) : context.current
+  if (!side.startsWith('Redis')) return await freePorts(REPLICAS.length)
+  const startRedis = async (n: number, ...flags: string[]): Promise<number> => {
+    const directory = join(path, `redis-${n}`)
+    mkdirSync(directory)
+    return stack.use(await RedisServer.start(storage === 'memory' ? undefined : directory, ['--dir', directory, ...flags])).port
+  }
+  const port = await startRedis(0, '--repl-diskless-sync-delay', '0')
+  if (side === 'Redis + 2') for (const n of [1, 2]) await startRedis(n, '--replicaof', '127.0.0.1', `${port}`)
+  return [port]
+}
+
+async function start(system: Side, storage: Storage, { current }: Context, stack: AsyncDisposableStack): Promise<Service> {
+  const { path } = stack.use(await mkdtempDisposable(join(roomFor(storage), 'bench-service-')))
+  const all = await portsOf(system, storage, path, stack)
   const service = new Service()
   for (const n of REPLICAS) {
     const options = { system, ports: [...all.slice(n), ...all.slice(0, n)], dataDir: storage !== 'memory' && join(path, `${n}`) }
-    service.apps.push(stack.adopt(launch(side, 'service', options), (app) => app.stop()))
+    service.apps.push(stack.adopt(current.launch(system, 'service', options), (app) => app.stop()))
   }
-  for (const app of service.apps) if ((await app.next('ready'))['leads'] !== true) service.follower = app
-  // V8 needs many calls to optimize Mosaik's code, and the paths of single writes differ from those of batches.
-  for (const inFlight of [192, 3]) await service.rate('insert', inFlight, system === 'mosaik' ? 2 * context.ms : context.ms / 3)
+  for (const app of service.apps) await app.next('ready')
+  await service.once('set', 'all keys')
   return service
 }
 
-/** A trial's name is `side,load,figure`. The load is a number of calls in flight, `moderate` or `busy`. */
+/** A figure's name is `side,load,operation,figure`. The load is a number of calls in flight, or `paced`. */
 function section(storage: Storage, rows: readonly Row[]): Section {
   return {
     title: `as deployed, ${storage}`,
     rows,
     async run(context) {
       await using stack = new AsyncDisposableStack()
-      const services = new Map<string, Service>()
-      const moderate = new Map<string, number[]>()
-      const trials: Record<string, () => Promise<number>> = {}
-      const paced: typeof trials = {}
-      for (const name of context.wanted) {
-        const [side, load, operation] = name.split(',') as [string, string, Operation]
-        if ((side === 'etcd' && !hasEtcd) || (side === 'Redis' && !hasRedis)) continue
+      const { wanted, runs, ms } = context
+      const [services, figures] = [new Map<Side, Service>(), new Map<string, number[]>()]
+      const saturated: Record<string, () => Promise<number>> = {}
+      const paced: typeof saturated = {}
+      const pacedServices: Service[] = []
+      for (const trial of new Set(wanted.map((name) => name.slice(0, name.lastIndexOf(','))))) {
+        const [side, load, operation] = trial.split(',') as [Side, string, Operation]
+        if ((side === 'etcd' && !hasEtcd) || (side.startsWith('Redis') && !hasRedis)) continue
         const service = services.get(side) ?? (await start(side, storage, context, stack))
         services.set(side, service)
-        if (load === 'busy') trials[name] = () => service.turns(operation)
-        else if (load !== 'moderate') trials[name] = () => service.rate(operation, Number(load), context.ms / 5)
-        else
-          paced[side] = async () => {
-            // In a shorter trial, a single garbage collection decides the p99.
-            const figures = await service.moderate(context.ms)
-            for (const [figure, value] of Object.entries(figures)) {
-              const key = `${side},moderate,${figure}`
-              moderate.set(key, [...(moderate.get(key) ?? []), value])
-            }
-            return figures.p99
-          }
+        const recorded = (turn: () => Promise<Turn>) => async (): Promise<number> => {
+          const all = Object.entries(await turn())
+          for (const [name, value] of all) figures.set(`${trial},${name}`, [...(figures.get(`${trial},${name}`) ?? []), value])
+          return all[0]?.[1] as number
+        }
+        if (load === 'paced') {
+          pacedServices.push(service)
+          paced[trial] = recorded(() => service.paced(ms / 2))
+          continue
+        }
+        // V8 needs many calls to optimize Mosaik's code.
+        await service.saturated(operation, Number(load), side === 'Mosaik' ? 2 * ms : ms / 2)
+        saturated[trial] = recorded(() => service.saturated(operation, Number(load), ms / 6))
       }
-      await alternate(this.title, context.runs, paced)
-      return new Map([...moderate, ...(await alternate(this.title, context.runs, trials))])
+      await alternate(this.title, 2 * runs, saturated)
+      await Promise.all(pacedServices.map((service) => service.paced(storage === 'memory' ? PACED_WARM_UP_MS : ms)))
+      await alternate(this.title, 2 * runs, paced)
+      return figures
     },
   }
 }
 
 /** Returns a row for each peer, with its floor and goal. */
-function beside(label: string, trial: string, unit: Row['unit'], peers: Record<string, Pick<Row, 'floor' | 'goal'>>): Row[] {
+function beside(label: string, trial: string, unit: Row['unit'], peers: Partial<Record<Side, Pick<Row, 'floor' | 'goal'>>>): Row[] {
   return Object.entries(peers).map(([peer, limits]) => ({
-    name: `${label} ÷ ${peer}`,
-    ours: `${OURS},${trial}`,
+    name: `${label} ÷ ${peer === 'bare' ? 'the bare program' : peer}`,
+    ours: `Mosaik,${trial}`,
     peer: `${peer},${trial}`,
     unit,
     ...limits,
   }))
 }
 
-const SERVERS = { etcd: {}, Redis: {} }
+const [HOT, PACED] = ['transactions on one key in memory', `${RATE} calls of \`set\` a second`]
 const SECTIONS = [
   section('memory', [
-    ...beside('inserts in memory, 1024 in flight', '1024,insert', '/s', { ...SERVERS, etcd: { floor: 4, goal: 10 }, [PREVIOUS]: {} }),
-    ...beside('inserts in memory, 64 in flight', '64,insert', '/s', SERVERS),
-    ...beside('increments in memory, 64 in flight', '64,increment', '/s', { Redis: {} }),
-    ...beside(`${RATE} inserts a second in memory, CPU time of one`, 'moderate,cpu', 'µs', { [PREVIOUS]: { floor: 1, goal: 0.5 } }),
-    ...beside(`${RATE} inserts a second in memory, p50`, 'moderate,p50', 'ms', SERVERS),
-    ...beside(`${RATE} inserts a second in memory, p99`, 'moderate,p99', 'ms', { ...SERVERS, etcd: { goal: 1 }, [PREVIOUS]: { floor: 1 } }),
-    ...beside("turns of a follower's event loop for a write", 'busy,insert', '', { [PREVIOUS]: { floor: 1, goal: 0.4 } }),
-    ...beside("turns of a follower's event loop for a strong read", 'busy,read', '', { [PREVIOUS]: { floor: 1, goal: 0.43 } }),
+    ...beside('`set` in memory, 1024 in flight', '1024,set,rate', '/s', {
+      etcd: { floor: 6.5, goal: 10 },
+      'Redis + 2': { floor: 0.6, goal: 1 },
+      Redis: {},
+      bare: {},
+    }),
+    ...beside('strong reads', '64,read,rate', '/s', { etcd: {}, Redis: {} }),
+    ...beside('transactions in memory', '64,transaction,rate', '/s', { etcd: { floor: 3, goal: 6 }, 'Redis + 2': {} }),
+    ...beside(HOT, '64,hot,rate', '/s', { etcd: { floor: 28, goal: 40 } }),
+    { name: `${HOT}, the slowest replica ÷ all`, ours: 'Mosaik,64,hot,slowest', peer: 'Mosaik,64,hot,rate', unit: '/s', floor: 0.2 },
+    ...beside('jobs with `tx.complete` in memory', '64,job,rate', '/s', { Redis: { floor: 1.4, goal: 2.5 } }),
+    ...beside(`${PACED} in memory, CPU time of one`, 'paced,set,cpu', 'µs', { bare: { floor: 2.4, goal: 1.5 } }),
+    ...beside(`${PACED} in memory, p50`, 'paced,set,p50', 'ms', { etcd: {}, 'Redis + 2': {} }),
+    ...beside(`${PACED} in memory, p99`, 'paced,set,p99', 'ms', { etcd: { goal: 0.7 }, 'Redis + 2': {} }),
   ]),
   section('disk', [
-    ...beside('inserts on disk, 64 in flight', '64,insert', '/s', { ...SERVERS, etcd: { floor: 2.5, goal: 5 }, [PREVIOUS]: {} }),
-    ...beside('strong reads, 64 in flight', '64,read', '/s', SERVERS),
-    ...beside(`${RATE} inserts a second on disk, p50`, 'moderate,p50', 'ms', SERVERS),
-    ...beside(`${RATE} inserts a second on disk, p99`, 'moderate,p99', 'ms', SERVERS),
+    ...beside('`set` on disk', '64,set,rate', '/s', { etcd: { floor: 3, goal: 5 }, 'Redis + 2': {} }),
+    ...beside(`${PACED} on disk, p50`, 'paced,set,p50', 'ms', { etcd: {}, 'Redis + 2': {} }),
   ]),
 ]
 

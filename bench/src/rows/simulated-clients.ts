@@ -1,7 +1,8 @@
 import { defineLocks, defineMap, defineWorkQueue, networkOn } from '@mosaik/node'
 import type { Database, Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
-import type { Bench, Goal } from '../table.ts'
+import { figure } from '../stats.ts'
+import type { Bench } from '../table.ts'
 
 const CLIENTS = 97
 const CALLS = 194
@@ -71,11 +72,13 @@ function bytesOf(packets: readonly Packet[]): number {
   return packets.reduce((sum, { size }) => sum + size, 0)
 }
 
-function atMost(floor: number, what: string, value: number, unit = ''): Goal {
-  return { what, value, unit, floor, better: 'less' }
+type Line = readonly [row: string, figure: string, floor: string, verdict: string]
+
+function atMost(floor: number, what: string, value: number, unit = ''): Line {
+  return [what, `${figure(value)}${unit}`, `≤ ${floor}${unit}`, value <= floor ? 'floor' : '**misses the floor**']
 }
 
-async function simulate(replicas: number, measure: (service: SimulatedService) => Promise<Goal[]>): Promise<Goal[]> {
+async function simulate(replicas: number, measure: (service: SimulatedService) => Promise<Line[]>): Promise<Line[]> {
   const service = new SimulatedService()
   try {
     return await service.world.run(async () => {
@@ -89,7 +92,7 @@ async function simulate(replicas: number, measure: (service: SimulatedService) =
   }
 }
 
-async function crowd(service: SimulatedService): Promise<Goal[]> {
+async function crowd(service: SimulatedService): Promise<Line[]> {
   const inTurn = <T>(all: readonly T[], n: number): T => all[n % all.length] as T
   const own = service.replicas.map(({ db }) => db.writer(Values))
   const alone = await service.cost((n) => inTurn(own, n).insert(n, VALUE))
@@ -110,7 +113,7 @@ async function crowd(service: SimulatedService): Promise<Goal[]> {
   ]
 }
 
-async function script(service: SimulatedService): Promise<Goal[]> {
+async function script(service: SimulatedService): Promise<Line[]> {
   const values = (service.replicas[0] as Process).db.writer(Values)
   for (let n = 0; n < 400; n++) await values.insert(n, 'x'.repeat(500_000))
   let label = ''
@@ -126,7 +129,7 @@ async function script(service: SimulatedService): Promise<Goal[]> {
 }
 
 /** Harms the leader or a follower while it serves a client that holds a lock and increments a counter. */
-async function failOver(service: SimulatedService, fault: 'crash' | 'pause', isLeader: boolean): Promise<Goal[]> {
+async function failOver(service: SimulatedService, fault: 'crash' | 'pause', isLeader: boolean): Promise<Line[]> {
   const { world, replicas } = service
   const { db, network } = await service.start({ client: true })
   const [counts, lock] = [db.writer(Counts, { copy: false }), await db.writer(Locks).acquire('lock')]
@@ -154,14 +157,13 @@ async function failOver(service: SimulatedService, fault: 'crash' | 'pause', isL
 export const simulatedClients: Bench = {
   title: 'Clients, simulated',
   async run() {
-    const goals = [...(await simulate(3, crowd)), ...(await simulate(1, script))]
+    const rows = [...(await simulate(3, crowd)), ...(await simulate(1, script))]
     for (const fault of ['crash', 'pause'] as const)
-      for (const isLeader of [false, true]) goals.push(...(await simulate(3, (service) => failOver(service, fault, isLeader))))
+      for (const isLeader of [false, true]) rows.push(...(await simulate(3, (service) => failOver(service, fault, isLeader))))
     return {
       title: this.title,
-      head: ['clients', 'calls in a row', 'message delay'],
-      rows: [[`${CLIENTS}`, `${CALLS}`, '1 ms']],
-      goals,
+      head: ['row', 'figure', 'floor', 'verdict'],
+      rows,
       note: 'The processes take turns to write 200 bytes. The figures for one call do not include the idle traffic.',
     }
   },

@@ -31,7 +31,7 @@ export class Members implements AsyncDisposable {
     return child
   }
 
-  /** Starts another member, and resolves when it listens. It sends `ready` later, once its groups have formed. */
+  /** Starts another member, and resolves when it listens. It sends `ready` later, once its group has formed. */
   async add(options: Partial<GroupOptions>): Promise<Child> {
     const child = this.start(options)
     const { addresses } = await child.next<{ addresses: readonly string[] }>('listening', START_MS)
@@ -39,22 +39,13 @@ export class Members implements AsyncDisposable {
     return child
   }
 
-  /** Waits until all groups have formed, and returns how many of them each member leads. */
-  async led(): Promise<readonly number[]> {
-    return (await this.#ready()).map(({ led }) => led)
-  }
-
-  /** Waits until all members are ready, and returns the leader and one follower of the first group. */
+  /** Waits until all members are ready, and returns the leader and one follower. */
   async roles(): Promise<{ readonly leader: Child; readonly follower: Child }> {
-    const ready = await this.#ready()
+    const ready = await Promise.all(this.children.map((child) => child.next<{ leads: boolean }>('ready', FORMATION_MS)))
     const leader = this.children[ready.findIndex(({ leads }) => leads)]
     const follower = this.children[ready.findIndex(({ leads }) => !leads)]
     if (leader === undefined || follower === undefined) throw new Error(`${this.#row}: no leader among ${this.children.length} members`)
     return { leader, follower }
-  }
-
-  #ready(): Promise<{ readonly leads: boolean; readonly led: number }[]> {
-    return Promise.all(this.children.map((child) => child.next<{ leads: boolean; led: number }>('ready', FORMATION_MS)))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
