@@ -200,7 +200,7 @@ export class Transactions {
     hot?: HotKey,
     basis?: Basis,
   ): Promise<Committed<boolean>> {
-    const began = this.#now()
+    const [began, before] = [this.#now(), this.#patience]
     const limits = this.#limits(call, progress)
     // Further conflicts show that the others have not waited long enough, for example because the body is slow.
     const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - PATIENT_AFTER))
@@ -215,7 +215,9 @@ export class Transactions {
     } finally {
       hot?.link.settled(outcome?.result === true)
     }
-    if (!isHeld) this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
+    // The patience grows at most by `PATIENCE_FACTOR` in one round trip, since a commit may have waited for an election.
+    const most = Math.min(MAX_PATIENCE_MS, PATIENCE_FACTOR * before)
+    if (!isHeld) this.#patience = Math.min(most, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
     if (outcome.result) return outcome
     for (const { contention, reads } of attempt.maps) if (reads.size > 0) contention.conflicts.add()
     // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.

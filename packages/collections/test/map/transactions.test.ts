@@ -118,6 +118,21 @@ describe('transactions that compete', () => {
     await world.run(busy)
   })
 
+  it('wait only briefly for a node that had a slow commit, and then writes nothing', async () => {
+    await using world = new CollectionWorld('slow once')
+    const { nodes, maps } = await trio(world)
+    const heal = world.partition(nodes[1])
+    const slow = maps[1].update('other', plusOne)
+    await world.pass(600)
+    heal()
+    await world.run(slow)
+    const onlyFirst = (tx) => tx.get('n') === undefined && [tx.insert('n', 1), tx.insert('m', plusOne(tx.get('m')))]
+    await world.run(Promise.all([maps[1].transaction(onlyFirst), maps[1].transaction(onlyFirst)]))
+    const began = world.sim.now
+    await world.run(maps[0].update('n', plusOne))
+    expect(world.sim.now - began).toBeLessThan(200)
+  })
+
   it('keep the sum of accounts, with a bounded number of retries', async () => {
     await using world = new CollectionWorld('bank')
     const { maps } = await trio(world)

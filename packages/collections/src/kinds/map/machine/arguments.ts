@@ -33,7 +33,7 @@ export interface KeyWrite<V> {
 /** Returns bytes that identify a stored value: none for a missing value, else its encoding or the hash of a long one. */
 export function valueDigestOf<V>(element: Element<V>, value: V | undefined): Uint8Array {
   const bytes = value === undefined ? NO_BYTES : encodeElement(element, value)
-  return bytes.length < DIGEST_BYTES ? bytes : hash('sha256', bytes, 'buffer')
+  return bytes.length < DIGEST_BYTES ? bytes : Buffer.from(hash('sha256', bytes, 'latin1'), 'latin1') // a pooled buffer
 }
 
 export function endingArgument(): Argument<EntryEnding> {
