@@ -163,8 +163,8 @@ function latencyOf(title: string, ours: Start, row: Pick<Row, 'name' | 'floor' |
         if (system === undefined) continue
         const pipeline = new Pipeline(system)
         // Single jobs are too few for V8 to optimize all their code in time.
-        for (const { concurrency } of [MANY, ONE]) await pipeline.rate(concurrency, WARM_MS / 2)
-        await pipeline.latency(context.ms)
+        for (const { concurrency } of [MANY, ONE]) await pipeline.rate(concurrency, WARM_MS)
+        await pipeline.latency(3 * WARM_MS)
         trials[name] = () => pipeline.latency(context.ms)
       }
       return await alternate(title, context.runs, trials)

@@ -106,10 +106,10 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
       const tokens = this.#prefetch.tokensFrom(token, this.init.options.concurrency ?? 1)
       const replies = await this.call((q) => {
         const taker = this.#taker(host, token, name)
-        return taker === undefined ? [] : working.takeSeveral(q, taker, this.isInterrupted ? [token] : tokens)
+        return taker === undefined ? [] : working.takeSeveral(q, taker, this.isInterrupted ? [token] : tokens())
       })
       // An `add` of the same batch must return first, because programs attach their listeners after it.
-      if (replies[0]?.[1].job !== undefined) await host.turn()
+      if (replies[0]?.[1].job !== undefined && host.batches.hasJustAdded) await host.turn()
       return nextJobReply(this.#prefetch.keep(replies, host.clock))
     } catch (error) {
       await this.rest(FETCH_PAUSE_MS)

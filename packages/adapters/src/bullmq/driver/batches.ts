@@ -43,6 +43,8 @@ interface Batch {
 
 /** Runs the calls of one node in order. One transaction is in flight, with as many of the waiting calls as fit. */
 export class Batches {
+  /** Whether the last batch had a call that adds data. */
+  hasJustAdded = false
   readonly #db: Database
   readonly #queues: QueueMap
   readonly #timeout: number
@@ -181,6 +183,7 @@ export class Batches {
   }
 
   #settle({ outcomes, draft }: Batch): void {
+    this.hasJustAdded = outcomes.keys().some(({ adds }) => adds)
     for (const [call, outcome] of outcomes) {
       this.#calls.delete(call)
       if ('result' in outcome) call.resolve(outcome.result)

@@ -25,13 +25,16 @@ export class Prefetch {
     this.#giveBack = giveBack
   }
 
-  /** Returns `token`, and those of the requests that will follow it at once. */
-  tokensFrom(token: string, concurrency: number): string[] {
+  /** Returns a function that yields `token`, and those of the requests that will follow it at once. Most requests need only two. */
+  tokensFrom(token: string, concurrency: number): () => Iterable<string> {
     const [, prefix, digits] = WORKER_TOKEN.exec(token) ?? []
     const number = Number(digits)
     // A place that keeps its token is not part of a series.
-    if (!(number > this.#lastNumber)) return [token]
-    return Array.from({ length: Math.max(1, Math.min(MAX_JOBS, concurrency - this.#busy.size)) }, (_, i) => `${prefix}${number + i}`)
+    const count = number > this.#lastNumber ? Math.min(MAX_JOBS, concurrency - this.#busy.size) : 1
+    return function* () {
+      yield token
+      for (let i = 1; i < count; i++) yield `${prefix}${number + i}`
+    }
   }
 
   /** Keeps the replies for the tokens after the first, and returns the first. */

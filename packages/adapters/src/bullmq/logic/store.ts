@@ -16,6 +16,7 @@ export interface Source {
 
 /** Makes any text one part of a key, whose parts are separated by slashes. */
 export function keyPart(text: string): string {
+  if (!/[%/]/.test(text)) return text.toWellFormed()
   return text.toWellFormed().replace(/[%/]/g, (character) => (character === '/' ? '%2F' : '%25'))
 }
 
@@ -26,8 +27,11 @@ export function partsOfKey(key: string): string[] {
 
 /** Returns a text that sorts as the whole number does. */
 export function sortable(number: number): string {
-  const offset = 2 ** 52
-  return (Math.max(-offset, Math.min(offset - 1, Math.floor(number))) + offset).toString(36).padStart(11, '0')
+  const [offset, half] = [2 ** 52, 36 ** 5]
+  const whole = Math.max(-offset, Math.min(offset - 1, Math.floor(number))) + offset
+  // V8 converts small integers much faster.
+  const low = whole % half
+  return (((whole - low) / half) | 0).toString(36).padStart(6, '0') + (low | 0).toString(36).padStart(5, '0')
 }
 
 /** A source, and the writes that one transaction makes to it. */

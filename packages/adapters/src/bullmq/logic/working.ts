@@ -77,7 +77,7 @@ export function take(q: QueueState, taker: Taker): TakeReply | undefined {
 }
 
 /** Makes a request for each token, until one gets no job. */
-export function takeSeveral(q: QueueState, taker: Taker, tokens: readonly string[]): [token: string, taken: TakeReply][] {
+export function takeSeveral(q: QueueState, taker: Taker, tokens: Iterable<string>): [token: string, taken: TakeReply][] {
   const replies: [string, TakeReply][] = []
   for (const token of tokens) {
     const taken = take(q, { ...taker, token }) ?? {}
