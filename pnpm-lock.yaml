@@ -192,9 +192,6 @@ catalogs:
     hono:
       specifier: 5.0.5
       version: 5.0.5
-    immutable:
-      specifier: 5.2.1
-      version: 5.2.1
     ioredis:
       specifier: 6.1.0
       version: 6.1.0
@@ -490,33 +487,12 @@ importers:
       '@mosaik/adapters':
         specifier: workspace:^
         version: link:../packages/adapters
-      '@mosaik/core':
-        specifier: workspace:^
-        version: link:../packages/core
-      '@mosaik/discovery':
-        specifier: workspace:^
-        version: link:../packages/discovery
       '@mosaik/libp2p':
         specifier: workspace:^
         version: link:../packages/libp2p
       '@mosaik/node':
         specifier: workspace:^
         version: link:../packages/node
-      '@mosaik/orderbook':
-        specifier: workspace:^
-        version: link:../apps/orderbook
-      '@mosaik/raft':
-        specifier: workspace:^
-        version: link:../packages/raft
-      '@mosaik/streams':
-        specifier: workspace:^
-        version: link:../packages/streams
-      '@mosaik/tee':
-        specifier: workspace:^
-        version: link:../packages/tee
-      immutable:
-        specifier: 'catalog:'
-        version: 5.2.1
       nats:
         specifier: 'catalog:'
         version: 2.29.3
@@ -3992,9 +3968,6 @@ packages:
   iconv-lite@0.7.3:
     resolution: {integrity: sha512-IKXpvIzjnC9XTAUbVBcMfGS0EPaIXtW6v+zr+RRp+hqULEpo0owZax6wyRwPOJbWbzjYspQwusTsfVr0ifh4uQ==}
     engines: {node: '>=0.10.0'}
-
-  immutable@5.2.1:
-    resolution: {integrity: sha512-CgXNM1BhKqpMjFHTyqQSk09OWqzHNJ/U4BdeBgXoBdR2DdgBdOSv131cO1/YMgzopqnka3B/i949UaMLEKUxOA==}
 
   import-meta-resolve@4.2.0:
     resolution: {integrity: sha512-Iqv2fzaTQN28s/FwZAoFq0ZSs/7hMAHJVX+w8PZl3cY19Pxk6jFFalxQoIfW2826i/fDLXv8IiEZRIT0lDuWcg==}
@@ -8479,8 +8452,6 @@ snapshots:
   iconv-lite@0.7.3:
     dependencies:
       safer-buffer: 2.1.2
-
-  immutable@5.2.1: {}
 
   import-meta-resolve@4.2.0: {}
 

@@ -9,7 +9,7 @@ const prices = network.collections.writer(Prices)
 
 async function sell(): Promise<void> {
   const price = Math.round(Math.random() * 100)
-  await prices.insert(network.local.id.slice(-6), price, { timeout: '1m' }) // resolves once this node can read the write
+  await prices.set(network.local.id.slice(-6), price, { timeout: '1m' }) // resolves once this node can read the write
   console.log([...prices].map(([seller, price]) => `${seller} sells at ${price}`).join(', '))
 }
 setInterval(() => network.isReady && sell().catch(console.error), 500)

@@ -14,10 +14,10 @@ async function priceOf(item: string): Promise<number> {
   const cached = prices.get(item)
   if (cached !== undefined && prices.ttlOf(item) !== 0) return cached
   const price = await load(item)
-  await prices.insert(item, price, { ttl: '5m', timeout: '1s' }).catch(console.warn) // the request succeeds anyway
+  await prices.set(item, price, { ttl: '5m', timeout: '1s' }).catch(console.warn) // the request succeeds anyway
   return price
 }
 
 console.log(await priceOf('tea'), await priceOf('tea'))
-await prices.remove('tea') // after a change of the price
+await prices.delete('tea') // after a change of the price
 console.log(await priceOf('tea'))

@@ -10,7 +10,7 @@ imports.work(async (job) => {
     job.signal.throwIfAborted()
     if (page === 3 && job.attempt === 1) throw new Error('this stands for a crash')
     console.log(`attempt ${job.attempt} imports page ${page}`)
-    await nextPage.insert(job.id, page + 1, { ttl: '7d', signal: job.signal })
+    await nextPage.set(job.id, page + 1, { ttl: '7d', signal: job.signal })
     job.progress(page / job.data.pages)
   }
 })

@@ -12,6 +12,6 @@ const settingsIn = (group: string) => network.database(group).writer(Settings, {
 const tenants = { acme: settingsIn('tenants-a'), globex: settingsIn('tenants-b') }
 await network.ready()
 
-await tenants.acme.insert('acme/theme', 'dark')
-await tenants.globex.insert('globex/theme', 'light')
+await tenants.acme.set('acme/theme', 'dark')
+await tenants.globex.set('globex/theme', 'light')
 console.log(await tenants.globex.fetchRange({ prefix: 'globex/', limit: 100 }))

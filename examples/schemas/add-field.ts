@@ -12,7 +12,7 @@ await world.run(async () => {
   const older = a.database('shop').writer(defineMap('jobs', { value: OldJob }))
   const newer = b.database('shop').writer(defineMap('jobs', { value: NewJob }))
 
-  await newer.when.reaches(older.insert('mail', { state: 'waiting' }))
+  await newer.when.reaches(older.set('mail', { state: 'waiting' }))
   const job = newer.get('mail')
   console.log(job)
 

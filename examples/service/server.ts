@@ -46,7 +46,7 @@ app.post('/login', async ({ headers }, reply) => {
   const customer = headers['x-customer']
   if (typeof customer !== 'string') return reply.code(401).send({ error: 'not authenticated' })
   const token = randomUUID()
-  await logins.insert(token, { customer }, { ttl: '12h' })
+  await logins.set(token, { customer }, { ttl: '12h' })
   return { token }
 })
 

@@ -5,7 +5,7 @@ const Status = defineMap<string, string>('status')
 await using ann = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 await using bob = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 const status = ann.database('chat').writer(Status)
-await status.insert('online/ann', 'cooking', { lease: true })
+await status.set('online/ann', 'cooking', { lease: true })
 await status.when.reaches(bob.database('chat').writer(Status).insert('online/bob', 'reading', { lease: true }))
 
 const shown = new Map<string, string>()

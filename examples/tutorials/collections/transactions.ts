@@ -7,7 +7,7 @@ await using two = await createNetwork('tutorial', { zeroConfig: 'machine', liste
 const here = one.database('shop').writer(Stock)
 const there = two.database('shop').writer(Stock)
 
-await here.insert('tea', 10)
+await here.set('tea', 10)
 console.log('here:', here.get('tea'))
 
 await there.when.current() // waits for the writes of other replicas

@@ -5,7 +5,7 @@ const db = network.database('shop')
 const stock = db.writer(defineMap<string, number>('stock'))
 const points = db.writer(defineMap<string, number>('points'))
 const rewards = db.writer(defineWorkQueue<{ customer: string }>('rewards'))
-await stock.insert('tea', 5)
+await stock.set('tea', 5)
 
 const { result: id } = await db.transaction((tx) => {
   const left = tx.in(stock).get('tea') ?? 0

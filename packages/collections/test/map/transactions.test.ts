@@ -122,12 +122,11 @@ describe('transactions that compete', () => {
     await using world = new CollectionWorld('slow once')
     const { nodes, maps } = await trio(world)
     const heal = world.partition(nodes[1])
-    const slow = maps[1].update('other', plusOne)
+    const upToTwo = (tx) => tx.get('n') !== 2 && [tx.insert('n', plusOne(tx.get('n'))), tx.insert('m', plusOne(tx.get('m')))]
+    const slow = Promise.all([1, 2, 3].map(() => maps[1].transaction(upToTwo)))
     await world.pass(600)
     heal()
     await world.run(slow)
-    const onlyFirst = (tx) => tx.get('n') === undefined && [tx.insert('n', 1), tx.insert('m', plusOne(tx.get('m')))]
-    await world.run(Promise.all([maps[1].transaction(onlyFirst), maps[1].transaction(onlyFirst)]))
     const began = world.sim.now
     await world.run(maps[0].update('n', plusOne))
     expect(world.sim.now - began).toBeLessThan(200)

@@ -54,6 +54,8 @@ class BullmqWorkload implements KindWorkload<Entries> {
   readonly #attempts = new Set<{ readonly member: Member; readonly data: string; readonly startedAt: number }>()
   #scheduledAt: number | undefined
   #tokens = 0
+  /** The last result of `unfinished`, and its version. */
+  #left: { readonly at: string; readonly work: string | undefined } | undefined
 
   constructor(run: Run) {
     this.#run = run
@@ -208,6 +210,12 @@ class BullmqWorkload implements KindWorkload<Entries> {
   }
 
   unfinished({ handle }: Member): string | undefined {
+    const { lineage, index } = handle.version
+    if (this.#left?.at !== `${lineage} ${index}`) this.#left = { at: `${lineage} ${index}`, work: this.#workIn(handle) }
+    return this.#left.work
+  }
+
+  #workIn(handle: Entries): string | undefined {
     const queues = QUEUES.map((name) => storedQueue(handle, name))
     if (queues.some(({ awaitsRepair }) => awaitsRepair)) return 'a queue is not repaired'
     const left = queues.flatMap(({ jobs }) => jobs).find(({ state, scheduler }) => state !== 'completed' && scheduler === undefined)
