@@ -97,9 +97,11 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   async moveToActive(token: string, name?: string): Promise<unknown[]> {
-    await this.listed() // a new worker does not overtake those that wait
     try {
       const host = await this.init.host
+      // A new worker does not overtake those that wait. Nothing else is awaited here, so that its first request precedes the
+      // calls that follow `waitUntilReady`, as on Redis.
+      await this.listed()
       const prefetched = this.#prefetch.claim(token, host.clock)
       // After an error of a closed database, BullMQ would pause for 15 s before it could close the worker.
       if (prefetched !== undefined || host.isClosing) return nextJobReply(prefetched ?? {})
