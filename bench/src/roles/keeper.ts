@@ -12,7 +12,7 @@ export type StoreName = 'Map' | keyof typeof coordinated
 /** One of three nodes that keep a collection. */
 export async function run({ bootstrap, store }: { bootstrap: readonly string[]; store: StoreName }): Promise<void> {
   const network = await createNetwork('bench', { listen: LISTEN, discovery: { bootstrap } })
-  const { group, calls } = store === 'Map' ? mapStore(network) : await coordinated[store](network, OPTIONS)
+  const { group, calls } = store === 'Map' ? mapStore(network) : coordinated[store](network, OPTIONS)
   tell({ type: 'listening', addresses: network.local.addresses })
   serveLoads({ leads: () => group.isLeader, write: () => calls.write() })
   await group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length >= OPTIONS.consensus.minMembers)

@@ -1,5 +1,5 @@
 import type { Child } from '../child.ts'
-import { Machines } from '../machines.ts'
+import type { Machines } from '../machines.ts'
 import type { Handshakes, Machine, Used } from '../roles/machine.ts'
 
 /** The real network has `MACHINES` machines, each with `NODES_EACH` nodes in one process. */

@@ -112,7 +112,7 @@ describe('set and delete', () => {
         Array.from({ length: 200 }, (_, i) => [map.set(`new ${from + i}`, new Uint8Array(100_000)), map.delete(`old ${from + i}`)])
       for (const from of [0, 200]) {
         const pairs = burst(from).map((pair) => pair.map(outcome))
-        const [sets, deletes] = await Promise.all([0, 1].map((at) => Promise.all(pairs.map((pair) => pair[at]))))
+        const [sets, deletes] = await Promise.all([0, 1].map((at) => Promise.all(pairs.map(async (pair) => pair[at]))))
         expect(deletes.filter((code) => code.startsWith('ERR'))).toEqual([])
         expect(sets.filter((code) => code === 'ERR_FULL').length).toBeGreaterThan(from === 0 ? 150 : 199)
       }
