@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { launch, openPage } from '../apps/mosaik/test/ui/browser.ts'
+import { launch } from '../apps/mosaik/test/ui/browser.ts'
 import { freePorts } from '../bench/src/ports.ts'
 import { createProjects } from '../tools/projects.ts'
 import { TIME_FACTOR } from '../tools/test/time.ts'
@@ -141,19 +141,19 @@ describe.each([
   }
   const files = { 'package.json': JSON.stringify({ type }), 'tsconfig.json': JSON.stringify({ compilerOptions }) }
   const nest = ['cli', 'common', 'core', 'platform-express'].map((name) => `@nestjs/${name}@${version}`)
-  beforeAll(() =>
-    install(project, ['examples/nest/src/main.ts'], files, [
+  beforeAll(async () => {
+    await install(project, ['examples/nest/src/main.ts'], files, [
       ...nest,
       ...packages,
       'cache-manager@7',
       'keyv@5',
       '@nestjs/bullmq@12',
       'bullmq@6',
-    ]),
-  )
-
-  it('builds, and shares its cache', async () => {
+    ])
     await project.run('node', NEST, 'build')
+  })
+
+  it('shares its cache', async () => {
     await using stack = new AsyncDisposableStack()
     const servers = await startThree(stack, project.path, ['dist/main.js'])
     await expect.poll(async () => (await get(servers[0], '/report')) === (await get(servers[1], '/report'))).toBe(true)
@@ -232,7 +232,8 @@ describe('Bull Board', () => {
   it('shows a failed job in a browser, and retries it', async () => {
     await using server = startWebProcess(project.path, ['main.mjs'], {})
     await using browser = await launch()
-    const page = await openPage(browser, `${await server.url}/queue/mail?status=failed`)
+    const page = await browser.newPage()
+    await page.goto(`${await server.url}/queue/mail?status=failed`)
     await page.getByText('the mailbox is full').first().waitFor()
     await page.getByRole('button', { name: 'Retry all' }).click()
     await page.getByRole('button', { name: 'Confirm' }).click()

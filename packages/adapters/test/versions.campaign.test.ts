@@ -34,7 +34,7 @@ it.each([
   [
     'the oldest versions',
     libraries.map(oldest),
-    ['express@4', 'fastify@4', '@fastify/cookie@8', 'graphql@14', 'socket.io@4.7.5', ...shared],
+    ['express@4', 'fastify@4', '@fastify/cookie@8', 'graphql@14', 'socket.io@4.7.5', 'ioredis@5', ...shared],
   ],
   ['the newest versions', libraries.map(newest), ['express@5', 'fastify@5', '@fastify/cookie@11', 'graphql@16', 'socket.io@4', ...shared]],
   ['the oldest cache-manager', [oldest('cache-manager'), 'keyv@5.0.0', 'unstorage@2.0.0-alpha.2'], []],

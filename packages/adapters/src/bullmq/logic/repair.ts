@@ -6,7 +6,7 @@ import type { QueueState, Table } from './queue-state.ts'
 import { EDGE_KINDS, type EdgeKind, PIECE, type QueueHead, type StoredJob } from './records.ts'
 import { detach } from './removing.ts'
 import { saveScheduler, schedulerOf, slotId } from './slots.ts'
-import { type TextEntry, partsOfKey } from './store.ts'
+import { numberOfSortable, type TextEntry, partsOfKey } from './store.ts'
 import { requeue } from './working.ts'
 
 // A merge unites the entries of two lineages key by key. The repair makes a queue consistent again, in passes over its tables.
@@ -49,7 +49,7 @@ const PASSES: readonly Pass[] = [
   { table: 'successor', visit: checkMark },
   { table: 'id', visit: checkId },
   { table: 'body', visit: removeOrphan },
-  { table: 'log', visit: removeOrphan },
+  { table: 'log', visit: countLogRow },
   { table: 'edge', visit: countEdge },
   overJobs(restorePlace),
   { table: 'place', begin: (head) => (head.counts = {}), visit: countPlace },
@@ -139,6 +139,15 @@ function checkMark(q: QueueState, [key]: TextEntry): void {
 
 function checkId(q: QueueState, [key, uid]: TextEntry): void {
   if (q.jobWithUid(uid)?.id.toWellFormed() !== partsOfKey(key)[2]) q.remove(key)
+}
+
+/** The job's record may come from a side that has not written this row. */
+function countLogRow(q: QueueState, [key]: TextEntry): void {
+  const job = ownerOf(q, key)
+  if (job === undefined) return q.remove(key)
+  const row = numberOfSortable(partsOfKey(key)[3] as string)
+  const [first, end] = job.logs ?? [row, row]
+  if (row < first || row >= end) q.save(Object.assign(job, { logs: [Math.min(first, row), Math.max(end, row + 1)] }))
 }
 
 function countEdge(q: QueueState, [key]: TextEntry, previous: string | undefined): void {

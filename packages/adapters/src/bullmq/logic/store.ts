@@ -34,6 +34,11 @@ export function sortable(number: number): string {
   return (((whole - low) / half) | 0).toString(36).padStart(6, '0') + (low | 0).toString(36).padStart(5, '0')
 }
 
+/** The inverse of `sortable`. */
+export function numberOfSortable(text: string): number {
+  return Number.parseInt(text, 36) - 2 ** 52
+}
+
 /** A source, and the writes that one transaction makes to it. */
 export class TextStore {
   readonly source: Source
