@@ -176,7 +176,9 @@ describe.each([
     let [orders, isOver] = [0, false]
     const load = [0, 1, 2].map(async (n) => {
       for (let order = ++orders; !isOver; order = ++orders) {
-        const response = await fetch(`http://127.0.0.1:${ports[n]}/mail/${order}`, { method: 'POST' }).catch(() => undefined)
+        // A closing Nest waits for a connection that stays busy, which a load balancer would have left.
+        const request = { method: 'POST', headers: { connection: 'close' } }
+        const response = await fetch(`http://127.0.0.1:${ports[n]}/mail/${order}`, request).catch(() => undefined)
         if (response?.ok) accepted.push(order)
         await delay(20)
       }
@@ -195,7 +197,7 @@ describe.each([
     }
     await expect.poll(unsent, { timeout: 100_000 * TIME_FACTOR }).toEqual([])
     const counts = `import { createNetwork } from 'mosaik'; import { Queue } from 'bullmq'; import { bullmqBackend } from 'mosaik/adapters/bullmq'
-      await using network = await createNetwork('shop', { client: true, bootstrap: ${JSON.stringify(addresses)} })
+      await using network = await createNetwork('shop', { env: true, client: true, bootstrap: ${JSON.stringify(addresses)} })
       const queue = new Queue('mail', { connection: {} }, bullmqBackend(network.database('shop')))
       while (await queue.getJobCountByTypes('waiting', 'active')) await new Promise((resolve) => setTimeout(resolve, 500))
       console.log(await queue.getFailedCount(), await queue.getCompletedCount() >= ${Math.min(1_000, accepted.length)} || 'too few')`
