@@ -65,6 +65,22 @@ it(
 )
 
 it(
+  'a client with a copy settles on a leader if it reaches only the leaders of two lineages',
+  withClients(async (world) => {
+    const [one, other] = [await world.database(), await world.database()]
+    await world.wait(() => one.group.members.value.length === 2)
+    const db = await world.client()
+    db.reader(Counts)
+    await db.ready()
+    world.sim.partition([world.nodeOf(one).endpoint], [world.nodeOf(other).endpoint])
+    await world.wait(() => one.group.isLeader && other.group.isLeader && one.group.lineage !== other.group.lineage)
+    await world.sleep(5_000)
+    await db.writer(Counts).set('n', 1, { timeout: '40s' })
+    expect([one, other].filter((each) => each.reader(Counts).has('n'))).toHaveLength(1)
+  }),
+)
+
+it(
   'a client that has missed more than the replicas keep gets all its copies again, at one version',
   withClients(async (world) => {
     const [leader] = await world.replicas()

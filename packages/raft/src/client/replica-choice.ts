@@ -26,6 +26,8 @@ export class ReplicaChoice {
   readonly #discovery: Discovery
   readonly #group: GroupId
   readonly #trips = new Map<PeerId, number | undefined>()
+  /** The monotonic time at which the client last left each member because it led. */
+  readonly #leftAsLeader = new Map<PeerId, number>()
   /** The members that are being dialled. */
   readonly #dialled = new Set<PeerId>()
   readonly #failures = new Map<PeerId, Failure>()
@@ -55,7 +57,7 @@ export class ReplicaChoice {
     const { catalog, endpoint } = this.#discovery
     await catalog.until(() => this.#members().length > 0, { signal })
     const members = this.#members()
-    for (const known of [this.#trips, this.#failures])
+    for (const known of [this.#trips, this.#failures, this.#leftAsLeader])
       for (const peerId of known.keys()) if (!members.some((each) => each.peerId === peerId)) known.delete(peerId)
     await this.#measure(members, signal)
     const healthy = this.#healthy(members)
@@ -98,9 +100,15 @@ export class ReplicaChoice {
     }
   }
 
-  /** Whether another member than `leader` is near, and has not failed. */
+  /** Whether another member than `leader` is near, and has neither failed nor led lately. In a fork, each member may lead. */
   hasAlternativeTo(leader: PeerId): boolean {
-    return this.#near(this.#healthy(this.#members())).some(({ peerId }) => peerId !== leader)
+    const since = this.#discovery.endpoint.clock.monotonic() - AVOID_MS
+    const mayFollow = ({ peerId }: PeerEntry): boolean => peerId !== leader && (this.#leftAsLeader.get(peerId) ?? -Infinity) < since
+    return this.#near(this.#healthy(this.#members())).some(mayFollow)
+  }
+
+  leftLeader(peerId: PeerId): void {
+    this.#leftAsLeader.set(peerId, this.#discovery.endpoint.clock.monotonic())
   }
 
   failed(peerId: PeerId, why: string): void {

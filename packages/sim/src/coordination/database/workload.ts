@@ -133,7 +133,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
   }
 
   #tryLock(member: Member, locks: WriterOf<typeof Locks>, name: string): Promise<CallEnd<HeldLock | undefined>> {
-    return member.call('tryAcquire', () => locks.tryAcquire(name).catch(ignore('ERR_TIMEOUT')), this.#run.plan.quorum !== undefined)
+    return member.call('tryAcquire', () => locks.tryAcquire(name).catch(ignore('ERR_TIMEOUT')), true)
   }
 
   async #lockBriefly(member: Member, locks: WriterOf<typeof Locks>): Promise<void> {
