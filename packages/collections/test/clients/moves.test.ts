@@ -74,7 +74,7 @@ it(
     await db.ready()
     world.sim.partition([world.nodeOf(one).endpoint], [world.nodeOf(other).endpoint])
     await world.wait(() => one.group.isLeader && other.group.isLeader && one.group.lineage !== other.group.lineage)
-    await world.sleep(5_000)
+    await world.sleep(35_000) // until the client has forgotten that both had no leader
     await db.writer(Counts).set('n', 1, { timeout: '40s' })
     expect([one, other].filter((each) => each.reader(Counts).has('n'))).toHaveLength(1)
   }),
