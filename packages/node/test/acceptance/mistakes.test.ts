@@ -251,10 +251,10 @@ it('a write that a handle does not have is answered with those that it has, or w
     await writer.insert('a', 1)
     inspect([writer, await Promise.resolve(reader), JSON.stringify(reader)])
     expect(warnings).toEqual([])
-    for (const method of ['set', 'delete']) expect(Reflect.get(writer, method)).toBeUndefined()
+    for (const method of ['put', 'add']) expect(Reflect.get(writer, method)).toBeUndefined()
     expect([Reflect.get(reader, 'insert'), 'insert' in reader, reader instanceof Object]).toEqual([undefined, false, true])
     expect(warnings).toEqual([
-      'the collection jobs has no set(); its write methods are insert, extend, remove, removeMany, compareExchange, clear, removeRange, expire, increment, update, transaction',
+      'the collection jobs has no put(); its write methods are set, delete, insert, extend, remove, removeMany, compareExchange, clear, removeRange, expire, increment, update, transaction',
       'the collection jobs has no insert(); a reader cannot write, so open the collection with collections.writer()',
     ])
   })
