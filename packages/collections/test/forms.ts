@@ -1,4 +1,4 @@
-import { localPair, mapWatch } from '@mosaik/core'
+import { createWatch, localPair, mapWatch } from '@mosaik/core'
 import type { Discovery } from '@mosaik/discovery'
 import { createGroups } from '@mosaik/raft'
 import { partsOf } from '../src/definition.ts'
@@ -21,7 +21,7 @@ export function ownClient(discovery: Discovery): Collections {
     handlers.get(protocol)?.(acceptor)
     return Promise.resolve(dialer)
   }
-  const inward = overriding(endpoint, { open, handle() {}, unhandle() {} })
+  const inward = overriding(endpoint, { open, connections: createWatch(new Set([endpoint.id])), handle() {}, unhandle() {} })
   const catalog = mapWatch(discovery.catalog, ({ me }) => Object.assign([me], { me, size: 1, get: () => undefined, has: () => false }))
   return createCollections(createGroups(overriding(discovery, { endpoint: inward, catalog }), { client: true }))
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineMap, type MapTransaction } from '../../src/index.ts'
+import { ON_CLIENT } from '../forms.ts'
 import { CollectionWorld, errorOf, outcome } from '../group/world.ts'
 import { alone, collected, counted, Numbers, trio } from './maps.ts'
 
@@ -90,6 +91,9 @@ describe('a transaction', () => {
   })
 })
 
+/** A client's commit takes three round trips where a follower's takes two. */
+const DISTANCE = ON_CLIENT ? 1.5 : 1
+
 describe('transactions that compete', () => {
   it('commit 150 updates of one key from three nodes in a few round trips, and waste at most one chain of each node', async () => {
     await using world = new CollectionWorld('hot')
@@ -98,7 +102,7 @@ describe('transactions that compete', () => {
     const results = await world.run(Promise.all(maps.map((map) => Promise.all(Array.from({ length: 50 }, () => map.update('n', plusOne))))))
     const values = results.map((list) => list.map(({ result }) => result as number))
     expect(values.flat().sort((a, b) => a - b)).toEqual(Array.from({ length: 150 }, (_, i) => i + 1))
-    expect(world.sim.now - began).toBeLessThan(60)
+    expect(world.sim.now - began).toBeLessThan(60 * DISTANCE)
     await world.pass(100)
     expect(maps[0].version.index - before).toBeLessThan(300)
     expect(nodes.reduce((sum, node) => sum + counted(node, 'map_conflicts'), 0)).toBeGreaterThan(1)
@@ -212,7 +216,7 @@ describe('a chain of transactions on one key', () => {
     }
     await world.run(Promise.all(Array.from({ length: 63 }, (_, i) => loop(i % 3))))
     const total = shares.reduce((a, b) => a + b)
-    expect((await world.run(maps[0].fetch('n'))) === total && total).toBeGreaterThan(2_000)
+    expect((await world.run(maps[0].fetch('n'))) === total && total).toBeGreaterThan(2_000 / DISTANCE)
     expect(Math.min(...shares) / total).toBeGreaterThan(0.3)
     expect(nodes.reduce((sum, node) => sum + (counted(node, 'map_conflicts') || 0), 0) / total).toBeLessThan(0.1)
   })
