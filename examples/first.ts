@@ -11,7 +11,7 @@ const ticks = bob.streams.consume(Ticks)
 await alice.streams.produce(Ticks).send(7) // waits for a consumer
 console.log('bob received', await ticks.receive())
 
-const prices = bob.collections.reader(Prices)
-const { version } = await alice.collections.writer(Prices).insert('ETH', 3200)
+const prices = bob.database('shop').reader(Prices)
+const { version } = await alice.database('shop').writer(Prices).insert('ETH', 3200)
 await prices.when.reaches(version)
 console.log('bob reads', prices.get('ETH'))

@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process'
-import { cpSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
+import { blocks } from './markdown.ts'
 import { describeToolchains } from './toolchains.ts'
 import { manifest, root } from './workspace.ts'
 
@@ -16,9 +17,11 @@ const run = promisify(execFile)
 const projects = createProjects()
 const fromGit = projects.create('from-git')
 const fromArchive = projects.create('from-archive')
+let repository: string
 
 beforeAll(async () => {
-  await fromGit.run('npm', 'install', '--allow-git=root', await projects.repository())
+  repository = await projects.repository()
+  await fromGit.run('npm', 'install', '--allow-git=root', repository)
   await fromGit.run('npm', 'pack', './node_modules/mosaik', '--ignore-scripts')
   await fromArchive.run('npm', 'install', `../from-git/mosaik-${manifest('.').version}.tgz`)
 })
@@ -33,6 +36,17 @@ it('says which Node it needs before it builds anything', async () => {
 
 it('the repository installs from git and from a packed archive, and runs examples/first.ts', async () => {
   await Promise.all([fromGit.runFirst(), fromArchive.runFirst()])
+})
+
+it('the commands of docs/installing.md install @mosaik/streams without Raft, and the program of its README runs', async () => {
+  const project = projects.create('streams-alone')
+  const commands = blocks.find(({ page, code }) => page === 'docs/installing.md' && code.includes('--filter=@mosaik/streams'))
+  await project.run('sh', '-ec', commands.code.replace('<URL of this repository>', repository.replace('git+', '')))
+  rmSync(join(project.path, '../mosaik'), { recursive: true })
+
+  expect(readdirSync(join(project.path, 'node_modules/@mosaik')).toSorted()).toEqual(['core', 'discovery', 'libp2p', 'streams'])
+  writeFileSync(join(project.path, 'main.ts'), blocks.find(({ page }) => page === 'packages/streams/README.md').code)
+  expect(await project.run('node', 'main.ts')).toBe('attic 34\n')
 })
 
 it('the executables load their programs', async () => {
