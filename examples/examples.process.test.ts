@@ -35,7 +35,7 @@ describe('the examples', () => {
   })
 
   it('report a node that is killed', async () => {
-    const [watching, killed] = [start('examples/failures.ts'), start('examples/failures.ts')]
+    const [watching, killed] = [start('examples/tutorials/discovery/events.ts'), start('examples/tutorials/discovery/events.ts')]
     const peer = await watching.first(/^(\w+) has joined$/m)
     killed.kill()
     expect(await watching.first(/^(\w+) is unreachable$/m)).toBe(peer)
