@@ -2,10 +2,10 @@ import { createNetwork, defineMap } from 'mosaik'
 
 const Prices = defineMap<string, number>('prices')
 
-const network = await createNetwork('my-app', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('shop', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
 
 // Each node holds the whole Map and reads it locally. Any node that opens it as a writer can change it.
-const prices = network.collections.writer(Prices)
+const prices = network.database('shop').writer(Prices)
 
 async function sell(): Promise<void> {
   const price = Math.round(Math.random() * 100)

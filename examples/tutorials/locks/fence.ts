@@ -19,9 +19,9 @@ await using world = simWorld({ seed: 1 })
 await world.run(async () => {
   const bob = await world.node('tutorial')
   const ann = await world.node('tutorial', { bootstrap: bob.local.addresses })
-  const locks = bob.collections.writer(Locks)
+  const locks = bob.database('shop').writer(Locks)
 
-  const annsLock = await ann.collections.writer(Locks, { preference: 'observer' }).acquire('sales')
+  const annsLock = await ann.database('shop', { client: true }).writer(Locks).acquire('sales')
   annsLock.signal.throwIfAborted() // Ann still has the lock,
   world.pause(ann) // but her process stops just before it writes.
 
