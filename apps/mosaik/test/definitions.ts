@@ -1,5 +1,5 @@
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineStream, defineVec } from '@mosaik/node'
-import type { Network } from '@mosaik/node'
+import type { MapWriter, Network } from '@mosaik/node'
 
 /**
  * The group bootstraps as soon as three members are present. Timeouts keep their long defaults, so that a busy machine
@@ -37,4 +37,9 @@ export async function fill({ prices, log, tags, limits, genesis, jobs, hidden }:
   await genesis.write('block 0')
   await jobs.extend([[7, 'job-1', 'sweep'], [2, 'job-2', 'cook']]) // prettier-ignore
   await hidden.insert('door', 'open')
+}
+
+/** Opens the Map of docs/incident.md. */
+export function pricesInDatabase(network: Network): MapWriter<string, number> {
+  return network.database('shop', { consensus }).writer(defineMap<string, number>('prices'))
 }

@@ -10,7 +10,7 @@ import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { VISITOR } from '../src/monitor/index.ts'
-import { Prices } from './definitions.ts'
+import { pricesInDatabase } from './definitions.ts'
 import { run } from './typed.ts'
 
 const page = readFileSync(fileURLToPath(new URL('../../../docs/incident.md', import.meta.url)), 'utf8')
@@ -34,7 +34,9 @@ const steps = Array.from(
 const startEve = (): ChildProcess => {
   const path = fileURLToPath(new URL('shop.ts', import.meta.url))
   const flags = ['--node-label', 'eve', '--network-id', name, '--listen', listen, '--peers', nodes[0]!.local.addresses[0]!]
-  return spawn(process.execPath, ['--conditions=@mosaik/source', path, ...flags], { stdio: ['ignore', 'ignore', 'inherit'] })
+  return spawn(process.execPath, ['--conditions=@mosaik/source', path, '--database', ...flags], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
 }
 
 /** What a person sees. */
@@ -77,7 +79,7 @@ beforeAll(async () => {
   }
   eve = startEve()
   me = nodes[2]!
-  const [prices] = nodes.slice(0, 2).map(({ collections }) => collections.writer(Prices))
+  const [prices] = nodes.slice(0, 2).map(pricesInDatabase)
   await prices!.extend([['ETH', 3_200], ['BTC', 61_000], ['USD', 1]], { timeout: 50_000 * TIME_FACTOR }) // prettier-ignore
 }, 60_000 * TIME_FACTOR)
 
