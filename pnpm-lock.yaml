@@ -192,6 +192,9 @@ catalogs:
     hono:
       specifier: 5.0.5
       version: 5.0.5
+    immutable:
+      specifier: 5.2.1
+      version: 5.2.1
     ioredis:
       specifier: 6.1.0
       version: 6.1.0
@@ -696,6 +699,9 @@ importers:
       '@mosaik/core':
         specifier: workspace:^
         version: link:../core
+      immutable:
+        specifier: 'catalog:'
+        version: 5.2.1
     devDependencies:
       '@mosaik/libp2p':
         specifier: workspace:^
@@ -3968,6 +3974,9 @@ packages:
   iconv-lite@0.7.3:
     resolution: {integrity: sha512-IKXpvIzjnC9XTAUbVBcMfGS0EPaIXtW6v+zr+RRp+hqULEpo0owZax6wyRwPOJbWbzjYspQwusTsfVr0ifh4uQ==}
     engines: {node: '>=0.10.0'}
+
+  immutable@5.2.1:
+    resolution: {integrity: sha512-CgXNM1BhKqpMjFHTyqQSk09OWqzHNJ/U4BdeBgXoBdR2DdgBdOSv131cO1/YMgzopqnka3B/i949UaMLEKUxOA==}
 
   import-meta-resolve@4.2.0:
     resolution: {integrity: sha512-Iqv2fzaTQN28s/FwZAoFq0ZSs/7hMAHJVX+w8PZl3cY19Pxk6jFFalxQoIfW2826i/fDLXv8IiEZRIT0lDuWcg==}
@@ -8452,6 +8461,8 @@ snapshots:
   iconv-lite@0.7.3:
     dependencies:
       safer-buffer: 2.1.2
+
+  immutable@5.2.1: {}
 
   import-meta-resolve@4.2.0: {}
 

@@ -80,6 +80,7 @@ catalog:
   graphql-redis-subscriptions: 2.7.0
   graphql-subscriptions: 3.1.0
   hono: 5.0.5
+  immutable: 5.2.1
   ioredis: 6.1.0
   keyv: 6.2.0
   keyv-5: npm:keyv@5.6.0

@@ -70,6 +70,22 @@ test('a catalog is a Map whose old versions stay (property)', () => {
   )
 })
 
+test('catalogChanges compares any two versions, and looks only at the changed ids of the last 16', () => {
+  const me = { peerId: 'me' } as PeerEntry
+  const peers = Array.from({ length: 40 }, (_, n) => `peer ${n}` as PeerId)
+  const versions = [Snapshot.alone(me)]
+  for (const peerId of peers) versions.push(versions.at(-1)!.next(me, [[peerId, { peerId } as PeerEntry]]))
+  const changed = (before: Snapshot, after: Snapshot) => new Set(catalogChanges(before, after).map(({ peerId }) => peerId))
+  const last = versions[40]!
+  for (const [n, version] of versions.entries()) {
+    const expected = new Set(peers.slice(n))
+    expect([changed(version, last), changed(last, version)]).toEqual([expected, expected])
+    expect(last.changedSince(version)).toEqual(n >= 24 ? expected : undefined)
+  }
+  const sibling = versions[39]!.next(me, [[peers[0]!, undefined]])
+  expect(changed(sibling, last)).toEqual(new Set([peers[0], peers[39]]))
+})
+
 test('catalogChanges lists new, changed and removed entries, for any implementation of Catalog', () => {
   const entry = (peerId: PeerId): PeerEntry => ({ peerId }) as PeerEntry
   const [a, b, newer] = [entry(p0), entry(p1), entry(p1)]
