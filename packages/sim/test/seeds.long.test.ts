@@ -118,7 +118,7 @@ it('fleets are played in both forms', () => {
 it.each([
   ['network', []],
   ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
-  ['bullmq', ['flows', 'completions', 'scheduled jobs', 'merges']],
+  ['bullmq', ['flows', 'completions', 'handed jobs', 'scheduled jobs', 'merges']],
   ['groups', GATHERED],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],

@@ -26,5 +26,8 @@ export const jobsOf = (count: number, data: unknown = {}, opts = {}) => Array.fr
 /** Resolves when a worker or a QueueEvents has emitted an event `count` times, with the first argument of each. */
 export function emitted(emitter: EventEmitter, event: string, count: number = 1): Promise<unknown[]> {
   const all: unknown[] = []
-  return new Promise((resolve) => emitter.on(event, (value) => all.push(value) === count && resolve(all)))
+  return new Promise((resolve) => {
+    const listener = (value: unknown) => all.push(value) === count && (emitter.off(event, listener), resolve(all))
+    emitter.on(event, listener)
+  })
 }

@@ -9,7 +9,15 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     file: fileOf('driver/queue-map'),
     find: 'guard: (key) => guarded.get(key)',
     replacement: 'guard: (key) => map.get(key)',
-    invariant: 'completed-once',
+    invariant: 'started-once',
+    seed: 8,
+  },
+  {
+    name: 'bullmq-started-job-is-given-back',
+    file: fileOf('driver/offer'),
+    find: 'void collect(each, taker)',
+    replacement: 'withdrawOffer(each, taker.holder)',
+    invariant: 'started-once',
     seed: 8,
   },
   {
@@ -26,7 +34,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'until = Math.max(until, lock.until)',
     replacement: 'until = -Infinity',
     invariant: 'closes-drain',
-    seed: 8,
+    seed: 1,
   },
   {
     name: 'bullmq-merge-goes-unnoticed',

@@ -14,20 +14,22 @@ import type {
 } from 'bullmq'
 import { addFlow, addJob, removeMark } from '../logic/adding.ts'
 import * as editing from '../logic/editing.ts'
+import { makeOffer } from '../logic/offers.ts'
 import type { QueueState } from '../logic/queue-state.ts'
 import { stateNamed } from '../logic/reads.ts'
-import { type FinishedState, type NewJob, PIECE, RefusalCode, type QueuedState, type StoredJob } from '../logic/records.ts'
+import { type FinishedState, type NewJob, PIECE, RefusalCode, type QueuedState, type StoredJob, type Taker } from '../logic/records.ts'
 import { obliterate, purge, type Purge, removeDependency, removeJob, removePendingChildren } from '../logic/removing.ts'
 import { advanceScheduler, type IterationOptions, removeScheduler, type Rhythm, upsertScheduler } from '../logic/schedulers.ts'
 import * as working from '../logic/working.ts'
 import type { RuleTerms } from './batches.ts'
 import { QueueGetters } from './getters.ts'
 import type { QueueHost } from './host.ts'
-import { Prefetch } from './prefetch.ts'
+import { isOfRunningWorker, Prefetch } from './prefetch.ts'
 import { accepted, attemptFailureOf, keepOf, newJobOf, nextJobReply, type RefusedCall } from './translation.ts'
 
 type AnyJob = Pick<MinimalJob, 'id' | 'opts'>
 type Keep = boolean | number | KeepJobs | undefined
+type TokenReply = [token: string, taken: working.TakeReply]
 type Finished = Promise<{ result: unknown[]; finishedOn: number }>
 
 const ADDS: RuleTerms = { adds: true }
@@ -35,6 +37,12 @@ const ADDS: RuleTerms = { adds: true }
 const PIECE_LENGTH = 1024 * 1024
 /** The pause after a failed request for a job, ms. BullMQ repeats the request at once. */
 const FETCH_PAUSE_MS = 1_000
+
+/** Answers a request with a job, and the next one with none, since a round trip for that request would delay the job. */
+function repliesWith(job: working.JobCopy, [first, next]: Iterable<string>): TokenReply[] {
+  const reply: TokenReply = [first as string, { job }]
+  return next === undefined ? [reply] : [reply, [next, {}]]
+}
 
 /** The backend of one Queue, Worker, QueueEvents or FlowProducer. Each method runs a rule, or a series of them for many jobs. */
 export class QueueBackend extends QueueGetters implements IQueueBackend {
@@ -62,7 +70,12 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
 
   async addJob(job: JobJson, id: string, parentOptions?: ParentKeyOpts): Promise<string> {
     const given = newJobOf(job, id, parentOptions)
-    return accepted<string>(await this.call((q) => addJob(q, given), ADDS), { command: 'addJob', parent: job.parentKey })
+    const add = (q: QueueState): string | RefusalCode => {
+      const result = addJob(q, given)
+      working.handOver(q)
+      return result
+    }
+    return accepted<string>(await this.call(add, ADDS), { command: 'addJob', parent: job.parentKey })
   }
 
   async addJobs(entries: Parameters<IQueueBackend['addJobs']>[0], onAdded?: (index: number, id: string) => void): Promise<string[]> {
@@ -91,7 +104,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
   }
 
   /** Describes this worker, unless its node is closing. */
-  #taker(host: QueueHost, token: string, name: string | undefined = this.init.options.name): working.Taker | undefined {
+  #taker(host: QueueHost, token: string, name: string | undefined = this.init.options.name): Taker | undefined {
     const { lockDuration = 30_000, limiter } = this.init.options
     return host.isClosing ? undefined : { token, holder: this.holder, name, lockDuration, limiter }
   }
@@ -106,17 +119,23 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
       // After an error of a closed database, BullMQ would pause for 15 s before it could close the worker.
       if (prefetched !== undefined || host.isClosing) return nextJobReply(prefetched ?? {})
       const tokens = this.#prefetch.tokensFrom(token, this.init.options.concurrency ?? 1)
-      const replies = await this.call((q) => {
-        const taker = this.#taker(host, token, name)
-        return taker === undefined ? [] : working.takeSeveral(q, taker, this.isInterrupted ? [token] : tokens())
-      })
-      // An `add` of the same batch must return first, because programs attach their listeners after it.
-      if (replies[0]?.[1].job !== undefined && host.batches.hasJustAdded) await host.turn()
+      const mayBeAdding = !host.batches.isIdle
+      const handed = this.hasPendingCalls ? undefined : this.offer?.claim(this.#taker(host, token, name) as Taker)
+      const replies = handed === undefined ? await this.#take(token, name, tokens) : repliesWith(handed, tokens())
+      // The `add` of this job must return first, because programs attach their listeners after it.
+      if (replies[0]?.[1].job !== undefined && (host.batches.hasJustAdded || (handed && mayBeAdding))) await host.turn()
       return nextJobReply(this.#prefetch.keep(replies, host.clock))
     } catch (error) {
       await this.rest(FETCH_PAUSE_MS)
       throw error
     }
+  }
+
+  #take(token: string, name: string | undefined, tokens: () => Iterable<string>): Promise<TokenReply[]> {
+    return this.call((q, host) => {
+      const taker = this.#taker(host, token, name)
+      return taker === undefined ? [] : working.takeSeveral(q, taker, this.isInterrupted ? [token] : tokens())
+    })
   }
 
   override close(force?: boolean): Promise<void> {
@@ -147,10 +166,14 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
     fetchNext: boolean,
   ): Finished {
     const outcome = { ...given, attempts: opts.attempts, maxDataPoints: this.init.options.metrics?.maxDataPoints }
-    const { taken, finishedOn } = await this.#endHold(id as string, token, 'moveToFinished', (q, job, host) => {
-      const result = working.finish(q, job, token, outcome, fetchNext ? this.#taker(host, token) : undefined)
-      return typeof result === 'number' ? result : { taken: result, finishedOn: q.now }
+    const { taken, finishedOn, hasOffered } = await this.#endHold(id as string, token, 'moveToFinished', (q, job, host) => {
+      const next = fetchNext ? this.#taker(host, token) : undefined
+      const result = working.finish(q, job, token, outcome, next)
+      if (typeof result === 'number') return result
+      const willWait = (result === undefined || result.dueAt !== undefined) && isOfRunningWorker(token) && !this.isInterrupted
+      return { taken: result, finishedOn: q.now, hasOffered: willWait && next !== undefined && makeOffer(q, next) }
     })
+    if (hasOffered && !this.isInterrupted) this.offer?.open()
     this.#prefetch.note(token, taken)
     return { result: nextJobReply(taken), finishedOn }
   }

@@ -5,6 +5,7 @@ import type { QueueState } from '../logic/queue-state.ts'
 import { workDueAt } from '../logic/reads.ts'
 import { type RuleTerms, isOutage } from './batches.ts'
 import type { QueueHost } from './host.ts'
+import { WorkerOffer } from './offer.ts'
 
 /** BullMQ recognizes a lost connection by this message, and then tries again without an `error` event. */
 function lostConnection(cause?: unknown): Error {
@@ -28,6 +29,7 @@ export class QueueConnection extends EventEmitter {
   protected readonly init: ConnectionInit
   /** The name under which a worker holds its locks. */
   protected holder = ''
+  protected offer: WorkerOffer | undefined
   /** Resolves with the function that removes this connection from the list of workers. */
   #listing: Promise<() => Promise<unknown>> | undefined
   #isListed = false
@@ -45,7 +47,10 @@ export class QueueConnection extends EventEmitter {
     this.init = init
     this.qualifiedName = `${options.prefix ?? 'bull'}:${name}`
     if (!isWorker) return
-    this.#withHost((host) => host.workers.set((this.holder = host.newId()), this.qualifiedName))
+    this.#withHost((host) => {
+      this.holder = host.newId()
+      host.workers.set(this.holder, (this.offer = new WorkerOffer(host, this.qualifiedName, this.holder)))
+    })
     void this.setName(this.clientName(options.name ? `:w:${options.name}` : ''))
   }
 
@@ -92,6 +97,8 @@ export class QueueConnection extends EventEmitter {
     this.#closed.abort()
     await this.disconnect()
     if (!force) await Promise.allSettled(this.#running)
+    const withdrawn = this.offer?.withdraw()
+    if (!force) await withdrawn
     this.#withHost((host) => host.workers.delete(this.holder) && host.review())
     const unlisted = this.#listing?.then((unlist) => unlist())
     if (!force) await unlisted
@@ -104,6 +111,7 @@ export class QueueConnection extends EventEmitter {
 
   async disconnectBlocking(): Promise<void> {
     this.#blocking.abort()
+    void this.offer?.withdraw()
     this.#withHost(({ batches }) => batches.isIdle || batches.expire())
   }
 
@@ -122,6 +130,10 @@ export class QueueConnection extends EventEmitter {
   /** Whether the worker is closing or pausing. */
   protected get isInterrupted(): boolean {
     return this.#blocking.signal.aborted
+  }
+
+  protected get hasPendingCalls(): boolean {
+    return this.#running.size > 0
   }
 
   /** Resolves when this connection is in the list of workers, or is interrupted. */
@@ -173,7 +185,8 @@ export class QueueConnection extends EventEmitter {
     const host = await this.init.host
     const dueAt = (): number => {
       const q = host.isClosing ? undefined : host.peek(this.qualifiedName)
-      return q === undefined ? Infinity : workDueAt(q)
+      if (q === undefined) return Infinity
+      return this.offer?.isAnswered(q) === true ? -Infinity : workDueAt(q)
     }
     await host.wait(dueAt, seconds * 1_000, this.#blocking.signal).catch(() => {}) // the request for a job reports the error
     // A score in the future keeps a closing worker from taking a job.

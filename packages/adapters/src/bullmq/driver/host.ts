@@ -2,6 +2,7 @@ import { type Database, defineMap, type MapWriter } from '@mosaik/collections'
 import type { Clock } from '@mosaik/core'
 import type { QueueState } from '../logic/queue-state.ts'
 import { Batches } from './batches.ts'
+import type { WorkerOffer } from './offer.ts'
 import { QueueMap } from './queue-map.ts'
 
 export interface QueueHostOptions {
@@ -14,8 +15,8 @@ export interface QueueHostOptions {
 export class QueueHost {
   readonly batches: Batches
   readonly clock: Clock
-  /** The queue of each open worker, by the name under which it holds its locks. */
-  readonly workers: Map<string, string> = new Map()
+  /** The open workers, by the name under which each holds its locks. */
+  readonly workers: Map<string, WorkerOffer> = new Map()
   /** Whether the database has begun to close, so that workers get no further job. */
   isClosing = false
   readonly #db: Database
@@ -115,6 +116,7 @@ export class QueueHost {
   async #drain(): Promise<void> {
     const { map } = this.#queues
     this.isClosing = true
+    await Promise.all(this.workers.values().map((offer) => offer.withdraw()))
     await this.#flush()
     // A node that was never online has no job, and must not read its copy. One that stays offline can report none.
     for (let wasOnline = true; this.batches.hasCommitted && this.#heldUntil() > this.clock.now() && (wasOnline || map.isOnline);) {
@@ -127,7 +129,7 @@ export class QueueHost {
   /** Returns the time at which the last lock of this node's workers expires. */
   #heldUntil(): number {
     let until = -Infinity
-    for (const name of new Set(this.workers.values()))
+    for (const name of new Set(this.workers.values().map(({ queue }) => queue)))
       for (const { lock } of this.#queues.peek(name).jobs('active'))
         if (lock && this.workers.has(lock.holder)) until = Math.max(until, lock.until)
     return until

@@ -4,9 +4,13 @@ import type { JobCopy, TakeReply } from '../logic/working.ts'
 /** Maximum number of jobs that one request takes. */
 const MAX_JOBS = 64
 /** Time after which the jobs that a worker has not asked for are given back, ms. */
-const UNCLAIMED_MS = 1_000
+export const UNCLAIMED_MS = 1_000
 /** The tokens of a running Worker: its id, and a counter. */
 const WORKER_TOKEN = /^([0-9a-f-]{36}:)(\d+)$/
+
+export function isOfRunningWorker(token: string): boolean {
+  return WORKER_TOKEN.test(token)
+}
 
 /**
  * Takes a worker's next jobs together with the one that it asks for. A Worker fills its free places one request after another,

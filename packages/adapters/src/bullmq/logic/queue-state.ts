@@ -124,7 +124,7 @@ export class QueueState {
     for (const [key] of keys) this.remove(key)
     if (keys.length >= PIECE) return false
     const { turn, eventAt } = this.head
-    Object.assign(this.head, emptyHead(), { turn, eventAt, limiter: undefined, sweepAt: undefined, trash: undefined })
+    Object.assign(this.head, emptyHead(), { turn, eventAt, limiter: undefined, offer: undefined, sweepAt: undefined, trash: undefined })
     return (this.isWritten = this.#isErased = true)
   }
 

@@ -30,6 +30,23 @@ export const RefusalCode = {
 } as const
 export type RefusalCode = (typeof RefusalCode)[keyof typeof RefusalCode]
 
+/** A worker that asks for a job. */
+export interface Taker {
+  readonly token: string
+  readonly holder: string
+  readonly name: string | undefined
+  readonly lockDuration: number
+  readonly limiter: { readonly max: number; readonly duration: number } | undefined
+}
+
+/** A worker's standing request for the next job. It lets `add` start that job in the same transaction. */
+export interface Offer {
+  readonly taker: Taker
+  readonly until: number
+  /** The job that `add` has handed over. */
+  readonly uid?: string
+}
+
 /** The one entry of a queue that every transaction reads, and that every write changes. */
 export interface QueueHead {
   format: number
@@ -47,6 +64,7 @@ export interface QueueHead {
   eventAt: number
   /** The present window of the rate limit. */
   limiter?: { used: number; until: number } | undefined
+  offer?: Offer | undefined
   /** The time of the next search for stalled jobs. */
   sweepAt?: number
   /** Ranges of keys that were too large to remove in one step. */

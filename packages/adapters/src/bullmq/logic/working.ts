@@ -1,8 +1,9 @@
 import { endMark } from './adding.ts'
 import { edgeCount, hasEdge, tellParent } from './flows.ts'
 import { endDelay, enqueue, enqueueByLifo, isLocked, postpone } from './moves.ts'
+import { collect, endOffer, handedJob } from './offers.ts'
 import type { QueueState } from './queue-state.ts'
-import { type FinishedState, type JobBody, type JobMetrics, PIECE, RefusalCode, type StoredJob } from './records.ts'
+import { type FinishedState, type JobBody, type JobMetrics, PIECE, RefusalCode, type StoredJob, type Taker } from './records.ts'
 import { dropJob } from './removing.ts'
 import { schedulerOf } from './slots.ts'
 
@@ -10,15 +11,6 @@ import { schedulerOf } from './slots.ts'
 
 /** The token of a caller that needs no lock. */
 export const NO_TOKEN = '0'
-
-/** A worker that asks for a job. */
-export interface Taker {
-  readonly token: string
-  readonly holder: string
-  readonly name: string | undefined
-  readonly lockDuration: number
-  readonly limiter: { readonly max: number; readonly duration: number } | undefined
-}
 
 /** A job as it was at one call. */
 export type JobCopy = Readonly<StoredJob> & JobBody
@@ -54,6 +46,8 @@ function endDueDelays(q: QueueState): void {
 
 /** Starts the next job. Returns undefined if the queue has none that waits or is delayed. */
 export function take(q: QueueState, taker: Taker): TakeReply | undefined {
+  const handed = collect(q, taker)
+  if (handed !== undefined) return { job: copyOfJob(q, handed) }
   endDueDelays(q)
   const { max, duration } = q.head.meta
   const limit = max === undefined ? taker.limiter : { max: Number(max), duration: Number(duration) }
@@ -66,6 +60,7 @@ export function take(q: QueueState, taker: Taker): TakeReply | undefined {
     if (window !== undefined && window.until > q.now) window.used++
     else q.head.limiter = { used: 1, until: q.now + Math.floor(Math.abs(limit.duration)) }
   }
+  endOffer(q, taker.holder) // this job may fill the worker's last place
   if (taker.token !== NO_TOKEN) job.lock = { token: taker.token, until: q.now + taker.lockDuration, holder: taker.holder }
   if (taker.name) job.processedBy = taker.name
   job.processedOn = q.now
@@ -95,6 +90,21 @@ export function giveBack(q: QueueState, copies: readonly JobCopy[]): void {
     job.started--
     enqueue(q, job, 'active', true)
   }
+}
+
+/** Starts the next job for the worker that has left an offer. */
+export function handOver(q: QueueState): void {
+  const { offer } = q.head
+  if (offer === undefined || offer.uid !== undefined || offer.until < q.now) return
+  const job = take(q, offer.taker)?.job
+  if (job !== undefined) q.head.offer = { ...offer, uid: job.uid }
+}
+
+/** Ends a worker's offer, and gives back the job that it has brought. */
+export function withdrawOffer(q: QueueState, holder: string): void {
+  const job = handedJob(q, holder)
+  if (job !== undefined) giveBack(q, [copyOfJob(q, job)])
+  endOffer(q, holder)
 }
 
 /** Returns whether the caller still holds the job. */

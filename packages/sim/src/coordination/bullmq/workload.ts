@@ -13,11 +13,22 @@ const RULES = {
   'no-job-is-lost': 'every acknowledged job is completed (docs/adapters/bullmq.md)',
   'parents-wait': 'a parent starts only after all its children have completed (docs/adapters/bullmq.md)',
   'completed-once': 'with a quorum, or without a fork, no job is completed twice (docs/adapters/bullmq.md)',
+  'started-once': 'with a quorum, or without a fork, no attempt of a job starts twice (docs/protocol/bullmq.md)',
   'schedules-continue': 'a scheduler always has an upcoming job (docs/adapters/bullmq.md)',
   'closes-drain': 'a closing node takes no job, and its running jobs report (docs/adapters/bullmq.md)',
   'derived-entries': "a queue's ids, places and counts follow from its jobs (docs/protocol/bullmq.md)",
 } as const
-const COUNTS = ['jobs', 'flows', 'completions', 'stalled jobs', 'scheduled jobs', 'repairs', 'changed ids', 'reports in a close'] as const
+const COUNTS = [
+  'jobs',
+  'flows',
+  'completions',
+  'handed jobs',
+  'stalled jobs',
+  'scheduled jobs',
+  'repairs',
+  'changed ids',
+  'reports in a close',
+] as const
 
 type Run = CoordinationRun<keyof typeof RULES, (typeof COUNTS)[number]>
 type Entries = MapWriter<string, string>
@@ -27,6 +38,8 @@ type JobJson = Parameters<Backend['addJob']>[0]
 
 const QUEUES = ['mail', 'report'] as const
 const WORKER = { lockDuration: 4_000, stalledInterval: 3_000, maxStalledCount: 1_000, removeOnComplete: { count: 4 } }
+/** Only a worker whose tokens begin with a UUID leaves offers. */
+const WORKER_ID = '00000000-0000-0000-0000-000000000000'
 const EVERY_MS = 5_000
 /** The time for which all processes choose the same `jobId`, ms. It is long enough for both sides of a fork to meet in it. */
 const SAME_ID_MS = 10_000
@@ -43,6 +56,8 @@ interface Fate {
   /** Number of completions that are under way, or have an unknown outcome. */
   possibleCompletions: number
   completedAt?: number
+  /** When each attempt has started, by its number. */
+  readonly starts: Map<unknown, number>
 }
 
 class BullmqWorkload implements KindWorkload<Entries> {
@@ -74,7 +89,7 @@ class BullmqWorkload implements KindWorkload<Entries> {
     member.repeat(3_500, () => this.#addFlow(member, queues[0] as Backend))
     member.spawn(() => this.#declare(member, queues))
     for (const worker of QUEUES.map((name) => open(name, true))) {
-      member.spawn(() => this.#work(member, worker))
+      member.spawn(() => this.#work(member, worker, queues.find(({ qualifiedName }) => qualifiedName === worker.qualifiedName) as Backend))
       member.spawn(async () => {
         for (; member.isRunning; await member.sleep(WORKER.stalledInterval))
           this.#run.count('stalled jobs', (await worker.moveStalledJobsToWait().catch(excused))?.length ?? 0)
@@ -99,6 +114,7 @@ class BullmqWorkload implements KindWorkload<Entries> {
       isShared: sharedTag !== undefined,
       children: [],
       possibleCompletions: 0,
+      starts: new Map(),
     }
     this.#fates.set(tag, fate)
     const opts = { priority: draw.pick([0, 0, 1]), delay: draw.pick([0, 0, 1_000, 20_000]), ...more.opts }
@@ -136,9 +152,9 @@ class BullmqWorkload implements KindWorkload<Entries> {
     this.#run.count('flows')
   }
 
-  async #work(member: Member, worker: Backend): Promise<void> {
+  async #work(member: Member, worker: Backend, queue: Backend): Promise<void> {
     while (member.endedAt === Infinity) {
-      const [token, wasClosing] = [`token ${++this.#tokens}`, member.state === 'closing']
+      const [token, wasClosing] = [`${WORKER_ID}:${++this.#tokens}`, member.state === 'closing']
       let job = (await worker.moveToActive(token).catch(excused))?.[0] as JobJson | undefined
       if (job && wasClosing) this.#run.violate('closes-drain', `${member.name} has taken ${job.data} during its close`)
       if (!job) await worker.waitForJob(5)
@@ -147,6 +163,8 @@ class BullmqWorkload implements KindWorkload<Entries> {
         this.#attempts.add(attempt)
         job = await this.#process(member, worker, job, token)
         if (member.state !== 'closed') this.#attempts.delete(attempt)
+        // This job is likely to meet the worker's offer.
+        if (!job && member.isRunning && this.#run.isWorking && member.draw.chance(0.1)) member.spawn(() => this.#add(member, queue))
       }
     }
   }
@@ -158,6 +176,7 @@ class BullmqWorkload implements KindWorkload<Entries> {
     run.detail?.(`${member.name} starts ${job.data} as ${job.id}`)
     const pending = fate?.children.find((child) => child.completedAt === undefined && child.possibleCompletions === 0)
     if (pending !== undefined) run.violate('parents-wait', `${job.data} has started on ${member.name} before ${pending.tag} completed`)
+    if (fate !== undefined) this.#started(member, fate, job)
     if (fate?.id !== undefined && !fate.isShared && fate.id !== job.id) run.count('changed ids')
     if (job.repeatJobKey !== undefined) {
       if ((await worker.updateJobSchedulerNextMillis('tick', 0, '', {}, job.id).catch(excused)) === undefined) return undefined
@@ -180,13 +199,22 @@ class BullmqWorkload implements KindWorkload<Entries> {
     }
   }
 
+  /** Whether what has happened to a job at the time `first` must not happen again. */
+  #isFinal(fate: Fate, first: number | undefined): boolean {
+    const { interruptions, plan } = this.#run
+    if (first === undefined || fate.isShared) return false
+    return !(plan.quorum === undefined ? interruptions.hasForkedSince(fate.calledAt) : interruptions.mayHaveLost(first))
+  }
+
+  #started(member: Member, fate: Fate, { attemptsStarted }: JobJson): void {
+    if (this.#isFinal(fate, fate.starts.get(attemptsStarted)))
+      this.#run.violate('started-once', `${member.name} has started attempt ${attemptsStarted} of ${fate.tag} again`)
+    fate.starts.set(attemptsStarted, this.#run.now)
+  }
+
   #completed(member: Member, fate: Fate): void {
-    const { interruptions, plan, now } = this.#run
-    const first = fate.completedAt
-    const mayRepeat = plan.quorum === undefined ? interruptions.hasForkedSince(fate.calledAt) : interruptions.mayHaveLost(first ?? now)
-    if (first !== undefined && !fate.isShared && !mayRepeat)
-      this.#run.violate('completed-once', `${member.name} has completed ${fate.tag} again`)
-    fate.completedAt = now
+    if (this.#isFinal(fate, fate.completedAt)) this.#run.violate('completed-once', `${member.name} has completed ${fate.tag} again`)
+    fate.completedAt = this.#run.now
     this.#run.count('completions')
     this.#run.count('reports in a close', Number(member.state === 'closing'))
   }
@@ -203,6 +231,7 @@ class BullmqWorkload implements KindWorkload<Entries> {
         this.#checked.add(version)
         const stored = storedQueue(handle, queue)
         if (stored.awaitsRepair) this.#run.count('repairs')
+        if (/"offer":.*"uid":/.test(handle.get(`bull:${queue}/head`) ?? '')) this.#run.count('handed jobs')
         const problem = stored.awaitsRepair ? undefined : stored.inconsistency()
         if (problem !== undefined) this.#run.violate('derived-entries', `${name} has the queue ${queue}, and ${problem}`)
       }
