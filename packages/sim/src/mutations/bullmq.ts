@@ -15,7 +15,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
   {
     name: 'bullmq-started-job-is-given-back',
     file: fileOf('driver/offer'),
-    find: 'void collect(each, taker)',
+    find: 'void collectHanded(each, taker)',
     replacement: 'withdrawOffer(each, taker.holder)',
     invariant: 'started-once',
     seed: 8,

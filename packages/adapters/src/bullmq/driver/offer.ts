@@ -1,5 +1,5 @@
 import type { Clock } from '@mosaik/core'
-import { collect, handedJob } from '../logic/offers.ts'
+import { collectHanded, handedJob } from '../logic/offers.ts'
 import type { QueueState } from '../logic/queue-state.ts'
 import type { Taker } from '../logic/records.ts'
 import { copyOfJob, type JobCopy, withdrawOffer } from '../logic/working.ts'
@@ -47,7 +47,7 @@ export class WorkerOffer {
     if (q === undefined || job === undefined) return undefined
     this.#close()
     // The job's own calls come after this one. If this one fails, they find another lock, and the job stalls.
-    this.#host.batches.run(this.queue, (each) => void collect(each, taker), { isPatient: () => true }).catch(() => {})
+    this.#host.batches.run(this.queue, (each) => void collectHanded(each, taker), { isPatient: () => true }).catch(() => {})
     return copyOfJob(q, job)
   }
 

@@ -28,7 +28,7 @@ export function endOffer(q: QueueState, holder: string): void {
 }
 
 /** Locks the job that was handed to a worker with the token of that worker's request, and returns it. */
-export function collect(q: QueueState, { holder, token, lockDuration }: Taker): StoredJob | undefined {
+export function collectHanded(q: QueueState, { holder, token, lockDuration }: Taker): StoredJob | undefined {
   const job = handedJob(q, holder)
   if (job === undefined) return undefined
   endOffer(q, holder)

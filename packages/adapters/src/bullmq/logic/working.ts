@@ -1,7 +1,7 @@
 import { endMark } from './adding.ts'
 import { edgeCount, hasEdge, tellParent } from './flows.ts'
 import { endDelay, enqueue, enqueueByLifo, isLocked, postpone } from './moves.ts'
-import { collect, endOffer, handedJob } from './offers.ts'
+import { collectHanded, endOffer, handedJob } from './offers.ts'
 import type { QueueState } from './queue-state.ts'
 import { type FinishedState, type JobBody, type JobMetrics, PIECE, RefusalCode, type StoredJob, type Taker } from './records.ts'
 import { dropJob } from './removing.ts'
@@ -46,7 +46,7 @@ function endDueDelays(q: QueueState): void {
 
 /** Starts the next job. Returns undefined if the queue has none that waits or is delayed. */
 export function take(q: QueueState, taker: Taker): TakeReply | undefined {
-  const handed = collect(q, taker)
+  const handed = collectHanded(q, taker)
   if (handed !== undefined) return { job: copyOfJob(q, handed) }
   endDueDelays(q)
   const { max, duration } = q.head.meta
