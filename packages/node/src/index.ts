@@ -174,10 +174,12 @@ export type {
   GroupsOptions,
   GroupStatus,
   JoinOptions,
+  KeyedStateMachine,
   ReplicaOptions,
   LogStore,
   Member,
   MemberStatus,
+  SnapshotItem,
   StateMachine,
 } from '@mosaik/raft'
 export { definePubSub, defineStream } from '@mosaik/streams'
