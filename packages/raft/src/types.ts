@@ -21,6 +21,8 @@ export interface ApplyContext {
   readonly term: Term
   readonly groupId: GroupId
   readonly networkId: NetworkId
+  /** The version of the rules by which to apply the command. Absent, which means 0, until the group's first `upgrade`. */
+  readonly rulesVersion?: number
 }
 
 /**
@@ -34,8 +36,14 @@ export interface Machine<Command, Query, Result, Reply = void> {
    * same group.
    */
   readonly name: string
-  /** The machine's version. Raise it with every change that would make old and new members reach different states. */
+  /** The machine's version. Another version is another group, which starts empty. To keep the data, raise `rulesVersion`. */
   readonly version?: number
+  /**
+   * The newest version of the rules that `apply` implements. Default 0. Raise it with every change that would make old
+   * and new members reach different states or replies, and keep the earlier rules: `apply` must follow
+   * `context.rulesVersion`, which rises only through `Group.upgrade`.
+   */
+  readonly rulesVersion?: number
   /** Codecs or schemas for the machine's values. Each defaults to CBOR without validation. */
   readonly codecs?: {
     readonly command?: Datum<Command>
@@ -410,6 +418,14 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * - An observer never leads, so the call rejects at once with `ERR_INVALID_OPTION`.
    */
   transferLeadership(peer?: PeerId): Promise<void>
+  /**
+   * Switches the group to the `rulesVersion` of this member's machine, as soon as all members have that version or a
+   * later one. Resolves when this member has applied the switch, and has no timeout. Any member may call this, and again
+   * at every start.
+   *
+   * The switch cannot be undone: a member with an earlier `rulesVersion` stops at it with `ERR_GROUP_FAILED`.
+   */
+  upgrade(options?: WaitOptions): Promise<void>
   /**
    * Lets a group that has lost its majority continue without the missing voters. The call declares that they will not
    * return, even those with a log on disk. It does nothing while a leader responds. Resolves when a leader is known, or

@@ -53,6 +53,7 @@ export type CollectionGroup = Omit<
   | 'feed'
   | 'feedMany'
   | 'query'
+  | 'upgrade'
   | 'leadership'
   | 'quorum'
   | 'isHandingOver'

@@ -63,6 +63,8 @@ type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkI
 
 const SESSIONS = 0
 const MACHINE = 1
+/** The section that stands for the latest `rules` entry. The sections below it are reserved for later levels. */
+const RULES = 127
 
 /** Applies log entries to a member's replicated state: the user's state machine and the client sessions. */
 export class Applier {
@@ -73,6 +75,8 @@ export class Applier {
   /** The machine's state before the first command, kept for `reset`. */
   readonly #genesis: SnapshotSource
   #level = 0
+  #rulesVersion = 0
+  #highestRulesVersion = 0
 
   constructor(env: ApplierEnvironment, listener: ApplyListener) {
     this.#env = env
@@ -105,6 +109,8 @@ export class Applier {
     } else if (data.kind === 'upgrade') {
       this.#level = Math.max(this.#level, data.level)
       listener.upgraded?.()
+    } else if (data.kind === 'rules') {
+      this.#setRules(Math.max(this.#rulesVersion, this.#env.host.checkRules(data.version)))
     }
     return undefined
   }
@@ -137,6 +143,16 @@ export class Applier {
     return this.#level
   }
 
+  /** The highest version of the `rules` entries that the state includes, or 0. */
+  get rulesVersion(): number {
+    return this.#rulesVersion
+  }
+
+  /** The highest `rulesVersion` that this member has had, in any lineage. */
+  get highestRulesVersion(): number {
+    return this.#highestRulesVersion
+  }
+
   /** Number of client sessions in the replicated state. */
   get sessions(): number {
     return this.#sessions.size
@@ -153,15 +169,19 @@ export class Applier {
 
   /**
    * Returns the current state as immutable snapshot sources: one for the client sessions, one for the state machine,
-   * and after an `upgrade` entry one that records it. For the same state, the sources yield the same items on every
-   * member. Throws `ERR_GROUP_FAILED`.
+   * and one each that records an `upgrade` and a `rules` entry. For the same state, the sources yield the same items on
+   * every member. Throws `ERR_GROUP_FAILED`.
    */
   view(): readonly SnapshotSource[] {
     const { host } = this.#env
     const sections = [sessionSource(this.#sessions.store(), host), host.source()]
-    if (this.#level === 0) return sections
-    while (sections.length < sectionOfLevel(this.#level)) sections.push(NO_ITEMS)
-    return [...sections, singleItem(new Uint8Array())]
+    const add = (section: number, value: Uint8Array): void => {
+      while (sections.length < section) sections.push(NO_ITEMS)
+      sections.push(singleItem(value))
+    }
+    if (this.#level > 0) add(sectionOfLevel(this.#level), new Uint8Array())
+    if (this.#rulesVersion > 0) add(RULES, canonical(this.#rulesVersion))
+    return sections
   }
 
   /** Returns the annex that belongs to the current `view`, if there is one. */
@@ -183,15 +203,18 @@ export class Applier {
     const sessions = new SessionReceiver(host)
     const machine = host.receiver(annex?.stamps, isOwn)
     let level = 0
+    let rulesVersion = 0
     return {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
         else if (section === MACHINE) machine.add(items)
+        else if (section === RULES) rulesVersion = host.checkRules(count(decodeCanonical((items[0] as SnapshotItem)[1]), 'rules'))
         else level = levelOfSection(section)
       },
       commit: () => {
         machine.commit()
         this.#level = level
+        this.#setRules(rulesVersion)
         this.merger.restore(annex)
         this.#restore(sessions.sessions, annex?.evictedUpTo ?? index, this.#listener)
         return this.view()
@@ -205,8 +228,14 @@ export class Applier {
     machine.add([...this.#genesis.items()])
     machine.commit()
     this.#level = 0
+    this.#setRules(0)
     this.merger.restore(undefined)
     this.#sessions.restore([])
+  }
+
+  #setRules(version: number): void {
+    this.#rulesVersion = version
+    this.#highestRulesVersion = Math.max(this.#highestRulesVersion, version)
   }
 
   #restore(stored: readonly StoredSession[], evictedUpTo: Index, listener: ApplyListener): void {
@@ -249,14 +278,16 @@ export class Applier {
    */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] | Unfinished<readonly unknown[]> {
     const { host, groupId, networkId } = this.#env
-    const { merger } = this
+    const { merger, rulesVersion } = this
     const { payloads } = data
     const { session, number } = data.caller ?? data
     const replies = new Array<unknown>(payloads.length)
     let hasSkipped = false
     for (let offset = 0; offset < replies.length; offset++) {
       const payload = payloads[offset] as Uint8Array
-      const context = { index, offset, term, groupId, networkId }
+      // A machine may store its context, which must then equal that on a member of release 0.6.
+      const context =
+        rulesVersion === 0 ? { index, offset, term, groupId, networkId } : { index, offset, term, groupId, networkId, rulesVersion }
       if (merger.skips(session, number + offset)) hasSkipped = true
       else if (merger.hasStamps) {
         const reply = host.applyStamped(payload, context, session, number + offset, merger.coverage)

@@ -190,4 +190,9 @@ export interface Gate {
   refused(level: number, older: PeerId | undefined): void
   /** Whether a leader has refused `level`. Until then, the group may have a level that this member has yet to apply. */
   wasRefused(level: number): boolean
+  /**
+   * Whether this member has had a later version of the rules than its state has now, as after a move to another lineage.
+   * Its commands may need those rules, so they wait.
+   */
+  readonly lacksRules: boolean
 }

@@ -136,6 +136,7 @@ class RunningIncarnation implements Incarnation {
         isVisitor: context.env.isVisitor,
         maxLevel: settings.maxLevel,
         preferredLevel: context.env.host.preferredLevel,
+        rulesVersion: context.env.host.rulesVersion,
         limits: settings.limits,
       },
       prng,

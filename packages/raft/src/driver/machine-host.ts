@@ -79,6 +79,8 @@ export class MachineHost {
   readonly merging: StateMerging<unknown, unknown> | undefined
   /** See `MergingStateMachine.preferredLevel`. */
   readonly preferredLevel: number
+  /** See `Machine.rulesVersion`. */
+  readonly rulesVersion: number
   readonly #levels: Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
@@ -103,6 +105,7 @@ export class MachineHost {
     // An application's machine may have a `levelOf` or a `fallback` that means something else.
     this.#levels = this.merging !== undefined || levels.needsUpgrade !== undefined ? levels : {}
     this.preferredLevel = this.#levels.preferredLevel ?? 0
+    this.rulesVersion = machine.rulesVersion ?? 0
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
     // A query is never sent to another node, and is encoded only to validate it. Nothing keeps the encoded bytes, so
@@ -175,6 +178,13 @@ export class MachineHost {
       return older === undefined ? payload : this.#commands.encode(older)
     })
     return { payloads, level }
+  }
+
+  /** Returns `version` if the machine has that version of the rules, and otherwise throws `ERR_GROUP_FAILED`. */
+  checkRules(version: number): number {
+    if (version <= this.rulesVersion) return version
+    const message = `the state machine '${this.name}' has rulesVersion ${this.rulesVersion}, but the group has been upgraded to ${version}; run a release with rulesVersion ${version} or later. The data is intact`
+    throw new MosaikError('ERR_GROUP_FAILED', message)
   }
 
   /** Decodes a command for the application. */

@@ -1,11 +1,12 @@
-import type { PeerId } from '@mosaik/core'
+import { explained, type PeerId } from '@mosaik/core'
 import type { UpgradeCause } from '../logic/messages.ts'
-import { knowsOlderMember } from '../logic/upgrade.ts'
+import { knowsOlderMember, memberWithoutRules } from '../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from './context.ts'
 
 interface GateContext extends DriverContext {
   readonly applier: Applier
+  missing(): string
 }
 
 const MERGE_WAITS =
@@ -29,6 +30,10 @@ export class UpgradeGate implements Gate {
   #withoutOlderSince: number | undefined
   /** The older voter that this member has last warned about. */
   #blamed: PeerId | undefined
+  /** Number of pending calls of `upgradeRules`. */
+  #upgrades = 0
+  /** The member that this member has last logged as lacking the rules. */
+  #awaited: PeerId | undefined
 
   constructor(context: GateContext) {
     this.#context = context
@@ -62,8 +67,56 @@ export class UpgradeGate implements Gate {
     return incarnation !== undefined && this.#refusals.get(level) === incarnation.id
   }
 
-  /** Raises the group to its machine's preferred level once this leader has known no older member for `ROLLBACK_MS`. */
+  get lacksRules(): boolean {
+    const { applier } = this.#context
+    return applier.rulesVersion < applier.highestRulesVersion
+  }
+
+  /** See `Group.upgrade`. */
+  async upgradeRules(signal: AbortSignal): Promise<void> {
+    const { applier, env, view } = this.#context
+    const { rulesVersion } = env.host
+    signal.throwIfAborted()
+    this.#upgrades++
+    try {
+      this.#requestRules()
+      const applied = view.position.until(() => applier.rulesVersion >= rulesVersion, { signal })
+      await explained(applied, signal, () => this.#explainRules(rulesVersion) ?? `waited for the upgrade; ${this.#context.missing()}`)
+    } finally {
+      this.#upgrades--
+    }
+  }
+
+  /** Says which member keeps this member's commands waiting, if one does. */
+  whyHeld(): string | undefined {
+    return this.lacksRules ? this.#explainRules(this.#context.applier.highestRulesVersion) : undefined
+  }
+
+  #explainRules(version: number): string | undefined {
+    const { state } = this.#context
+    const older = state && memberWithoutRules(state, version)
+    return (
+      older &&
+      `the upgrade to rulesVersion ${version} waits for the member ${older}, which has not announced it; upgrade or stop that member`
+    )
+  }
+
+  #requestRules(): void {
+    const { applier, env, incarnation, state } = this.#context
+    const version = this.#upgrades > 0 ? env.host.rulesVersion : applier.highestRulesVersion
+    if (applier.rulesVersion >= version || state?.leader === undefined) return
+    const older = memberWithoutRules(state, version)
+    if (older === undefined) incarnation?.runner.submit({ type: 'rules', version })
+    else if (older !== this.#awaited) env.logger.info('%s', this.#explainRules(version))
+    this.#awaited = older
+  }
+
+  /**
+   * Repeats a request for later rules. Also raises the group to its machine's preferred level once this leader has known
+   * no older member for `ROLLBACK_MS`.
+   */
   tick(now: number): void {
+    this.#requestRules()
     const { env, state } = this.#context
     const { preferredLevel } = env.host
     if (this.level >= preferredLevel || state?.lineage === undefined || knowsOlderMember(state, preferredLevel)) {

@@ -111,6 +111,7 @@ function afterCommit(s: State, entry: Entry): void {
     case 'session-expire':
     case 'piece':
     case 'upgrade':
+    case 'rules':
       return
     default:
       data satisfies never

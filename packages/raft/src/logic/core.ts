@@ -26,7 +26,7 @@ import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
 import { onSnapshotTaken, proposeMark, pruneLog } from './snapshot.ts'
 import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
-import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
+import { beginAtPreferredLevel, requestRules, requestUpgrade } from './upgrade.ts'
 
 // This folder implements Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and
 // `follower.ts`. `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a
@@ -119,6 +119,8 @@ function dispatch(s: State, event: Event): void {
       return void (s.holdings = event.holdings)
     case 'upgrade':
       return requestUpgrade(s, event)
+    case 'rules':
+      return requestRules(s, event.version)
     case 'leadership':
       return onLeadership(s, event)
     case 'recover':

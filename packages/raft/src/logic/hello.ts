@@ -26,16 +26,17 @@ export function sendHello(s: State, to: PeerId): void {
   s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more })
 }
 
-/** Returns the facts by which a leader chooses the voters and its successor. */
+/** Returns the facts by which a leader chooses the voters and its successor, and decides on a `rules` entry. */
 function placementOf({
-  options: { zone, memoryLimit },
+  options: { zone, memoryLimit, rulesVersion = 0 },
   roundTrips,
   pinnedFor,
-}: State): Pick<HelloMessage, 'zone' | 'memoryLimit' | 'roundTrips' | 'pinnedFor'> {
+}: State): Pick<HelloMessage, 'zone' | 'memoryLimit' | 'roundTrips' | 'pinnedFor' | 'rulesVersion'> {
   return {
     roundTrips,
     ...(zone !== undefined && { zone }),
     ...(memoryLimit !== undefined && { memoryLimit }),
+    ...(rulesVersion > 0 && { rulesVersion }),
     ...(pinnedFor > 0 && { pinnedFor: Math.floor(pinnedFor) }),
   }
 }

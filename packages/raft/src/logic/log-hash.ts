@@ -59,6 +59,8 @@ function textOf(data: EntryData): string {
       return `${data.kind} ${data.other}`
     case 'yield':
       return `${data.kind} ${data.to}`
+    case 'rules':
+      return `${data.kind} ${data.version}`
     case 'piece':
       return `${data.kind} ${data.session} ${data.number} ${data.part} ${data.record.length}`
     case 'commands':

@@ -43,6 +43,7 @@ export type MessageBody =
   | SightingMessage
   | UpgradeRequest
   | UpgradeRefusal
+  | RulesRequest
   | StateRequest
   | StateOffer
   | EntriesRequest
@@ -74,6 +75,8 @@ export interface HelloMessage {
   readonly roundTrips?: readonly RoundTrip[]
   /** See `State.pinnedFor`. */
   readonly pinnedFor?: number
+  /** The `rulesVersion` of the sender's machine. Default 0. */
+  readonly rulesVersion?: number
 }
 
 export interface RoundTrip {
@@ -369,6 +372,12 @@ export interface UpgradeRefusal {
   readonly level: number
   /** Absent if the leader declines a `preference` because the group is not new. */
   readonly older?: PeerId
+}
+
+/** Asks the leader to append a `rules` entry. There is no response. */
+export interface RulesRequest {
+  readonly type: 'rules-request'
+  readonly version: number
 }
 
 /**

@@ -76,6 +76,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   if (absence !== undefined) {
     absence.version = peer.version
     absence.zone = peer.introduction?.zone
+    absence.rulesVersion = peer.introduction?.rulesVersion
     probeFollowers(s)
   }
   noteAbsences(s)

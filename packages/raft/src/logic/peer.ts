@@ -126,6 +126,8 @@ export interface Absence {
   version?: number | undefined
   /** The zone that the voter had announced, if any. */
   zone?: string | undefined
+  /** The `rulesVersion` that the voter had announced, if any. */
+  rulesVersion?: number | undefined
 }
 
 /** Whether a member has announced a release that cannot apply `level`. */

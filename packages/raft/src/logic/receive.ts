@@ -21,7 +21,7 @@ import type { State } from './state.ts'
 import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
 import { onTransferRequest } from './leader-placement.ts'
 import { onTimeoutNow } from './leader-transfer.ts'
-import { onUpgradeRequest } from './upgrade.ts'
+import { appendRules, onUpgradeRequest } from './upgrade.ts'
 
 /**
  * Maximum amount by which one message may raise the term. The limit keeps a group from reaching the highest possible
@@ -144,6 +144,7 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
     case 'transfer':
     case 'snapshot-report':
     case 'audit':
+    case 'rules-request':
     case 'upgrade-request':
       return false
     case 'hello':
@@ -209,6 +210,8 @@ function handle(s: State, peer: Peer, m: Message): void {
       return onAudit(s, peer, m)
     case 'sighting':
       return onSighting(s, peer, m)
+    case 'rules-request':
+      return appendRules(s, m.version)
     case 'upgrade-request':
       return onUpgradeRequest(s, peer, m)
     case 'upgrade-refusal':

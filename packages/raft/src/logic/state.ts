@@ -55,6 +55,8 @@ export interface Leadership {
   stampsIndex?: Index
   /** Level of the last `upgrade` entry that this leader has appended. */
   level?: number
+  /** Version in the last `rules` entry that this leader has appended. */
+  rulesVersion?: number
   /** Whether an older member has kept this leader from appending an `upgrade` entry. */
   hasMetOlder?: boolean
   /** Whether proposals and reads wait until this leader has brought the state up to date. */

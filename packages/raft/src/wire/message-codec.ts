@@ -113,6 +113,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     memoryLimit: optional(count),
     roundTrips: optional(listOf(struct<RoundTrip>({ peerId: peerIdShape, ms: count }), MAX_VOTERS)),
     pinnedFor: optional(count),
+    rulesVersion: optional(count),
   }),
   vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
   'vote-answer': struct<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),
@@ -146,6 +147,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
   }),
   sighting: struct<Of<'sighting'>>({ other: uniqueIdShape }),
   'upgrade-request': struct<Of<'upgrade-request'>>({ cause: oneOf('write', 'merge', 'preference'), level: count }),
+  'rules-request': struct<Of<'rules-request'>>({ version: count }),
   'upgrade-refusal': struct<Of<'upgrade-refusal'>>({ older: optional(peerIdShape), level: count }),
   'state-request': struct<Of<'state-request'>>({}),
   'state-offer': struct<Of<'state-offer'>>({

@@ -537,7 +537,7 @@ export class PendingProposals {
   #isAdmitted(): boolean {
     // A member that is behind may install a snapshot, which can hide whether its session was opened.
     const isTooEarly = !this.#session.isOpen && this.#context.readiness.phase === 'behind'
-    const state = isTooEarly || this.#context.isHandingOver ? undefined : this.#context.state
+    const state = isTooEarly || this.#context.isHandingOver || this.#context.gate.lacksRules ? undefined : this.#context.state
     const admission = state === undefined || state.isStoreHung ? 'later' : this.#session.admits(applyPositionOf(state))
     if (admission === 'never') this.expired(this.#session.name)
     if (admission === 'later') this.#mustRetry = true

@@ -237,6 +237,7 @@ export class Resubmission {
 
   #propose(given: readonly CommandsData[]): void {
     const { gate, env } = this.#context
+    if (gate.lacksRules) return
     const batches: CommandsData[] = []
     for (const batch of given) {
       const level = env.host.levelOfEncoded(batch.payloads)

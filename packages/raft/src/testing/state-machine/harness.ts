@@ -183,7 +183,9 @@ export class TestedMachine {
   apply(i: number, context: Partial<ApplyContext> = {}): unknown {
     const { commands, context: ids } = this.#history
     const command = this.#history.through('command', commands[i], i + 1)
-    const all = { index: i + 1, offset: 0, term: 1, ...ids, ...context }
+    // Each version of the rules gets an equal share of the commands.
+    const rulesVersion = Math.floor((i * ((this.machine.rulesVersion ?? 0) + 1)) / commands.length)
+    const all = { index: i + 1, offset: 0, term: 1, ...ids, ...(rulesVersion > 0 && { rulesVersion }), ...context }
     return this.#answer(i + 1, 'apply', () => this.machine.apply(command, all))
   }
 
