@@ -20,7 +20,7 @@ const MANY = 1_000_000
 const BATCH = 500
 const ROUNDS = 3
 const VIEWED = 16
-const NO_CONTEXT = undefined as unknown as ApplyContext // the order book ignores its context
+const NO_CONTEXT = {} as ApplyContext // the order book reads only the optional `rulesVersion`
 /** Number of snapshot items that a group reads or installs in one event-loop iteration. */
 const CHUNK = 2_000
 

@@ -5,7 +5,7 @@ import type { OrderBook } from '../src/market/order-book.ts'
 import type { Executed, Fill, MarketCommand, TraderInstruction } from '../src/market/types.ts'
 import { SimpleEngine } from './simple-engine.ts'
 
-const NO_CONTEXT = undefined as unknown as ApplyContext // the order book ignores its context
+const NO_CONTEXT = {} as ApplyContext // the order book reads only the optional `rulesVersion`
 
 /** Runs the same instructions through the machine, using its codec as a group does, and through the simple engine. */
 export class Twin {

@@ -8,6 +8,7 @@ import { printEvents } from './common.ts'
 interface MatcherFlags {
   readonly store?: string
   readonly check: boolean
+  readonly upgrade: boolean
 }
 
 export const matcherCommand: ProgramCommand<MatcherFlags> = {
@@ -16,15 +17,18 @@ export const matcherCommand: ProgramCommand<MatcherFlags> = {
   flags: [
     new Option('--store <directory>', 'store the book in this directory instead of in memory; needs --secret'),
     new Option('--check', 'verify the whole book whenever it is idle; slow for a large book').default(false),
+    new Option('--upgrade', 'switch to the newest rules once all matchers have them; earlier releases can then no longer join').default(
+      false,
+    ),
   ],
   defaults: { tags: ['matcher'] },
   main: async ({ connect, signal, output, options }) => {
-    const { store, secret, check } = options
+    const { store, secret, check, upgrade } = options
     if (store !== undefined && secret === undefined) {
       throw new MosaikError('ERR_INVALID_OPTION', '--store needs --secret, because only the node identity that wrote a log can reopen it')
     }
     const { network } = await connect()
     const storage = store !== undefined && { storage: fileLog(store) }
-    await runMatcher({ network, signal, emit: printEvents(output), isChecked: check, ...storage })
+    await runMatcher({ network, signal, emit: printEvents(output), isChecked: check, upgrades: upgrade, ...storage })
   },
 }

@@ -6,12 +6,13 @@ const TAKEN: InstructionOutcome = { outcome: 'taken' }
 
 /**
  * Executes instructions (orders and cancels) in order. Never throws for instructions that passed `checkInstruction`.
+ * `rulesVersion` is the version of the rules that the group had at this command.
  */
-export function execute(market: Market, instructions: readonly TraderInstruction[]): Executed {
+export function execute(market: Market, instructions: readonly TraderInstruction[], rulesVersion: number): Executed {
   const first = market.fills.count + 1
   const exceptions: Exception[] = []
   for (const [at, instruction] of instructions.entries()) {
-    const outcome = take(market, instruction)
+    const outcome = take(market, instruction, rulesVersion)
     if (outcome.outcome !== 'taken') exceptions.push({ at, ...outcome })
   }
   const last = market.fills.count
@@ -22,7 +23,7 @@ export function execute(market: Market, instructions: readonly TraderInstruction
  * Executes one order or cancel. A trader's instructions are processed exactly once, in the order of their sequence
  * numbers. A rejected instruction still uses up its number.
  */
-function take(market: Market, instruction: TraderInstruction): InstructionOutcome {
+function take(market: Market, instruction: TraderInstruction, rulesVersion: number): InstructionOutcome {
   const { sequence } = instruction
   const known = market.traderByName.get(instruction.trader)
   const expected = known?.next ?? 1
@@ -37,7 +38,7 @@ function take(market: Market, instruction: TraderInstruction): InstructionOutcom
   if (known === undefined && market.traders.length >= market.limits.traders) return { outcome: 'rejected', why: 'trader-limit' }
   const trader = known ?? addTrader(market, instruction.trader)
   trader.next++
-  const why = instruction.type === 'cancel' ? cancel(market, trader, instruction) : place(market, trader, instruction)
+  const why = instruction.type === 'cancel' ? cancel(market, trader, instruction) : place(market, trader, instruction, rulesVersion)
   if (why === undefined) return TAKEN
   trader.rejected++
   return { outcome: 'rejected', why }
@@ -54,9 +55,10 @@ function cancel(market: Market, trader: Trader, { order: sequence }: Cancel): Re
   return undefined
 }
 
-function place(market: Market, trader: Trader, order: Order): Rejection | undefined {
+function place(market: Market, trader: Trader, order: Order, rulesVersion: number): Rejection | undefined {
   const { limits } = market
-  if (market.openOrders >= limits.openOrders) return 'open-limit'
+  // Under the rules of version 0, a full book rejects every order, so that nobody can trade until an order is cancelled.
+  if (market.openOrders >= limits.openOrders && !(rulesVersion >= 1 && trades(market, order))) return 'open-limit'
   if (trader.open.size >= limits.openOrdersOfTrader) return 'trader-open-limit'
   const account = accountFor(market, trader, order.pair)
   if (typeof account === 'string') return account
@@ -70,6 +72,12 @@ function place(market: Market, trader: Trader, order: Order): Rejection | undefi
   if (left > 0) addResting(market, incoming, left)
   else tally.filled++
   return undefined
+}
+
+/** Whether an order trades at once. It then does not enlarge the book: a rest remains only if it has used up another order. */
+function trades({ pairByName }: Market, order: Order): boolean {
+  const best = pairByName.get(order.pair)?.[order.side === 'buy' ? 'sell' : 'buy'].best()
+  return best !== undefined && accepts(order, best.price)
 }
 
 function accountFor(market: Market, trader: Trader, name: string): Account | Rejection {
@@ -102,7 +110,7 @@ function match(market: Market, taker: Resting, quantity: number): number {
   return left
 }
 
-function accepts({ side, price: limit }: Resting, price: number): boolean {
+function accepts({ side, price: limit }: Order | Resting, price: number): boolean {
   return side === 'buy' ? price <= limit : price >= limit
 }
 

@@ -9,6 +9,7 @@ export interface MarketLimits {
    * pair.
    */
   readonly accounts: number
+  /** Maximum number of open orders. From version 1 of the rules, an order that trades at once is accepted at this limit. */
   readonly openOrders: number
   /**
    * Maximum number of open orders per trader. At this limit, even an order that would be filled at once is rejected.

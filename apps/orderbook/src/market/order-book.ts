@@ -39,8 +39,9 @@ export function createOrderBook(limits: MarketLimits = LIMITS): OrderBook {
   return {
     name: ['mosaik', 'orderbook', ...values].join('.'),
     version: 1,
+    rulesVersion: 1,
     codecs: { command: commandCodec(limits.instructions) },
-    apply: (command) => ('refused' in command ? command : execute(market, command)),
+    apply: (command, context) => ('refused' in command ? command : execute(market, command, context.rulesVersion ?? 0)),
     query: (query) => runQuery(market, query),
     source: () => sourceOf(market),
     receiver: () => receiverOf(limits, (other) => void (market = other)),

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { sleep } from '@mosaik/core'
 import type { LogStore, Network } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
@@ -22,9 +23,12 @@ export interface MatcherOptions {
    * O(state) and can block for seconds. Default: false.
    */
   readonly isChecked?: boolean
+  /** Whether to switch the market to this release's rules once all matchers have them. That rules out a rollback. Default: false. */
+  readonly upgrades?: boolean
   /**
    * Receives the matcher's events:
    * - `leading` and `following`: the matcher's role has changed.
+   * - `upgraded`: the market has this release's rules (see `upgrades`).
    * - `status`: twice a second.
    * - `streams`: twice a second, but only while this node leads.
    * - `state`: after each verification of the order book (see `isChecked`).
@@ -57,7 +61,17 @@ export async function runMatcher(options: MatcherOptions): Promise<void> {
     signal,
     (over) => leadWheneverElected(matcher, over),
     (over) => emitStatus(matcher, over),
+    (over) => upgrade(matcher, over),
   )
+}
+
+/** Switches to the newest rules if the options say so. Like the matcher's other tasks, it ends only with the signal. */
+async function upgrade({ book, group, emit, upgrades = false }: Matcher, signal: AbortSignal): Promise<void> {
+  if (upgrades) {
+    await group.upgrade({ signal })
+    emit('upgraded', { rulesVersion: book.rulesVersion })
+  }
+  if (!signal.aborted) await once(signal, 'abort')
 }
 
 async function leadWheneverElected(matcher: Matcher, signal: AbortSignal): Promise<void> {
