@@ -1,7 +1,9 @@
+import { simWorld } from '@mosaik/node/testing'
 import { simGroup } from '@mosaik/raft/testing'
 import { describe, expect, it } from 'vitest'
 import { LIMITS } from '../src/market/limits.ts'
 import { createOrderBook } from '../src/market/order-book.ts'
+import { runMatcher } from '../src/roles/matcher.ts'
 
 const current = () => createOrderBook({ ...LIMITS, openOrders: 2 })
 /** The order book of release 0.6, which has only the first rules. */
@@ -18,6 +20,24 @@ it('under the rules of version 1, a full book takes an order that trades, and do
   const { exceptions, fills } = book.apply([...FULL, ...orders], { rulesVersion: 1 })
   expect(exceptions).toEqual([2, 3].map((at) => ({ at, outcome: 'rejected', why: 'open-limit' })))
   expect([fills, book.read({ type: 'totals' }).ordersOpen, book.brokenSums()]).toEqual([[1, 1], 2, []])
+})
+
+it.each([true, false])('a matcher with upgrades: %s reports the switch only if it asks for it, and keeps running', async (upgrades) => {
+  await using world = simWorld({ seed: 1 })
+  const control = new AbortController()
+  const events = []
+  const emit = (event, fields) => event === 'upgraded' && events.push(fields)
+  const network = await world.node('market')
+  const running = Promise.all(
+    [0, 1, 2].map(async (n) => {
+      const node = n === 0 ? network : await world.node('market', { discovery: { bootstrap: network.local.addresses } })
+      return runMatcher({ network: node, signal: control.signal, emit, upgrades: upgrades && n === 0 }).catch((error) => error)
+    }),
+  )
+  await world.run('5s')
+  control.abort('stop')
+  expect(await world.run(running)).toEqual(['stop', 'stop', 'stop'])
+  expect(events).toEqual(upgrades ? [{ rulesVersion: 1 }] : [])
 })
 
 describe.each([

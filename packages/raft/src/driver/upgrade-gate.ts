@@ -106,7 +106,7 @@ export class UpgradeGate implements Gate {
     const version = this.#upgrades > 0 ? env.host.rulesVersion : applier.highestRulesVersion
     if (applier.rulesVersion >= version || state?.leader === undefined) return
     const older = memberWithoutRules(state, version)
-    if (older === undefined) incarnation?.runner.submit({ type: 'rules', version })
+    if (older === undefined) incarnation?.runner.submit({ type: 'upgrade', rulesVersion: version })
     else if (older !== this.#awaited) env.logger.info('%s', this.#explainRules(version))
     this.#awaited = older
   }

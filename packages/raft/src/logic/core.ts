@@ -118,9 +118,7 @@ function dispatch(s: State, event: Event): void {
     case 'holdings':
       return void (s.holdings = event.holdings)
     case 'upgrade':
-      return requestUpgrade(s, event)
-    case 'rules':
-      return requestRules(s, event.version)
+      return 'level' in event ? requestUpgrade(s, event) : requestRules(s, event.rulesVersion)
     case 'leadership':
       return onLeadership(s, event)
     case 'recover':

@@ -77,7 +77,7 @@ export type Event =
   /** Ask the leader for an `upgrade` entry. An `upgrade-refused` effect follows if an older member prevents it. */
   | ({ readonly type: 'upgrade' } & Upgrade)
   /** Ask the leader for a `rules` entry. */
-  | { readonly type: 'rules'; readonly version: number }
+  | { readonly type: 'upgrade'; readonly rulesVersion: number }
   /** An operator declares that the missing voters will not return, even those with a log on disk. */
   | { readonly type: 'recover' }
   /** Start a linearizable read. It ends in a `read-ready` or `read-refused` effect. */
