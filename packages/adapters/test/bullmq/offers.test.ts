@@ -59,7 +59,8 @@ describe('a worker that has just finished a job', () => {
   it(
     'runs no more jobs at once than its concurrency, and each once and in order',
     afterJob(async ({ queue, worker, started, pass }) => {
-      const [completed, active] = [emitted(worker, 'completed', 100), []]
+      const completed = emitted(worker, 'completed', 100)
+      const active: Promise<number>[] = []
       for (let i = 0; i < 100; i++) {
         active.push(queue.add('next', {}).then(() => queue.getActiveCount()))
         await pass((i * 7) % 13)
