@@ -1,6 +1,8 @@
 import { format } from 'node:util'
 import { defineMap } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
+import { Keyv } from 'keyv'
+import { Keyv as Keyv5 } from 'keyv-5'
 import { Server } from 'socket.io'
 import { createStorage } from 'unstorage'
 import { describe, expect, it } from 'vitest'
@@ -62,6 +64,22 @@ it(
       expect(world.now - began).toBeGreaterThan(1_750)
     },
   ),
+)
+
+it.each([
+  [5, Keyv5],
+  [6, Keyv],
+])('Keyv %d with the options for revoked tokens rejects a read that is cut off, instead of missing', (_, Library) =>
+  onNodes(
+    'replicas',
+    (db) => new Library({ store: keyvStore(db, { name: 'revoked', maxBytes: Infinity, reads: 'strong' }), throwOnErrors: true }),
+    async ([first, second, third], { world, nodes }) => {
+      world.partition(nodes[2])
+      await first.set('token', true)
+      expect(await second.get('token')).toBe(true)
+      await expect(third.get('token')).rejects.toMatchObject({ code: 'ERR_OFFLINE' })
+    },
+  )(),
 )
 
 describe.each(ROLES)('sessions on %s', (role) => {

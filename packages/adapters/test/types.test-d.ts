@@ -32,6 +32,7 @@ fastify.register(fastifySession, { secret, store: sessionStore(db) })
 rateLimit({ limit: 100, store: rateLimitStore(db) })
 fastify.register(fastifyRateLimit, { max: 100, store: fastifyRateLimitStore(db) })
 new Keyv({ store: keyvStore(db) })
+new Keyv({ store: keyvStore(db, { name: 'revoked', maxBytes: Infinity, reads: 'strong' }), throwOnErrors: true })
 keyvStore(Promise.resolve(network.collections)) satisfies KeyvStoreAdapter
 createStorage({ driver: unstorageDriver(db) })
 const limiter = new RateLimiterMosaik({ storeClient: db, points: 10, duration: 60 })
