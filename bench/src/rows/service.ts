@@ -17,6 +17,8 @@ import { roomFor, type Storage } from './groups/contenders.ts'
 
 const REPLICAS = [0, 1, 2]
 const RATE = 600
+/** V8 needs some 300 000 calls to optimize Mosaik's code. The saturated loads of a service share this time. */
+const WARM_UP_MS = 30_000
 /** The p99 falls for this long after a start, while V8 compiles the code of single writes. */
 const PACED_WARM_UP_MS = 60_000
 
@@ -107,7 +109,9 @@ function section(storage: Storage, rows: readonly Row[]): Section {
       const saturated: Record<string, () => Promise<number>> = {}
       const paced: typeof saturated = {}
       const pacedServices: Service[] = []
-      for (const trial of new Set(wanted.map((name) => name.slice(0, name.lastIndexOf(','))))) {
+      const trials = [...new Set(wanted.map((name) => name.slice(0, name.lastIndexOf(','))))]
+      const warmUpMs = WARM_UP_MS / trials.filter((trial) => /^Mosaik,\d/.test(trial)).length
+      for (const trial of trials) {
         const [side, load, operation] = trial.split(',') as [Side, string, Operation]
         if ((side === 'etcd' && !hasEtcd) || (side.startsWith('Redis') && !hasRedis)) continue
         const service = services.get(side) ?? (await start(side, storage, context, stack))
@@ -122,8 +126,7 @@ function section(storage: Storage, rows: readonly Row[]): Section {
           paced[trial] = recorded(() => service.paced(ms / 2))
           continue
         }
-        // V8 needs many calls to optimize Mosaik's code.
-        await service.saturated(operation, Number(load), side === 'Mosaik' ? 2 * ms : ms / 2)
+        await service.saturated(operation, Number(load), side === 'Mosaik' ? warmUpMs : ms / 2)
         saturated[trial] = recorded(() => service.saturated(operation, Number(load), ms / 6))
       }
       await alternate(this.title, 2 * runs, saturated)
