@@ -6,7 +6,7 @@ import type { TestSpecification } from 'vitest/node'
  * small.
  */
 const SLOW = [
-  /\/(?:group\/contribution|storage\/(?:crash|suite))\.test\.ts$/,
+  /\/group\/contribution\.test\.ts$/,
   /(?:\.long|\.nat|\/(?:faults|fleet|commands|install|programs|restarts|kills|upgrade)\.process)\.test\.ts$/,
 ]
 
