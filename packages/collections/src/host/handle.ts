@@ -274,8 +274,14 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   /** Sends one write. If it fails, the error's `datum` property holds `given`, the caller's original input. */
-  protected send<R>(method: string, args: readonly unknown[], given: unknown, options?: CallOptions): Promise<Committed<R>> {
-    return ofWrite(this.#send<R>(method, args, given, callSite(this.send), options))
+  protected send<R>(
+    method: string,
+    args: readonly unknown[],
+    given: unknown,
+    options?: CallOptions,
+    site: CallSite | undefined = callSite(this.send),
+  ): Promise<Committed<R>> {
+    return ofWrite(this.#send<R>(method, args, given, site, options))
   }
 
   /** Called before a write is checked against the memory limit. */

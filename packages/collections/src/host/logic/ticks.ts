@@ -188,11 +188,11 @@ export function advanceTicks(before: Readonly<TickState>, facts: TickFacts, repl
   return maySend ? { state, ...schedule(state, facts) } : { state }
 }
 
-/** Whether `advanceTicks` would change nothing outside a catch-up. A collection without periods asks this after each batch of entries. */
+/** Whether `advanceTicks` would change nothing outside a catch-up. It is asked after each batch of entries. */
 export function isAtRest(state: Readonly<TickState>, time: TimeView, isOnline: boolean, hasOtherLeader: boolean): boolean {
   const { last, presence, hasFollowed, writesWaitUntil } = state
   const isCurrent = time.tickId === last.id && isOnline === (presence.phase === 'online') && (hasFollowed || !hasOtherLeader)
-  return isCurrent && isIdle(state, time) && writesWaitUntil === undefined
+  return isCurrent && (hasOtherLeader || isIdle(state, time)) && writesWaitUntil === undefined
 }
 
 /** Returns the state of a member that has just been elected, and whether it must catch up before it serves calls. */

@@ -365,7 +365,8 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   #gather(write: KeyWrite<V>, given: unknown, options: CallOptions | undefined): Write<undefined> {
     const { contention, transactions } = this.#drivers
     const site = callSite(this.#gather)
-    this.#batches ??= new WriteBatches(this.replica, (args, limits) => this.send('transaction', args, undefined, limits))
+    // Each write has its own call site, so the batch needs none.
+    this.#batches ??= new WriteBatches(this.replica, (args, limits) => this.send('transaction', args, undefined, limits, {}))
     // An open batch would overtake the held writes when they are released.
     const isAlone = contention.starvationGuard.isHolding || transactions.isInBody || this.closed.aborted
     return ofWrite(
