@@ -22,7 +22,10 @@ const KEPT = {
     1660, // a deposed leader replaces, on a learner, an entry that a later term has committed
   ],
   collections: [966], // a member follows its lineage into a child while it is fetching that child's state
-  network: [450], // a node whose clock was set back sends its entry to a node that can admit it
+  network: [
+    450, // a node whose clock was set back sends its entry to a node that can admit it
+    3279, // an entry expires during a sync, which then brings its next version without the content
+  ],
   map: [
     1579, // a watch continues on a member that is behind its version
     1754, // a close reaches its timeout, and the next process starts at once

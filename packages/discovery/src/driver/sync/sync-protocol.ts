@@ -9,6 +9,16 @@ import type { SyncStream } from './sync-stream.ts'
 
 const MAX_STATEMENTS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
+/** What one exchange has brought. */
+export interface Tally {
+  /** Number of new entries and departures, not counting the entry of the peer itself. */
+  news: number
+  /** Whether an entry came without its content, because this node had that content, but has dropped it meanwhile. */
+  lacksContent: boolean
+}
+
+const newTally = (): Tally => ({ news: 0, lacksContent: false })
+
 /** Callbacks through which the sync protocol notifies the rest of discovery. */
 export interface SyncHooks {
   /**
@@ -37,11 +47,8 @@ export class SyncProtocol {
     this.#hooks = hooks
   }
 
-  /**
-   * Compares catalogs with `peer`, and exchanges the entries and departures that differ, in both directions. Returns
-   * how many new ones this node received, not counting the entry of `peer` itself.
-   */
-  async compare(stream: SyncStream, peer: PeerId): Promise<number> {
+  /** Compares catalogs with `peer`, and exchanges the entries and departures that differ, in both directions. */
+  async compare(stream: SyncStream, peer: PeerId): Promise<Tally> {
     const { endpoint, state, config } = this.#node
     state.statement()
     const { store } = state
@@ -50,7 +57,7 @@ export class SyncProtocol {
     const answer = await stream.receive('buckets')
     const skew = clockSkew(answer.now, Math.floor(sentAt), endpoint.clock.now())
     this.#checkSkew(peer, skew, config.purgeAfter)
-    const tally = { news: 0 }
+    const tally = newTally()
     if (answer.hashes !== null) {
       const differing = differingBuckets(store.digest.hashes(), answer.hashes)
       await stream.send({ type: 'summary', differing, items: summarizeBuckets(store, differing) })
@@ -61,13 +68,13 @@ export class SyncProtocol {
       }
     }
     this.#checkSkew(peer, skew, config.maxTimeDrift)
-    return tally.news
+    return tally
   }
 
   /** Requests the signed entries of specific peers. */
   async fetch(stream: SyncStream, peer: PeerId, wanted: readonly WantedStatement[]): Promise<void> {
     await stream.send({ type: 'fetch', wanted })
-    await stream.receivePages(this.#takeFrom(peer, { news: 0 }), MAX_FETCH)
+    await stream.receivePages(this.#takeFrom(peer, newTally()), MAX_FETCH)
   }
 
   /** Sends one signed catalog entry or departure notice to the peer, and waits for the acknowledgement. */
@@ -82,7 +89,7 @@ export class SyncProtocol {
    * requests, returns undefined.
    */
   async answer(stream: SyncStream, peer: PeerId): Promise<number | undefined> {
-    const tally = { news: 0 }
+    const tally = newTally()
     const first = await stream.receive('compare', 'fetch', 'statements')
     if (first.type === 'compare') {
       this.#hooks.onComparing(peer)
@@ -102,7 +109,7 @@ export class SyncProtocol {
     await stream.sendPages(statementsFor(this.#node.state.store, wanted))
   }
 
-  async #answerComparison(stream: SyncStream, peer: PeerId, first: { now: number; root: string }, tally: { news: number }): Promise<void> {
+  async #answerComparison(stream: SyncStream, peer: PeerId, first: { now: number; root: string }, tally: Tally): Promise<void> {
     const { endpoint, state, config } = this.#node
     const now = endpoint.clock.now()
     this.#checkSkew(peer, clockSkew(first.now, now, now), config.purgeAfter)
@@ -119,12 +126,13 @@ export class SyncProtocol {
     await stream.sendPages([])
   }
 
-  #takeFrom(peer: PeerId, tally: { news: number }, onDeparture?: (head: Head) => void): (page: readonly WireStatement[]) => void {
+  #takeFrom(peer: PeerId, tally: Tally, onDeparture?: (head: Head) => void): (page: readonly WireStatement[]) => void {
     const { ingress } = this.#node
     return (page) => {
       for (const [bytes, signature, details] of page) {
         const { outcome, head } = ingress.receive([bytes, signature], details)
         if (head === undefined) continue
+        tally.lacksContent ||= outcome === 'unfetched'
         if (outcome === 'unfetched') this.#hooks.onUnfetched(head, peer)
         if (outcome !== 'taken') continue
         if (head.peerId !== peer) tally.news++

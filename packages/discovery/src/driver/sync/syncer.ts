@@ -20,8 +20,8 @@ import { SyncStream, explain, reasonFor } from './sync-stream.ts'
 const EXCHANGE_MS = 60_000
 const INBOUND = { total: 128, perPeer: 8 }
 /**
- * Maximum number of attempts to sync with a peer that refuses with `TooManyRequests`. Attempts are at least `PAUSE_MS`
- * apart.
+ * Maximum number of attempts to sync with a peer that refuses with `TooManyRequests`, or after an entry has come without
+ * its content. Attempts are at least `PAUSE_MS` apart.
  */
 const ATTEMPTS = 4
 const PAUSE_MS = 300
@@ -123,10 +123,12 @@ export class Syncer {
     const { clock, prng } = this.#node.endpoint
     for (let left = ATTEMPTS - 1; ; left--) {
       try {
-        const news = await this.#runOutbound('comparing catalogs with', peer, (sync) => this.#protocol.compare(sync, peer))
+        const { news, lacksContent } = await this.#runOutbound('comparing catalogs with', peer, (sync) =>
+          this.#protocol.compare(sync, peer),
+        )
         this.#node.metrics.syncs.add()
         this.onCompared(peer, news)
-        return
+        if (!lacksContent || left === 0) return
       } catch (error) {
         const isBusy = MosaikError.is(error) && (error.value as CloseReason | undefined)?.code === CloseReasons.TooManyRequests.code
         if (!isBusy || left === 0) {

@@ -66,10 +66,10 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
  * Returns a goal that is met once every open node has renewed its catalog entry since this call.
  *
  * The simulation waits for this goal after it has set a clock forward. The jump makes existing entries look older, so
- * they may expire before their nodes renew them.
+ * they may expire before their nodes renew them. A ticket that was renewed before the jump may have expired too.
  */
 export function entriesRenewed(sim: NetworkSim): NetworkGoal {
-  const since = sim.open.map((proc) => ({ proc, at: proc.clock.now() }))
+  const since = sim.open.map((proc) => ({ proc, at: proc.clock.now() + (proc.machine.plan.pass === 'renewed' ? RENEW_EVERY_MS : 0) }))
   return {
     name: catalogsConverge.name,
     rule: catalogsConverge.rule,
