@@ -121,12 +121,11 @@ async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void, pauseMs
   await drain(stage, healthy, 'jobs-move', from + TAKEOVER_MS + 5_000 - run.now)
   await run.pass(from + TAKEOVER_MS - run.now)
   for (const end = run.now + 10_000; run.now < end; await run.pass(1_000)) {
-    const wasReady = sick.process.network.isReady
     const failure = slowerThan(
       stage,
       pauseMs,
       run.now - pauseMs - 1_000,
-      ({ replica }) => replica !== sick.name || (wasReady && sick.process.network.isReady),
+      ({ replica, wasReady }) => replica !== sick.name || (wasReady && sick.process.network.isReady),
     )
     if (failure !== undefined) run.violate('ready-means-working', failure)
   }
@@ -145,7 +144,8 @@ async function bearDelay(stage: Stage, delayMs: number): Promise<void> {
   const { run, service, load } = stage
   const [from, limit] = [run.now, DELAYS * delayMs]
   await run.pass(run.draw.int(5_000, 25_000))
-  const burst = await load.timeBurst(service.running, 24, 4 * KIB)
+  // The burst has a fixed size, because each further `retention` of it may cost a distant replica another snapshot.
+  const burst = await load.timeBurst(service.running, Math.floor(72 / service.running.length), 4 * KIB)
   if ((burst ?? Infinity) > limit)
     run.violate('slow-is-not-broken', `a burst ${burst === undefined ? 'fails' : `takes ${Math.round(burst)} ms`}`)
   await run.pass(10_000)

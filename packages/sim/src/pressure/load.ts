@@ -12,6 +12,8 @@ export const PATIENT = { timeout: '1m' } as const
 export interface Call {
   readonly replica: string
   readonly began: number
+  /** Whether the replica was ready when the call began. */
+  readonly wasReady: boolean
   ms: number
   outcome: string | undefined
 }
@@ -41,7 +43,7 @@ export class PressureLoad {
   start(): void {
     this.#run.every(STEADY_MS, () => {
       for (const { name, process } of this.#service.running) {
-        const call: Call = { replica: name, began: this.#run.now, ms: 0, outcome: undefined }
+        const call: Call = { replica: name, began: this.#run.now, wasReady: process.network.isReady, ms: 0, outcome: undefined }
         const count = ++this.#count
         this.steady.push(call)
         void this.outcomeOf(process.counters.insert(name, count, PATIENT)).then((outcome) => {
