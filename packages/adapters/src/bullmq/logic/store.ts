@@ -50,8 +50,8 @@ export class TextStore {
   length = 0
   /** The keys that have been set, in order. */
   readonly #sorted: string[] = []
-  /** For each prefix, the key up to which the writes hide all entries of the source. */
-  readonly #hiddenUpTo = new Map<string, string>()
+  /** For each prefix, a scan of the source that has passed only entries which the writes hide. */
+  readonly #fronts = new Map<string, { readonly rest: Iterator<TextEntry>; entry: TextEntry | undefined }>()
 
   constructor(source: Source) {
     this.source = source
@@ -88,14 +88,25 @@ export class TextStore {
   }
 
   *#unwritten(prefix: string, after: string | undefined, reverse: boolean): Generator<TextEntry> {
-    // Each worker of a batch takes the first job of the same list, and must not pass all that the others took.
-    let isAtStart = after === undefined && !reverse
-    for (const entry of this.source.scan(prefix, { after: isAtStart ? this.#hiddenUpTo.get(prefix) : after, reverse })) {
-      if (!this.writes.has(entry[0])) {
-        isAtStart = false
-        yield entry
-      } else if (isAtStart) this.#hiddenUpTo.set(prefix, entry[0])
+    let from = after
+    if (after === undefined && !reverse) {
+      const first = this.#firstUnwritten(prefix)
+      if (first === undefined) return
+      yield first
+      from = first[0]
     }
+    for (const entry of this.source.scan(prefix, { after: from, reverse })) if (!this.writes.has(entry[0])) yield entry
+  }
+
+  /** Each worker of a batch takes the first job of the same list, so they share one scan. */
+  #firstUnwritten(prefix: string): TextEntry | undefined {
+    let front = this.#fronts.get(prefix)
+    if (front === undefined) {
+      const rest = this.source.scan(prefix, {})[Symbol.iterator]()
+      this.#fronts.set(prefix, (front = { rest, entry: rest.next().value as TextEntry | undefined }))
+    }
+    while (front.entry !== undefined && this.writes.has(front.entry[0])) front.entry = front.rest.next().value as TextEntry | undefined
+    return front.entry
   }
 
   #written(key: string): TextEntry[] {
