@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { brotliDecompressSync } from 'node:zlib'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { createNetwork, defineMap } from '../../../packages/node/src/index.ts'
 import { TIME_FACTOR } from '../time.ts'
 import { LOOPBACK } from '../transports.ts'
@@ -124,7 +124,9 @@ function lost({ all }: Service, feature: Feature, found = ids(all, 'received', f
   return [...new Set(ids(all, 'acknowledged', feature)).difference(new Set(found))].map((id) => `${feature} ${id}`)
 }
 
-it('a service with a database is upgraded from the previous release, gains zones and is rolled back under load, over TLS and QUIC', async () => {
+vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
+
+it('a service with a database is upgraded with zones, rolled back and upgraded again under load, over TLS and QUIC', async () => {
   await using service = new Service()
   const { all, running } = service
   for (const place of PLACES) await service.start(place, 'previous')
@@ -132,7 +134,7 @@ it('a service with a database is upgraded from the previous release, gains zones
   await using client = await createNetwork('upgrade', { client: true, listen: [], bootstrap: service.addresses, logger: false })
   const copy = client.database('service').writer(defineMap<string, number>('map'))
   await expect.poll(() => client.whyNotReady().join()).toContain('upgrade the replicas first')
-  for (const release of ['current', 'previous'] as const) {
+  for (const [round, release] of (['current', 'previous', 'current'] as const).entries()) {
     for (const place of PLACES) {
       const stopped = running.get(place) as Member
       await service.stop(place, 'SIGTERM')
@@ -143,7 +145,7 @@ it('a service with a database is upgraded from the previous release, gains zones
       await service.start(place, release)
       await service.works()
     }
-    if (release === 'previous') break
+    if (round > 0) continue
     await copy.insert('client', 1)
     expect([client.isReady, copy.get('client'), copy.get('previous 0:0')]).toEqual([true, 1, 0])
     await client.close()
