@@ -374,7 +374,7 @@ export interface UpgradeRefusal {
   readonly older?: PeerId
 }
 
-/** Asks the leader to append a `rules` entry. There is no response. */
+/** Asks the leader to append a `rules` entry. The leader does not respond. */
 export interface RulesRequest {
   readonly type: 'rules-request'
   readonly version: number

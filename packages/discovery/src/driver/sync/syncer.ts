@@ -20,8 +20,8 @@ import { SyncStream, explain, reasonFor } from './sync-stream.ts'
 const EXCHANGE_MS = 60_000
 const INBOUND = { total: 128, perPeer: 8 }
 /**
- * Maximum number of attempts to sync with a peer that refuses with `TooManyRequests`, or after an entry has come without
- * its content. Attempts are at least `PAUSE_MS` apart.
+ * Maximum number of attempts at one sync. A node tries again if the peer refuses with `TooManyRequests`, or if an entry
+ * arrives without its content. Attempts are at least `PAUSE_MS` apart.
  */
 const ATTEMPTS = 4
 const PAUSE_MS = 300
