@@ -29,7 +29,6 @@ import { accepted, attemptFailureOf, keepOf, newJobOf, nextJobReply, type Refuse
 
 type AnyJob = Pick<MinimalJob, 'id' | 'opts'>
 type Keep = boolean | number | KeepJobs | undefined
-type TokenReply = [token: string, taken: working.TakeReply]
 type Finished = Promise<{ result: unknown[]; finishedOn: number }>
 
 const ADDS: RuleTerms = { adds: true }
@@ -39,8 +38,8 @@ const PIECE_LENGTH = 1024 * 1024
 const FETCH_PAUSE_MS = 1_000
 
 /** Answers a request with a job, and the next one with none, since a round trip for that request would delay the job. */
-function repliesWith(job: working.JobCopy, [first, next]: Iterable<string>): TokenReply[] {
-  const reply: TokenReply = [first as string, { job }]
+function repliesWith(job: working.JobCopy, [first, next]: Iterable<string>): working.TokenReply[] {
+  const reply: working.TokenReply = [first as string, { job }]
   return next === undefined ? [reply] : [reply, [next, {}]]
 }
 
@@ -131,7 +130,7 @@ export class QueueBackend extends QueueGetters implements IQueueBackend {
     }
   }
 
-  #take(token: string, name: string | undefined, tokens: () => Iterable<string>): Promise<TokenReply[]> {
+  #take(token: string, name: string | undefined, tokens: () => Iterable<string>): Promise<working.TokenReply[]> {
     return this.call((q, host) => {
       const taker = this.#taker(host, token, name)
       return taker === undefined ? [] : working.takeSeveral(q, taker, this.isInterrupted ? [token] : tokens())

@@ -1,5 +1,5 @@
 import type { Clock } from '@mosaik/core'
-import type { JobCopy, TakeReply } from '../logic/working.ts'
+import type { JobCopy, TakeReply, TokenReply } from '../logic/working.ts'
 
 /** Maximum number of jobs that one request takes. */
 const MAX_JOBS = 64
@@ -42,7 +42,7 @@ export class Prefetch {
   }
 
   /** Keeps the replies for the tokens after the first, and returns the first. */
-  keep(replies: readonly (readonly [token: string, taken: TakeReply])[], clock: Clock): TakeReply {
+  keep(replies: readonly TokenReply[], clock: Clock): TakeReply {
     for (const [token, taken] of replies) this.#replies.set(token, taken)
     return this.claim(replies[0]?.[0] ?? '', clock) ?? {}
   }

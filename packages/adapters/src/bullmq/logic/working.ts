@@ -71,9 +71,12 @@ export function take(q: QueueState, taker: Taker): TakeReply | undefined {
   return { job: copyOfJob(q, job) }
 }
 
+/** The reply to the request that has this token. */
+export type TokenReply = readonly [token: string, taken: TakeReply]
+
 /** Makes a request for each token, until one gets no job. */
-export function takeSeveral(q: QueueState, taker: Taker, tokens: Iterable<string>): [token: string, taken: TakeReply][] {
-  const replies: [string, TakeReply][] = []
+export function takeSeveral(q: QueueState, taker: Taker, tokens: Iterable<string>): TokenReply[] {
+  const replies: TokenReply[] = []
   for (const token of tokens) {
     const taken = take(q, { ...taker, token }) ?? {}
     replies.push([token, taken])
