@@ -1,5 +1,5 @@
 import { type CanonicalLimits, canonicalPooled, type CanonicalValue } from '@mosaik/core'
-import { decodeCanonicalAt, decodePartly, Encoded } from '@mosaik/core/internal'
+import { decodeCanonicalAt, Encoded, isScalarHead } from '@mosaik/core/internal'
 import { appliesCodec, convertsReads, type Element, elementOf, type ElementType, LateType } from './element.ts'
 import type { Schema } from './schema.ts'
 
@@ -29,6 +29,15 @@ export class StoredBytes extends Encoded {
     super(bytes, start, end)
     this.#home = home
     this.#at = at
+  }
+
+  /** What holds the value, and identifies it by `at`. Undefined for a value outside a tree. */
+  get home(): Readings | undefined {
+    return this.#home
+  }
+
+  get at(): number {
+    return this.#at
   }
 
   get reading(): Reading | undefined {
@@ -143,7 +152,9 @@ function hasDefaults(view: unknown, data: unknown): boolean {
 
 /** Converts a caller's value to the form in which a replica would keep it. Throws `ERR_INVALID_DATUM`. */
 export function storedOf<T>(element: StoredElement<T>, value: T, limits: CanonicalLimits): Stored<T> {
-  return element.receive(decodePartly(canonicalPooled(element.accept(value), limits), 'encoded'))
+  const bytes = canonicalPooled(element.accept(value), limits) as Buffer
+  const data = isScalarHead(bytes[0] as number) ? decodeCanonicalAt(bytes, 0, bytes.length) : new Encoded(bytes, 0, bytes.length)
+  return element.receive(data as CanonicalValue)
 }
 
 /** Returns a value that shares no buffer, so that keeping it keeps nothing else in memory. */

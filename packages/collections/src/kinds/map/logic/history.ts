@@ -1,6 +1,7 @@
 import { createFifo, type Fifo } from '@mosaik/core'
 import type { Steps } from '@mosaik/raft'
-import { storedSizeOf } from '../../../logic/values/stored.ts'
+import { StoredBytes, storedSizeOf } from '../../../logic/values/stored.ts'
+import { RecordSlab } from './record-slab.ts'
 import type { RemovedEntries } from './removed-entries.ts'
 
 /** Limits of a Map's history, and of the writes that wait for one reader of `watch`. */
@@ -8,6 +9,8 @@ const MAX_WRITES = 4_096
 const MAX_BYTES = 8 * 1024 * 1024
 /** Memory that one `EntryChange` takes, without its key and values. */
 const CHANGE_BYTES = 80
+/** Number of cells for each change of a `PackedChanges`. */
+const CELLS = 5
 
 /** Why an entry has changed: by a write, because its `ttl` or lease has ended, or because the Map has exceeded a limit. */
 export type Cause = 'write' | 'ttl' | 'lease' | 'limit'
@@ -25,8 +28,6 @@ export class EntryChange<V> {
   readonly previous: V | undefined
   /** Approximate memory that the change keeps alive. */
   readonly bytes: number
-  /** The following change of the same Map, while its history keeps both. */
-  next: HistoryItem<V> | undefined
 
   constructor(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined) {
     this.index = index
@@ -34,9 +35,60 @@ export class EntryChange<V> {
     this.text = text
     this.value = value
     this.previous = previous
-    // A value that is later overwritten appears in two changes, so a change counts only as the larger of its values.
-    this.bytes = CHANGE_BYTES + text.length + Math.max(storedSizeOf(value), storedSizeOf(previous))
+    this.bytes = bytesOf(text, value, previous)
   }
+}
+
+/** A value that is later overwritten appears in two changes, so a change counts only as the larger of its values. */
+function bytesOf(text: string, value: unknown, previous: unknown): number {
+  return CHANGE_BYTES + text.length + Math.max(storedSizeOf(value), storedSizeOf(previous))
+}
+
+/**
+ * Stands for consecutive `EntryChange`s of one write. It keeps the location of each value, and no object for it. The history
+ * outlasts the young generation, so the garbage collector would copy each such object twice.
+ */
+class PackedChanges<V> {
+  readonly index: number
+  readonly cause: Cause
+  bytes: number
+  next: Kept<V> | undefined
+  /** For each change its key, and the slab and offset of both values. A value outside a slab takes the place of the slab. */
+  readonly #cells: unknown[]
+
+  constructor(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined) {
+    this.index = index
+    this.cause = cause
+    this.bytes = bytesOf(text, value, previous)
+    this.#cells = [text, slabOf(value), offsetOf(value), slabOf(previous), offsetOf(previous)]
+  }
+
+  /** Adds a change, and returns its `bytes`. */
+  push(text: string, value: V | undefined, previous: V | undefined): number {
+    const bytes = bytesOf(text, value, previous)
+    this.#cells.push(text, slabOf(value), offsetOf(value), slabOf(previous), offsetOf(previous))
+    this.bytes += bytes
+    return bytes
+  }
+
+  *changes(): Generator<EntryChange<V>, undefined> {
+    const cells = this.#cells
+    for (let at = 0; at < cells.length; at += CELLS)
+      yield new EntryChange(this.index, this.cause, cells[at] as string, this.#valueAt(at + 1), this.#valueAt(at + 3))
+  }
+
+  #valueAt(at: number): V | undefined {
+    const slab = this.#cells[at]
+    return (slab instanceof RecordSlab ? slab.valueAt(this.#cells[at + 1] as number) : slab) as V | undefined
+  }
+}
+
+function slabOf(value: unknown): unknown {
+  return value instanceof StoredBytes ? (value.home ?? value) : value
+}
+
+function offsetOf(value: unknown): number {
+  return value instanceof StoredBytes ? value.at : 0
 }
 
 /** Stands for one `EntryChange` for each entry that a command has removed, without an object per entry. */
@@ -45,7 +97,7 @@ export class BulkRemoval<V> {
   readonly cause: Cause
   readonly removed: RemovedEntries<V>
   readonly bytes: number
-  next: HistoryItem<V> | undefined
+  next: Kept<V> | undefined
 
   constructor(index: number, cause: Cause, removed: RemovedEntries<V>) {
     this.index = index
@@ -60,6 +112,8 @@ export class BulkRemoval<V> {
 }
 
 export type HistoryItem<V> = EntryChange<V> | BulkRemoval<V>
+/** A node of a `MapHistory`. Its `next` is the following one, while the history keeps both. */
+type Kept<V> = PackedChanges<V> | BulkRemoval<V>
 
 /** A queue of changes in log order. All changes with the same index count as one write. */
 export class ChangeQueue<V> {
@@ -152,8 +206,8 @@ export class MapHistory<V> {
   readonly listeners: Set<HistoryListener<V>> = new Set()
   readonly budget: HistoryBudget
   /** The ends of a linked list. A write touches fewer objects in it than in a `ChangeQueue`. */
-  #oldest: HistoryItem<V> | undefined
-  #newest: HistoryItem<V> | undefined
+  #oldest: Kept<V> | undefined
+  #newest: Kept<V> | undefined
   /** The log index after which the history has every change. Undefined until the index of a replaced state is known. */
   #start: number | undefined
   /** Number of writes that `replace` has forgotten, and that the budget still lists. */
@@ -164,20 +218,18 @@ export class MapHistory<V> {
     this.#start = budget.hasGaps ? undefined : 0
   }
 
-  add(change: HistoryItem<V>): void {
-    if (this.listeners.size > 0) for (const listener of this.listeners) listener.changed(change)
-    this.#start ??= change.index - 1
-    if (change.index <= this.#start) return // an earlier part of this write has exceeded the limit
-    const { budget } = this
-    if (this.#newest === undefined || this.#newest.index !== change.index) {
-      budget.writes.push(this)
-      budget.added++
-    }
-    if (this.#newest === undefined) this.#oldest = change
-    else this.#newest.next = change
-    this.#newest = change
-    budget.bytes += change.bytes
-    while (budget.writes.length > MAX_WRITES || budget.bytes > MAX_BYTES) budget.writes.shift()?.forgetOldest()
+  /** Adds an `EntryChange` with these fields. */
+  add(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined): void {
+    if (this.listeners.size > 0) this.#announce(new EntryChange(index, cause, text, value, previous))
+    const newest = this.#newest
+    if (newest instanceof PackedChanges && newest.index === index && newest.cause === cause)
+      this.#charge(newest.push(text, value, previous))
+    else this.#keep(new PackedChanges(index, cause, text, value, previous))
+  }
+
+  addRemoval(removal: BulkRemoval<V>): void {
+    this.#announce(removal)
+    this.#keep(removal)
   }
 
   forgetOldest(): void {
@@ -201,13 +253,38 @@ export class MapHistory<V> {
   after(index: number): HistoryItem<V>[] | undefined {
     if (this.#start === undefined || index < this.#start) return undefined
     const changes: HistoryItem<V>[] = []
-    for (let change = this.#oldest; change !== undefined; change = change.next) if (change.index > index) changes.push(change)
+    for (let kept = this.#oldest; kept !== undefined; kept = kept.next) {
+      if (kept.index > index) for (const change of kept instanceof BulkRemoval ? [kept] : kept.changes()) changes.push(change)
+    }
     return changes
+  }
+
+  #announce(change: HistoryItem<V>): void {
+    for (const listener of this.listeners) listener.changed(change)
+  }
+
+  #keep(kept: Kept<V>): void {
+    this.#start ??= kept.index - 1
+    if (kept.index <= this.#start) return // an earlier part of this write has exceeded the limit
+    if (this.#newest === undefined || this.#newest.index !== kept.index) {
+      this.budget.writes.push(this)
+      this.budget.added++
+    }
+    if (this.#newest === undefined) this.#oldest = kept
+    else this.#newest.next = kept
+    this.#newest = kept
+    this.#charge(kept.bytes)
+  }
+
+  #charge(bytes: number): void {
+    const { budget } = this
+    budget.bytes += bytes
+    while (budget.writes.length > MAX_WRITES || budget.bytes > MAX_BYTES) budget.writes.shift()?.forgetOldest()
   }
 
   /** Removes the oldest write, and returns its index. The history must not be empty. */
   #shift(): number {
-    const { index } = this.#oldest as HistoryItem<V>
+    const { index } = this.#oldest as Kept<V>
     for (let change = this.#oldest; change !== undefined && change.index === index; change = this.#oldest) {
       this.#oldest = change.next
       change.next = undefined // a reader that holds the change must not hold all later ones

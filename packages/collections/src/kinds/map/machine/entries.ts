@@ -3,7 +3,7 @@ import type { Steps } from '@mosaik/raft'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
 import { CHARGED_BYTES, chargedBytes, MapBounds, type MapLimits, UNLIMITED } from '../logic/bounds.ts'
-import { BulkRemoval, type Cause, type Contender, EntryChange, MapHistory } from '../logic/history.ts'
+import { BulkRemoval, type Cause, type Contender, MapHistory } from '../logic/history.ts'
 import { isWithin, type KeyInterval } from '../logic/key-range.ts'
 import { LeasedKeys } from '../logic/leased-keys.ts'
 import { Renewals } from '../logic/renewals.ts'
@@ -69,7 +69,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   readonly value: StoredElement<V>
   /** Called on this member with the number of entries that have expired or were evicted. */
   onExpired: ((cause: Cause, count: number) => void) | undefined
-  /** Called on this member for each transaction in the log. */
+  /** Called on this member for each transaction in the log that has read from the Map. */
   onTransaction: ((contender: Contender, isCommitted: boolean, index: number) => void) | undefined
   /** Called on this member with the keys that a merge has kept, although this member has applied their removal. */
   onRemovalsUndone: ((texts: readonly string[]) => void) | undefined
@@ -153,7 +153,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     this.leased = new LeasedKeys()
     this.time.timers.clearAll()
     this.bounds?.clear()
-    if (removal.removed.size > 0) this.history.add(removal)
+    if (removal.removed.size > 0) this.history.addRemoval(removal)
     return removal.removed.size
   }
 
@@ -204,6 +204,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 
   noteTransaction(contender: Contender, isCommitted: boolean, index: number): void {
+    if (contender.reads.length === 0) return
     this.onTransaction?.(contender, isCommitted, index)
     if (this.history.listeners.size > 0) for (const listener of this.history.listeners) listener.contended?.(contender, isCommitted)
   }
@@ -333,7 +334,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     for (const listener of history.listeners) yield* listener.beforeRemoval?.(removal) ?? []
     Object.assign(this, { tree }, indexes)
     time.timers = timers
-    history.add(removal)
+    history.addRemoval(removal)
     if (cause !== 'write') this.onExpired?.(cause, removed.size)
     scope.touch()
     let skipped = Math.max(0, removed.size - CHANGES_BACKLOG)
@@ -346,7 +347,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
 
   #record(text: string, value: Stored<V> | undefined, previous: Stored<V> | undefined): void {
     const cause = this.#cause
-    this.history.add(new EntryChange(this.scope.context.index, cause ?? 'write', text, value, previous))
+    this.history.add(this.scope.context.index, cause ?? 'write', text, value, previous)
     if (cause === undefined) return
     if (cause !== 'write') this.onExpired?.(cause, 1)
     if (this.scope.hasReaders) this.#publish(text, value, previous)
