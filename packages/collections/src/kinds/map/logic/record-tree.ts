@@ -16,6 +16,8 @@ const LAST = '\xff\xff'
 const SLAB_BYTES = { min: 1_024, small: 4_096, max: 256 * 1_024 }
 /** Number of pages that can be searched for records in the time that looking up the records of one slab takes. */
 const PAGES_PER_SLAB = 4_096
+/** Number of entries that can be searched in the time that looking up one record takes. */
+const ENTRIES_PER_LOOKUP = 32
 
 /**
  * A sorted map whose keys and values are outside the JavaScript heap, so the garbage collector sees no object per entry.
@@ -150,7 +152,7 @@ export class RecordTree<V> implements StampedTree<V> {
     else
       yield* eachInSteps(
         this.#pages.clone().values(),
-        (page) => this.#moveOutOf(slabs, page),
+        (page) => this.#moveOutOf((slab) => slabs.has(slab), page),
         (page) => page.size,
       )
     this.#compact()
@@ -300,15 +302,17 @@ export class RecordTree<V> implements StampedTree<V> {
   }
 
   #empty(slab: RecordSlab): void {
-    for (let at = 0; slab.live > 0; at = slab.endOf(at)) if (!slab.isDropped(at)) this.#move(slab, at)
+    if (slab.live * ENTRIES_PER_LOOKUP > this.#bytes)
+      for (const page of [...this.#pages.values()]) this.#moveOutOf((each) => each === slab, page)
+    else for (let at = 0; slab.live > 0; at = slab.endOf(at)) if (!slab.isDropped(at)) this.#move(slab, at)
   }
 
-  /** Moves those records of a page that are in one of `slabs`. */
-  #moveOutOf(slabs: ReadonlySet<RecordSlab>, found: RecordPage): void {
+  /** Moves those records of a page whose slab is being emptied. */
+  #moveOutOf(isEmptied: (slab: RecordSlab) => boolean, found: RecordPage): void {
     for (let i = 0, page = found; i < page.size; i++) {
       const slab = page.slabAt(i)
       const at = page.offsetAt(i)
-      if (!slabs.has(slab) || slab.isDropped(at)) continue
+      if (!isEmptied(slab) || slab.isDropped(at)) continue
       page = this.#editable(page)
       const target = this.#slabFor(slab.endOf(at) - at)
       page.place(i, target, target.appendFrom(slab, at))
