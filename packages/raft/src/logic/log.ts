@@ -164,12 +164,9 @@ export class Log {
   }
 
   append(entry: Span): void {
-    assert(
-      entry.index === this.lastIndex + 1,
-      `the appended entry ${entry.index} must directly follow the last log index ${this.lastIndex}`,
-    )
     const before = this.lastIndex
     const { index, term } = entry
+    if (index !== before + 1) assert(false, `the appended entry ${index} must directly follow the last log index ${before}`)
     if (term !== this.#terms.at(-1)?.term) this.#terms = [...this.#terms, { term, index }].slice(-MAX_TERMS)
     if (isRun(entry)) return this.#appendRun(entry)
     const { data } = entry

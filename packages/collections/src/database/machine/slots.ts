@@ -55,6 +55,8 @@ export class Slot implements CollectionAddress {
   /** What the database's memory counts for this collection, in bytes. */
   bytes = 0
   heapBytes = 0
+  /** False if the collection has changed since they were counted. */
+  isMeasured = true
 
   constructor(address: string, shared: SharedState) {
     const { name, kind, version, capacity } = addressOfText(address)

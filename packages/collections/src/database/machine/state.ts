@@ -51,7 +51,8 @@ export class DatabaseState implements SharedState {
   #session = ''
   #number = 0
   #coverage: Coverage | undefined
-  readonly #unmeasured = new Set<Slot>()
+  /** The slots whose `isMeasured` is false. Emptying a Set after each write would allocate a new table. */
+  readonly #unmeasured: Slot[] = []
   readonly #memory = { bytes: 0, heapBytes: 0 }
 
   get isHeld(): boolean {
@@ -59,7 +60,7 @@ export class DatabaseState implements SharedState {
   }
 
   get memory(): { readonly bytes: number; readonly heapBytes: number } {
-    for (const slot of this.#unmeasured) {
+    for (let slot = this.#unmeasured.pop(); slot !== undefined; slot = this.#unmeasured.pop()) {
       const { machine, exists } = slot
       const own = 1_024 * COLLECTION_KINDS[slot.kind].emptyKib
       const [bytes, heapBytes] = exists ? [own + machine.bytes, own + machine.heapBytes] : [0, 0]
@@ -67,8 +68,8 @@ export class DatabaseState implements SharedState {
       this.#memory.heapBytes += heapBytes - slot.heapBytes
       slot.bytes = bytes
       slot.heapBytes = heapBytes
+      slot.isMeasured = true
     }
-    if (this.#unmeasured.size > 0) this.#unmeasured.clear()
     return this.#memory
   }
 
@@ -160,7 +161,8 @@ export class DatabaseState implements SharedState {
 
   changed(slot: Slot): void {
     this.touched.add(slot)
-    this.#unmeasured.add(slot)
+    if (slot.isMeasured) this.#unmeasured.push(slot)
+    slot.isMeasured = false
     this.agenda.changed(slot)
   }
 

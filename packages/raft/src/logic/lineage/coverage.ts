@@ -169,6 +169,8 @@ class RangeList {
 
   /** Returns the first range that ends at `number` or later. */
   reaching(number: number): Link | undefined {
+    const last = (this.#buckets.at(-1) as Link[]).at(-1) as Link
+    if (last.from <= number) return last.to >= number ? last : undefined // the usual case, which needs no search
     const bucket = this.#buckets[this.#bucketOf(number)] as Link[]
     return bucket[firstReaching(bucket, number)]
   }
