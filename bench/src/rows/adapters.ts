@@ -14,8 +14,8 @@ import { alternate } from './alternate.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 const EXAMPLE = join(ROOT, 'examples/express')
 const RATE = 100
-/** Number of requests to each route before it is measured. */
-const WARM_UP = 6_000
+/** Number of requests to each route before it is measured. V8 optimizes a function after some 10 000 calls in each process. */
+const WARM_UP = 60_000
 
 /** Requests a path from the next of three replicas, and returns the time that it took in ms. */
 type Request = (path: string) => Promise<number>
@@ -75,10 +75,10 @@ const SECTION: Section = {
       if (side === 'Redis' && !hasRedis) continue
       const request = apps.get(side) ?? (await start(side, stack))
       apps.set(side, request)
-      for (let done = 0; done < WARM_UP; done += 6) await Promise.all(Array.from({ length: 6 }, () => request(path)))
-      trials[name] = () => p50(() => request(path), ms / 2)
+      for (let done = 0; done < WARM_UP; done += 3) await Promise.all(Array.from({ length: 3 }, () => request(path)))
+      trials[name] = () => p50(() => request(path), ms / 6)
     }
-    return await alternate(this.title, runs, trials)
+    return await alternate(this.title, 4 * runs, trials)
   },
 }
 
