@@ -36,7 +36,7 @@ export class DatabaseTransactions {
     try {
       const committed = await this.#runner.run({
         options,
-        site: callSite(this.run),
+        site: callSite(this.run, this.#database.clock),
         body: (drafts) => {
           completions.beginRun()
           isDraining = false

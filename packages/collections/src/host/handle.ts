@@ -279,7 +279,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     args: readonly unknown[],
     given: unknown,
     options?: CallOptions,
-    site: CallSite | undefined = callSite(this.send),
+    site: CallSite | undefined = callSite(this.send, this.#context.replica.clock),
   ): Promise<Committed<R>> {
     return ofWrite(this.#send<R>(method, args, given, site, options))
   }

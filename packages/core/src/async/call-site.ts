@@ -1,15 +1,13 @@
 import { MosaikError } from '../check/error.ts'
+import { type Allowance, createAllowance } from '../time/allowance.ts'
+import type { Clock } from '../time/clock.ts'
 
 const CALLED = '\n  called\n'
 /**
- * Maximum number of stack traces that are captured in one burst of calls into Mosaik. Further calls in the burst get no
- * trace, because each capture takes several microseconds. A burst consists of the calls made before the microtask queue
- * next runs.
- *
- * After a burst with more calls than this, the next burst captures only one trace. That keeps the cost low for a
- * program that makes many calls in a loop.
+ * Limits the stack traces that are captured for calls, and likewise those for failures: up to `burst` at once, and then one every
+ * `everyMs`. A capture takes several microseconds, and over 30 in a process that has been idle.
  */
-const MAX_CAPTURES_PER_TICK = 8
+const CAPTURES = { burst: 32, everyMs: 50 }
 
 /**
  * The stack trace of a call that the application made into Mosaik.
@@ -22,33 +20,63 @@ export interface CallSite {
   readonly stack?: string
 }
 
-let limit = MAX_CAPTURES_PER_TICK
-let calls = 0
+type Entry = (...args: never[]) => unknown
 
-function endStretch(): void {
-  limit = calls > MAX_CAPTURES_PER_TICK ? 1 : MAX_CAPTURES_PER_TICK
-  calls = 0
+/** Decides which calls on one clock get a trace. It is also the `CallSite` of those that get none. */
+class Tracer implements CallSite {
+  declare readonly stack?: string
+  readonly #clock: Clock
+  readonly #calls = createAllowance(CAPTURES.burst, CAPTURES.everyMs)
+  readonly #failures = createAllowance(CAPTURES.burst, CAPTURES.everyMs)
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  siteOf(entry: Entry): CallSite {
+    return this.#admits(this.#calls) ? capture(entry) : this
+  }
+
+  /** Returns the frames of the functions that await the call whose failure is being handled. */
+  awaiters(): string[] {
+    return this.#admits(this.#failures) ? framesOf(capture(located)).filter((frame) => frame.includes(' at async ')) : []
+  }
+
+  #admits(allowance: Allowance): boolean {
+    const now = this.#clock.monotonic()
+    if (allowance.nextAt() > now) return false
+    allowance.spend(now)
+    return true
+  }
+}
+
+const tracers = new WeakMap<Clock, Tracer>()
+
+function capture(entry: Entry): CallSite {
+  const site: CallSite = {}
+  Error.captureStackTrace(site, entry)
+  return site
+}
+
+function framesOf(site: CallSite): string[] {
+  return site.stack?.split('\n').slice(1) ?? []
 }
 
 /**
  * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
  * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * Capturing a trace is slow, so the function may skip it and return undefined. It counts the calls in each burst, which
- * lasts until the microtask queue next runs:
- * - Normally the first 8 calls of a burst capture a trace.
- * - If the previous burst had more than 8 calls, only the first call does.
+ * With a `clock`, only about 20 calls a second get a trace. If another one fails, its error shows the functions that await it.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
-export function callSite(entry: (...args: never[]) => unknown): CallSite | undefined {
-  if (calls++ === 0) void Promise.resolve().then(endStretch)
-  if (calls > limit) return undefined
-  const site: CallSite = {}
-  Error.captureStackTrace(site, entry)
-  return site
+export function callSite(entry: (...args: never[]) => unknown, clock?: Clock): CallSite | undefined {
+  if (clock === undefined) return capture(entry)
+  let tracer = tracers.get(clock)
+  if (tracer === undefined) tracers.set(clock, (tracer = new Tracer(clock)))
+  return tracer.siteOf(entry)
 }
 
 /**
@@ -65,7 +93,7 @@ export function callSite(entry: (...args: never[]) => unknown): CallSite | undef
  */
 export function located<E>(error: E, site: CallSite | undefined): E {
   if (site === undefined || !MosaikError.is(error)) return error
-  const frames = site.stack?.split('\n').slice(1) ?? []
+  const frames = site instanceof Tracer ? site.awaiters() : framesOf(site)
   const [caller] = frames
   if (caller === undefined || error.stack === undefined || error.stack.includes(CALLED) || error.stack.includes(caller)) return error
   error.stack += CALLED + frames.join('\n')
@@ -74,15 +102,14 @@ export function located<E>(error: E, site: CallSite | undefined): E {
 
 /**
  * Returns a promise that settles like `wait`. If it rejects, the error's stack also shows where the application called
- * the function `entry`.
+ * the function `entry`. `clock` is that of `callSite`.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
-export function traced<T>(wait: Promise<T>, entry: (...args: never[]) => unknown): Promise<T> {
-  const site = callSite(entry)
-  // A call without a trace takes the extra microtask too. Otherwise it would settle before earlier calls that have one.
+export function traced<T>(wait: Promise<T>, entry: (...args: never[]) => unknown, clock?: Clock): Promise<T> {
+  const site = callSite(entry, clock)
   return wait.catch((error: unknown) => {
     throw located(error, site)
   })

@@ -137,6 +137,26 @@ it('also one of something that was online when it was called', async () => {
   })
 })
 
+it('an awaited call names the line of the program, however many calls have preceded it', async () => {
+  await stage('awaited lines', async ({ node }) => {
+    const network = await node()
+    const db = network.database('shop', { consensus: { preset: 'fast', minMembers: 3 } })
+    const prices = db.writer(defineMap('prices'))
+    for (let i = 0; i < 100; i++) prices.set('a', i).catch(() => {})
+    const calls = [
+      () => prices.set('a', 1, { timeout: 9_000 }),
+      () => prices.insert('a', 1),
+      () => db.transaction((tx) => tx.in(prices).insert('a', 1)),
+    ]
+    async function awaitsTheCall(call) {
+      await call()
+    }
+    const failures = calls.map((call) => awaitsTheCall(call).catch((error) => error))
+    await network.close()
+    for (const error of await Promise.all(failures)) expect(error.stack).toContain('at async awaitsTheCall')
+  })
+})
+
 it('a result that is read before it is there says that `await` is missing', async () => {
   const network = createNetwork('')
   const refused = expect(network).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })

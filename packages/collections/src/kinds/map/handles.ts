@@ -364,7 +364,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
 
   #gather(write: KeyWrite<V>, given: unknown, options: CallOptions | undefined): Write<undefined> {
     const { contention, transactions } = this.#drivers
-    const site = callSite(this.#gather)
+    const site = callSite(this.#gather, this.replica.clock)
     // Each write has its own call site, so the batch needs none.
     this.#batches ??= new WriteBatches(this.replica, (args, limits) => this.send('transaction', args, undefined, limits, {}))
     // An open batch would overtake the held writes when they are released.
@@ -401,7 +401,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
       if (isRetry) contention.retries.add(limits)
       return this.send<boolean>('transaction', part?.command.args ?? [], given, limits)
     }
-    return ofWrite(transactions.run({ options, site: callSite(this.#transact), closed: this.closed, body, commit }))
+    return ofWrite(transactions.run({ options, site: callSite(this.#transact, this.replica.clock), closed: this.closed, body, commit }))
   }
 
   #matcher(keys: readonly K[]): (text: string) => boolean {

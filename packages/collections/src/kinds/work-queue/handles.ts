@@ -110,7 +110,7 @@ export class WorkQueueReaderHandle<T, R>
   }
 
   result(id: string, options?: WaitOptions): Promise<R> {
-    return traced(this.#result(id, options), this.result)
+    return traced(this.#result(id, options), this.result, this.replica.clock)
   }
 
   async #result(id: string, options: WaitOptions | undefined): Promise<R> {

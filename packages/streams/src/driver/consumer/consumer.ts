@@ -164,7 +164,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     if (options !== undefined) warnUnknownOptions(this.context.logger, waitNames, options)
     const isThere = this.#queue.isServable
     const next = this.#queue.next(options?.signal)
-    if (options?.signal === undefined) return isThere ? next : traced(next, this.receive)
+    if (options?.signal === undefined) return isThere ? next : traced(next, this.receive, this.context.clock)
     return explained(next, options.signal, () => {
       const connected = this.producers.filter(({ state }) => state === 'connected').length
       return `waited for an item of ${this.#name}; ${connected} producers are connected`

@@ -163,7 +163,7 @@ export class StreamProducer implements Producer<unknown> {
     if (sent === TAKEN) return sent
     if (!this.isOnline && this.#fanout.isWaiting) this.#cancelLateWarning ??= this.#context.warnIfLate(() => this.#describeStall())
     const wait = signal === undefined ? sent : explained(sent, signal, () => `waited to send; ${this.#fanout.describeBlocker()}`)
-    return traced(wait, this.send)
+    return traced(wait, this.send, this.#context.clock)
   }
 
   trySend(datum: unknown): Sent<unknown> {
