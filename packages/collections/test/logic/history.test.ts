@@ -16,7 +16,7 @@ it('a history of batches keeps the last 8 MiB of changes, although the tree has 
     const [index, key, cause] = [1 + Math.floor(n / 100), `key ${(n * n) % 997}`, n % 100 < 90 ? 'write' : 'limit']
     const given = cause === 'limit' ? undefined : n % 7 === 0 ? n : `${n}`.padEnd(1_000)
     const value = given === undefined ? undefined : stored(given)
-    history.add(index, cause, key, value, value === undefined ? tree.delete(key) : tree.set(key, value, 1))
+    history.addChange(index, cause, key, value, value === undefined ? tree.delete(key) : tree.set(key, value, 1))
     made.push([index, cause, key, given, model.get(key)])
     model.set(key, given)
   }

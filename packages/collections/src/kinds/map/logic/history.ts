@@ -28,6 +28,7 @@ export class EntryChange<V> {
   readonly previous: V | undefined
   /** Approximate memory that the change keeps alive. */
   readonly bytes: number
+  next: Kept<V> | undefined
 
   constructor(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined) {
     this.index = index
@@ -45,22 +46,20 @@ function bytesOf(text: string, value: unknown, previous: unknown): number {
 }
 
 /**
- * Stands for consecutive `EntryChange`s of one write. It keeps the location of each value, and no object for it. The history
- * outlasts the young generation, so the garbage collector would copy each such object twice.
+ * Stands for consecutive `EntryChange`s of one write. It keeps the location of each value, and no object for it. A history of
+ * batches outlasts the young generation, so the garbage collector would copy each such object twice.
  */
 class PackedChanges<V> {
   readonly index: number
   readonly cause: Cause
-  bytes: number
+  bytes = 0
   next: Kept<V> | undefined
   /** For each change its key, and the slab and offset of both values. A value outside a slab takes the place of the slab. */
-  readonly #cells: unknown[]
+  readonly #cells: unknown[] = []
 
-  constructor(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined) {
+  constructor(index: number, cause: Cause) {
     this.index = index
     this.cause = cause
-    this.bytes = bytesOf(text, value, previous)
-    this.#cells = [text, slabOf(value), offsetOf(value), slabOf(previous), offsetOf(previous)]
   }
 
   /** Adds a change, and returns its `bytes`. */
@@ -113,7 +112,7 @@ export class BulkRemoval<V> {
 
 export type HistoryItem<V> = EntryChange<V> | BulkRemoval<V>
 /** A node of a `MapHistory`. Its `next` is the following one, while the history keeps both. */
-type Kept<V> = PackedChanges<V> | BulkRemoval<V>
+type Kept<V> = HistoryItem<V> | PackedChanges<V>
 
 /** A queue of changes in log order. All changes with the same index count as one write. */
 export class ChangeQueue<V> {
@@ -218,18 +217,27 @@ export class MapHistory<V> {
     this.#start = budget.hasGaps ? undefined : 0
   }
 
-  /** Adds an `EntryChange` with these fields. */
-  add(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined): void {
-    if (this.listeners.size > 0) this.#announce(new EntryChange(index, cause, text, value, previous))
+  /** Adds an `EntryChange` with these fields. Most writes have one change, so only the further ones are packed. */
+  addChange(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined): void {
     const newest = this.#newest
-    if (newest instanceof PackedChanges && newest.index === index && newest.cause === cause)
-      this.#charge(newest.push(text, value, previous))
-    else this.#keep(new PackedChanges(index, cause, text, value, previous))
+    if (newest?.index !== index || newest.cause !== cause) return this.add(new EntryChange(index, cause, text, value, previous))
+    if (this.listeners.size > 0) this.#announce(new EntryChange(index, cause, text, value, previous))
+    const packed = newest instanceof PackedChanges ? newest : (this.#newest = newest.next = new PackedChanges<V>(index, cause))
+    this.#charge(packed.push(text, value, previous))
   }
 
-  addRemoval(removal: BulkRemoval<V>): void {
-    this.#announce(removal)
-    this.#keep(removal)
+  add(change: HistoryItem<V>): void {
+    if (this.listeners.size > 0) this.#announce(change)
+    this.#start ??= change.index - 1
+    if (change.index <= this.#start) return // an earlier part of this write has exceeded the limit
+    if (this.#newest === undefined || this.#newest.index !== change.index) {
+      this.budget.writes.push(this)
+      this.budget.added++
+    }
+    if (this.#newest === undefined) this.#oldest = change
+    else this.#newest.next = change
+    this.#newest = change
+    this.#charge(change.bytes)
   }
 
   forgetOldest(): void {
@@ -254,26 +262,13 @@ export class MapHistory<V> {
     if (this.#start === undefined || index < this.#start) return undefined
     const changes: HistoryItem<V>[] = []
     for (let kept = this.#oldest; kept !== undefined; kept = kept.next) {
-      if (kept.index > index) for (const change of kept instanceof BulkRemoval ? [kept] : kept.changes()) changes.push(change)
+      if (kept.index > index) for (const change of kept instanceof PackedChanges ? kept.changes() : [kept]) changes.push(change)
     }
     return changes
   }
 
   #announce(change: HistoryItem<V>): void {
     for (const listener of this.listeners) listener.changed(change)
-  }
-
-  #keep(kept: Kept<V>): void {
-    this.#start ??= kept.index - 1
-    if (kept.index <= this.#start) return // an earlier part of this write has exceeded the limit
-    if (this.#newest === undefined || this.#newest.index !== kept.index) {
-      this.budget.writes.push(this)
-      this.budget.added++
-    }
-    if (this.#newest === undefined) this.#oldest = kept
-    else this.#newest.next = kept
-    this.#newest = kept
-    this.#charge(kept.bytes)
   }
 
   #charge(bytes: number): void {

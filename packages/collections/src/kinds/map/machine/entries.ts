@@ -153,7 +153,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     this.leased = new LeasedKeys()
     this.time.timers.clearAll()
     this.bounds?.clear()
-    if (removal.removed.size > 0) this.history.addRemoval(removal)
+    if (removal.removed.size > 0) this.history.add(removal)
     return removal.removed.size
   }
 
@@ -334,7 +334,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     for (const listener of history.listeners) yield* listener.beforeRemoval?.(removal) ?? []
     Object.assign(this, { tree }, indexes)
     time.timers = timers
-    history.addRemoval(removal)
+    history.add(removal)
     if (cause !== 'write') this.onExpired?.(cause, removed.size)
     scope.touch()
     let skipped = Math.max(0, removed.size - CHANGES_BACKLOG)
@@ -347,7 +347,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
 
   #record(text: string, value: Stored<V> | undefined, previous: Stored<V> | undefined): void {
     const cause = this.#cause
-    this.history.add(this.scope.context.index, cause ?? 'write', text, value, previous)
+    this.history.addChange(this.scope.context.index, cause ?? 'write', text, value, previous)
     if (cause === undefined) return
     if (cause !== 'write') this.onExpired?.(cause, 1)
     if (this.scope.hasReaders) this.#publish(text, value, previous)
