@@ -13,7 +13,7 @@ const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
  * standard input and more. It also fails before any check can run if the runtime lacks an export, such as `hash` on Node 18.
  */
 const BUILTIN_IMPORT =
-  /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(async_hooks|buffer|crypto|diagnostics_channel|dns\/promises|events|fs|module|net|os|path|process|tty|util|v8)";$/gm
+  /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(async_hooks|buffer|crypto|diagnostics_channel|dns\/promises|events|fs|module|net|os|path|perf_hooks|process|timers|tty|util|v8|worker_threads)";$/gm
 /** Built-in modules that a node does not need in order to listen. A chunk that imports only functions loads them at the first call. */
 const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(dgram|fs\/promises|timers\/promises|tls|url|zlib)";$/gm
 
