@@ -58,6 +58,19 @@ it('entries that stay do not keep the buffers of removed entries', () => {
   expect(buffers.values().reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(4.5e6)
 })
 
+it('a tree moves no record while its entries are overwritten in the order of their writes', () => {
+  const tree = new RecordTree()
+  const buffers = new Map()
+  let moved = 0
+  for (let n = 0; n < 30_000; n++) {
+    const [key, value] = [`key ${(n * 7_919) % 10_000}`, stored('x'.repeat(200))]
+    const previous = tree.set(key, value, 1)
+    if (n >= 20_000 && previous.bytes !== buffers.get(key)) moved++
+    buffers.set(key, value.bytes)
+  }
+  expect(moved).toBe(0)
+})
+
 it.each([200, 8_000, 30_000])(
   'a tree with one value of %i bytes keeps a buffer of about that size, and a small one when it shrinks',
   (length) => {

@@ -23,8 +23,8 @@ const ENTRIES_PER_LOOKUP = 32
  * A sorted map whose keys and values are outside the JavaScript heap, so the garbage collector sees no object per entry.
  * Its values are scalars or `StoredBytes`. Cloning is O(1): clones share all slabs, and copy pages on write.
  *
- * A write appends a record to the newest slab. Once half of a slab is unused, the tree moves its other records, so the
- * slabs before the newest take at most twice `bytes`. The collector frees a slab when no tree refers to it.
+ * A write appends a record to the newest slab. Once half of a slab is unused, the tree moves its other records, so all slabs
+ * except `#newest` and `#spared` take at most twice `bytes`. The collector frees a slab when no tree refers to it.
  */
 export class RecordTree<V> implements StampedTree<V> {
   droppedStamp: PackedStamp = NO_STAMP
@@ -32,6 +32,11 @@ export class RecordTree<V> implements StampedTree<V> {
   /** The pages, by their bounds. */
   #pages: SortedTree<RecordPage>
   #newest: RecordSlab | undefined
+  /**
+   * The slab that has last become half unused. It is emptied only when the next one does. Entries often end in the order in which
+   * they were written, and then no record is left to move.
+   */
+  #spared: RecordSlab | undefined
   /** The slabs that the current write has filled, or dropped records from. */
   readonly #touched: RecordSlab[] = []
   /** The last page and the greatest key, while each write has added a new greatest key, as those of a snapshot do. */
@@ -56,6 +61,7 @@ export class RecordTree<V> implements StampedTree<V> {
   clone(): RecordTree<V> {
     const clone = new RecordTree<V>(this.#pages.clone())
     clone.#newest = this.#newest
+    clone.#spared = this.#spared
     clone.#size = this.#size
     clone.#bytes = this.#bytes
     this.#owner = {}
@@ -294,7 +300,22 @@ export class RecordTree<V> implements StampedTree<V> {
 
   #compact(): void {
     this.#retireNewest()
-    for (let slab = this.#touched.pop(); slab !== undefined; slab = this.#touched.pop()) if (this.#isWasteful(slab)) this.#empty(slab)
+    if (this.#spared !== undefined && !this.#maySpare(this.#spared)) this.#spare(undefined)
+    for (let slab = this.#touched.pop(); slab !== undefined; slab = this.#touched.pop()) {
+      if (slab === this.#spared || !this.#isWasteful(slab)) continue
+      if (this.#maySpare(slab)) this.#spare(slab)
+      else this.#empty(slab)
+    }
+  }
+
+  #maySpare(slab: RecordSlab): boolean {
+    return slab.live > 0 && 2 * slab.bytes.length <= this.#bytes
+  }
+
+  #spare(slab: RecordSlab | undefined): void {
+    const before = this.#spared
+    this.#spared = slab
+    if (before !== undefined) this.#empty(before)
   }
 
   #isWasteful(slab: RecordSlab): boolean {
