@@ -3,7 +3,7 @@
  * unsupported runtime.
  */
 import type { InputOptions, OutputOptions, Plugin } from 'rolldown'
-import { type MinifyOptions, minifySync } from 'rolldown/utils'
+import { type MinifyOptions, minifySync, parseSync, Visitor } from 'rolldown/utils'
 import manifest from '../package.json' with { type: 'json' }
 
 const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
@@ -76,7 +76,7 @@ const PRIVATE = '$private$'
 
 /**
  * Shortens the chunks with these names, since parsing them takes almost half of a node's start. Stack traces keep the names
- * of all functions, classes and methods. Line breaks stay too, because Node prints the whole line of an uncaught error.
+ * of all functions, classes and methods.
  */
 export function shortened(names: readonly string[]): Plugin {
   const keepNames = { function: true, class: true }
@@ -102,10 +102,22 @@ export function shortened(names: readonly string[]): Plugin {
           compressed.replaceAll(/#(?=[a-z])/gi, () => PRIVATE),
           { mangle: { keepNames, toplevel: true } },
         )
-        chunk.code = mangled.replaceAll(PRIVATE, '#')
+        const dense = minify(chunk.fileName, mangled.replaceAll(PRIVATE, '#'), { codegen: { removeWhitespace: true, asciiOnly: true } })
+        chunk.code = inLines(chunk.fileName, dense)
       }
     },
   }
+}
+
+/** Starts a line at each statement and class member, because Node prints the whole line of an uncaught error. */
+function inLines(file: string, code: string): string {
+  const starts = [0]
+  const add = ({ body }: { readonly body: readonly { readonly start: number }[] }): void => body.forEach(({ start }) => starts.push(start))
+  new Visitor({ Program: add, BlockStatement: add, ClassBody: add }).visit(parseSync(file, code).program)
+  return starts
+    .sort((a, b) => a - b)
+    .map((start, i) => code.slice(start, starts[i + 1]))
+    .join('\n')
 }
 
 /** Returns the source of an executable that checks the runtime before it loads `program`, a relative path. */

@@ -19,6 +19,7 @@ it('a shortened chunk is ASCII, and keeps its texts and the names in stack trace
   const { code } = output.find(({ name }) => name === 'layers') as { code: string }
   expect(code).toMatch(/^[\t\n -~]+$/)
   expect(code).not.toContain('longLocalName')
+  expect(code).toMatch(/\ngreet\(/)
   const [Greeter] = Object.values(await import(`data:text/javascript;base64,${btoa(code)}`)) as [new () => { greet(to: string): void }]
   const error = await Promise.try(() => new Greeter().greet('you')).catch((cause: unknown) => cause)
   expect((error as Error).stack).toMatch(/^Error: #tag you ≠\n +at complain .*\n +at #privateMethod .*\n +at Greeter\.greet /)
