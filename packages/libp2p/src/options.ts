@@ -198,6 +198,7 @@ export function resolveOptions(given: EndpointInput | undefined): ResolvedOption
 }
 
 function listenOption(name: string, value: unknown): string[] {
+  if (typeof value === 'string' && value.startsWith('/')) return [listenAddress(name, value)]
   const wildcards = hasIp6() ? ['0.0.0.0', '::'] : ['0.0.0.0']
   const addresses = typeof value === 'string' || typeof value === 'number' ? listenAddresses(String(value), wildcards) : [value]
   return addresses.map((address) => listenAddress(name, address))
