@@ -220,7 +220,8 @@ export class MapHistory<V> {
   /** Adds an `EntryChange` with these fields. Most writes have one change, so only the further ones are packed. */
   addChange(index: number, cause: Cause, text: string, value: V | undefined, previous: V | undefined): void {
     const newest = this.#newest
-    if (newest?.index !== index || newest.cause !== cause) return this.add(new EntryChange(index, cause, text, value, previous))
+    if (newest === undefined || newest.index !== index || newest.cause !== cause)
+      return this.add(new EntryChange(index, cause, text, value, previous))
     if (this.listeners.size > 0) this.#announce(new EntryChange(index, cause, text, value, previous))
     const packed = newest instanceof PackedChanges ? newest : (this.#newest = newest.next = new PackedChanges<V>(index, cause))
     this.#charge(packed.push(text, value, previous))
