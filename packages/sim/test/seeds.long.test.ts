@@ -37,7 +37,10 @@ const KEPT = {
     5099, // a client dials a dead replica while another one returns
   ],
   bullmq: [55], // one side logs a row of a job, and the merge keeps the other side's record of it
-  database: [5259], // a client that prefers a follower reaches only the leaders of two lineages
+  database: [
+    5259, // a client that prefers a follower reaches only the leaders of two lineages
+    7586, // the only voter commits after a long pause, and is then merged into the child of its own lineage
+  ],
   locks: [5243], // a partition heals while a client waits to return to a replica without a leader
   topic: [5001], // clients with and without copies
   functions: [456], // a process stands still past the timeout of its close

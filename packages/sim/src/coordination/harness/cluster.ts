@@ -227,17 +227,20 @@ export class CoordinationCluster {
   async #followEvents(member: CoordinationMember): Promise<void> {
     const run = this.#run
     let previous: string | undefined
+    let supersededBy: string | undefined
     for await (const event of member.handle.group.events()) {
       if (member.state === 'killed') return
       if (event.type === 'failed') run.violate('nobody-fails', `${member.name} failed: ${event.error.stack}`)
       else if (event.type === 'diverged') run.violate('nobody-fails', `${member.name} diverged at index ${event.index}`)
+      else if (event.type === 'superseded') supersededBy = event.by
       else if (event.type === 'leader') run.detail?.(`${member.name}: term ${event.term}, ${event.leader ? 'a' : 'no'} leader`)
       if (event.type !== 'lineage' || event.lineage === previous) continue
       const { lineage, parent } = event
       const isNew = !this.#lineages.has(lineage)
       run.log(`  ${member.name}: lineage ${lineage.slice(0, 6)}${parent === undefined ? '' : `, child of ${parent.slice(0, 6)}`}`)
       if (isNew && parent !== undefined) run.count('child lineages')
-      if (previous !== undefined && previous !== parent) {
+      // A member follows its lineage into a child without a merge, unless it has entries that the child lacks.
+      if (previous !== undefined && (previous !== parent || supersededBy === lineage)) {
         member.mergedAt = run.now
         run.count('merges')
       }

@@ -34,7 +34,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   stoppedAt = Infinity
   /** Virtual time at which the process was killed or finished closing. */
   endedAt = Infinity
-  /** Virtual time at which the member last moved to a lineage that is not a child of its previous one. */
+  /** Virtual time at which the member last moved to another lineage by a merge. */
   mergedAt = -Infinity
   /** Virtual time at which a check first found the handle online. */
   joinedAt = Infinity
