@@ -126,6 +126,11 @@ describe('canonical', () => {
     expect(decodeCanonical(canonical(value))).toEqual({ a: '83010203', b: 1 })
   })
 
+  test('a getter that extends its array leaves the bytes well-formed', () => {
+    const value = [{ get a() { return value.push(7) } }] // prettier-ignore
+    expect(decodeCanonical(canonical(value))).toEqual([{ a: 2 }])
+  })
+
   test('returns bytes that share no memory, also for large values', () => {
     const large = new Uint8Array(200_000).fill(7)
     const first = canonical(large)

@@ -132,6 +132,11 @@ describe('the fast path', () => {
     expect(hex(encodePlain([1]))).toBe('8101')
   })
 
+  test('a getter that extends its array leaves the bytes well-formed', () => {
+    const value = [{ get a() { return value.push(7) } }] // prettier-ignore
+    expect(hex(encodePlain(value))).toBe('81a1616102')
+  })
+
   test('names and short values are looked up, never mixed up', () => {
     const names = Array.from({ length: 5000 }, (_, i) => `k${i.toString(36)}`)
     const bytes = names.map((name) => Uint8Array.from(encodePlain({ [name]: name }) as Uint8Array))

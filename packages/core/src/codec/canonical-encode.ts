@@ -136,8 +136,9 @@ function write(out: ByteWriter, value: unknown, depth: number): void {
 
 function writeObject(out: ByteWriter, value: object, depth: number): void {
   if (Array.isArray(value)) {
-    out.head(4, value.length)
-    for (let i = 0; i < value.length; i++) write(out, value[i], depth)
+    const { length } = value // a getter in an element may resize the array
+    out.head(4, length)
+    for (let i = 0; i < length; i++) write(out, value[i], depth)
     return
   }
   if (value instanceof Encoded) return out.bytes(value.view())
