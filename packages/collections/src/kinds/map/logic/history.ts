@@ -275,7 +275,7 @@ export class MapHistory<V> {
   #charge(bytes: number): void {
     const { budget } = this
     budget.bytes += bytes
-    while (budget.writes.length > MAX_WRITES || budget.bytes > MAX_BYTES) budget.writes.shift()?.forgetOldest()
+    while (budget.writes.length > (budget.bytes > MAX_BYTES ? 0 : MAX_WRITES)) budget.writes.shift()?.forgetOldest()
   }
 
   /** Removes the oldest write, and returns its index. The history must not be empty. */
