@@ -12,7 +12,8 @@ export class TooDeep extends NotData {
 }
 
 const MAX_STEPS = 64
-const NAME = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u
+/** As a literal, this pattern would load Unicode tables while the module is parsed. */
+const NAME = String.raw`^[\p{ID_Start}$_][\p{ID_Continue}$]*$`
 
 /**
  * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded. `encode` is the encoder that failed, and
@@ -87,7 +88,7 @@ function* partsOf(value: unknown): Generator<readonly [step: string, part: unkno
   } else if (!ArrayBuffer.isView(form)) {
     for (const [name, each] of Object.entries(form)) {
       // Skip undefined properties, which cannot be the cause of an encoding error.
-      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each]
+      if (each !== undefined) yield [new RegExp(NAME, 'u').test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each]
     }
   }
 }

@@ -19,8 +19,8 @@ class Ed25519Key {
   constructor(seed: Uint8Array) {
     this.#seed = seed
     this.#key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' })
-    const spki = createPublicKey(this.#key).export({ format: 'der', type: 'spki' })
-    this.#peerId = peerIdFromPublicKey(spki.subarray(spki.length - 32))
+    const { x = '' } = createPublicKey(this.#key).export({ format: 'jwk' }) // DER would first set up all encoders of OpenSSL
+    this.#peerId = peerIdFromPublicKey(Buffer.from(x, 'base64url'))
     Object.freeze(this)
   }
 
