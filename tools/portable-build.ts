@@ -39,13 +39,27 @@ const PATCHES: readonly { readonly file: string; readonly from: string; readonly
       key: Buffer.concat([Buffer.from('302e020100300506032b657004220420', 'hex'), privateKey]), format: 'der', type: 'pkcs8',
     })).export({ format: 'der', type: 'spki' }).subarray(-32) }`,
   },
-  // Only some peers of the public DHT have such keys, so the curve is set up at its first use.
+  // Only some peers of the public DHT have such keys, so the curve is loaded for the first signature. That check also refuses
+  // a key that is not on the curve. Callers await it, because it is asynchronous in browsers too.
   {
-    file: '@noble/curves/secp256k1.js',
-    from: 'export const secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256)',
-    to: `let curve; export const secp256k1 = new Proxy({}, {
-      get: (_, key) => (curve ??= ecdsa(weierstrass(secp256k1_CURVE, { Fp: Fpk1, endo: secp256k1_ENDO }), sha256))[key],
-    })`,
+    file: '@libp2p/crypto/dist/src/keys/secp256k1/index.js',
+    from: "import { secp256k1 as secp } from '@noble/curves/secp256k1.js'",
+    to: "const secp = { verify: async (...args) => (await import('@noble/curves/secp256k1.js')).secp256k1.verify(...args) }",
+  },
+  {
+    file: '@libp2p/crypto/dist/src/keys/secp256k1/utils.js',
+    from: "import { secp256k1 as secp } from '@noble/curves/secp256k1.js'",
+    to: 'const secp = { Point: { fromBytes: (key) => ({ toBytes: () => key }) } }',
+  },
+  // This module only tests valid IPv4 addresses against fixed ranges, and `netmask` takes 1 % of a node's start.
+  {
+    file: '@libp2p/utils/dist/src/private-ip.js',
+    from: "import { Netmask } from 'netmask'",
+    to: `function Netmask(range) {
+      const [base, bits] = range.split('/')
+      const prefixOf = (ip) => ip.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0) >>> (32 - bits)
+      this.contains = (ip) => prefixOf(ip) === prefixOf(base)
+    }`,
   },
   // Importing nanoid loads WebCrypto, which a node does not need in order to listen.
   { file: '@libp2p/memory/dist/src/listener.js', from: "import { nanoid } from 'nanoid'", to: 'const nanoid = () => crypto.randomUUID()' },
@@ -71,7 +85,7 @@ export const portable = {
 /** Output that loads quickly. `withNotices` keeps the legal comments. One character beyond Latin-1 doubles the memory that a chunk's source takes. */
 export const lean = { comments: { legal: false, jsdoc: false }, charset: 'ascii' } satisfies OutputOptions
 
-/** Stands in for the `#` of private names while the minifier runs, because it has no option to keep those names. */
+/** Stands in for the `#` of private functions while the minifier runs, because it has no option to keep their names. */
 const PRIVATE = '$private$'
 
 /**
@@ -97,9 +111,10 @@ export function shortened(names: readonly string[]): Plugin {
       for (const chunk of Object.values(bundle)) {
         if (chunk.type !== 'chunk' || chunk.isEntry || !names.includes(chunk.name)) continue
         const compressed = minify(chunk.fileName, chunk.code, { compress: { keepNames, target: portable.transform.target } })
+        const functions = new Set(compressed.match(/#\w+(?=\(| = .*=>)/g))
         const mangled = minify(
           chunk.fileName,
-          compressed.replaceAll(/#(?=[a-z])/gi, () => PRIVATE),
+          compressed.replaceAll(/#\w+/g, (name) => (functions.has(name) ? PRIVATE + name.slice(1) : name)),
           { mangle: { keepNames, toplevel: true } },
         )
         const dense = minify(chunk.fileName, mangled.replaceAll(PRIVATE, '#'), { codegen: { removeWhitespace: true, asciiOnly: true } })

@@ -7,7 +7,9 @@ const MODULES: Readonly<Record<string, string>> = {
   layers: `
     const complain = (longLocalName) => { throw new Error('#tag ' + longLocalName + ' ≠') }
     export class Greeter {
-      #privateMethod(value) { if (#privateMethod in this) complain(value); complain('never') }
+      #privateField = 'never'
+      #privateArrow = (value) => { complain(value); complain(this.#privateField) }
+      #privateMethod(value) { if (#privateMethod in this) [value].forEach(this.#privateArrow); complain(this.#privateField) }
       greet(value) { this.#privateMethod(value); this.#privateMethod(value) }
     }`,
 }
@@ -18,9 +20,11 @@ it('a shortened chunk is ASCII, and keeps its texts and the names in stack trace
   const { output } = await build.generate({ codeSplitting: { groups: [{ name: 'layers', test: /layers/ }] } })
   const { code } = output.find(({ name }) => name === 'layers') as { code: string }
   expect(code).toMatch(/^[\t\n -~]+$/)
-  expect(code).not.toContain('longLocalName')
+  expect(code).not.toMatch(/longLocalName|privateField/)
   expect(code).toMatch(/\ngreet\(/)
   const [Greeter] = Object.values(await import(`data:text/javascript;base64,${btoa(code)}`)) as [new () => { greet(to: string): void }]
   const error = await Promise.try(() => new Greeter().greet('you')).catch((cause: unknown) => cause)
-  expect((error as Error).stack).toMatch(/^Error: #tag you ≠\n +at complain .*\n +at #privateMethod .*\n +at Greeter\.greet /)
+  expect((error as Error).stack).toMatch(
+    /^Error: #tag you ≠\n +at complain .*\n +at #privateArrow .*\n.*\n +at #privateMethod .*\n +at Greeter\.greet /,
+  )
 })
