@@ -5,6 +5,7 @@
 import type { InputOptions, OutputOptions, Plugin } from 'rolldown'
 import { type MinifyOptions, minifySync, parseSync, Visitor } from 'rolldown/utils'
 import manifest from '../package.json' with { type: 'json' }
+import { withLazyClasses } from './lazy-classes.ts'
 
 const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
 
@@ -110,7 +111,8 @@ export function shortened(names: readonly string[]): Plugin {
     generateBundle(_, bundle) {
       for (const chunk of Object.values(bundle)) {
         if (chunk.type !== 'chunk' || chunk.isEntry || !names.includes(chunk.name)) continue
-        const compressed = minify(chunk.fileName, chunk.code, { compress: { keepNames, target: portable.transform.target } })
+        const lazy = withLazyClasses(chunk.fileName, chunk.code)
+        const compressed = minify(chunk.fileName, lazy, { compress: { keepNames, target: portable.transform.target } })
         const functions = new Set(compressed.match(/#\w+(?=\(| = .*=>)/g))
         const mangled = minify(
           chunk.fileName,
