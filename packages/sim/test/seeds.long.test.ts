@@ -30,6 +30,7 @@ const KEPT = {
     1579, // a watch continues on a member that is behind its version
     1754, // a close reaches its timeout, and the next process starts at once
     1098, // a removal is answered after its owner has begun to insert its leased entries again
+    7931, // a partition silences a client's replica, and the next nearest one too
   ],
   jobs: [
     2083, // after a fork, the earlier of two runs of a job ends last

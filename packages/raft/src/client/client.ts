@@ -252,6 +252,7 @@ export class GroupClient {
       const hasServed = this.leader !== undefined
       leader = this.leader ?? leader
       if (reason === Moved) this.#choice.leftLeader(link.peerId)
+      if (hasServed && reason.code === CloseReasons.Timeout.code) this.#choice.forgetRoundTrips()
       // After a merge or a snapshot, the same member is as good as before.
       if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code)) this.#choice.failed(link.peerId, reason.detail ?? reason.name)
       this.#failures = hasServed ? 0 : this.#failures + 1

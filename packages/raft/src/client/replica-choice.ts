@@ -5,6 +5,8 @@ import type { Discovery, PeerEntry } from '@mosaik/discovery'
 const NEAR_MS = 5
 /** Time for which a client waits for further round trips once it has measured one, ms. */
 const STRAGGLER_MS = 20
+/** Time for which a client waits for the first round trip after a member has failed it, ms. */
+const REMEASURE_MS = 250
 /** Maximum number of members to which a client measures the round trip. */
 const MAX_MEASURED = 8
 /** Time for which a member that has failed a client ranks last, ms. */
@@ -116,6 +118,11 @@ export class ReplicaChoice {
     this.#failures.set(peerId, { at: this.#discovery.endpoint.clock.monotonic(), pause, why })
   }
 
+  /** Makes the next choice prefer the members that respond now, since a partition that silences one member may silence others. */
+  forgetRoundTrips(): void {
+    this.#trips.clear()
+  }
+
   served(peerId: PeerId): void {
     this.#failures.delete(peerId)
   }
@@ -150,7 +157,8 @@ export class ReplicaChoice {
       this.#trips.set(peerId, await this.#discovery.measureRtt(peerId, { once: true }).catch(() => undefined))
     })
     if (unknown.length < healthy.length) return
-    await abortable(Promise.race(measurements), signal)
-    await Promise.race([Promise.all(measurements), sleep(this.#discovery.endpoint.clock, STRAGGLER_MS)])
+    const { clock } = this.#discovery.endpoint
+    await abortable(Promise.race(this.#failures.size === 0 ? measurements : [...measurements, sleep(clock, REMEASURE_MS)]), signal)
+    await Promise.race([Promise.all(measurements), sleep(clock, STRAGGLER_MS)])
   }
 }
