@@ -13,11 +13,23 @@ import {
 import type { Endpoint, FunctionId, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { checkTags, DISCOVERY, type DiscoveryConfig, readOptions, checkDialTarget } from './config.ts'
+import { keepTicket } from './driver/kept-ticket.ts'
 import { DiscoveryNode } from './driver/node.ts'
 import type { CatalogState } from './driver/catalog/catalog-state.ts'
 import { createEntry, freezeDetails } from './logic/catalog/entry.ts'
 import { type Advertised, advertisedId, type OwnEntry } from './logic/catalog/own-entry.ts'
-import type { Catalog, Discovery, DiscoveryEvent, DiscoveryOptions, MeasureOptions, PeerEntry, UnsignedEntry } from './types.ts'
+import type {
+  Catalog,
+  Discovery,
+  DiscoveryEvent,
+  DiscoveryOptions,
+  KeepTicketOptions,
+  KeptTicket,
+  MeasureOptions,
+  PeerEntry,
+  TicketSource,
+  UnsignedEntry,
+} from './types.ts'
 import { isHint } from './wire/details.ts'
 import { MAX_ENTRY_ADDRESSES, MAX_TICKETS } from './wire/limits.ts'
 import { decodeStatement, encodeStatement } from './wire/statement.ts'
@@ -48,7 +60,7 @@ class DiscoveryHandle implements Discovery {
   readonly bootstrapAddresses: readonly string[]
   readonly #node: DiscoveryNode
   readonly #state: CatalogState
-  #closed = false
+  readonly #closing = new AbortController()
   #hasDialled: boolean
 
   constructor(endpoint: Endpoint, node: DiscoveryNode, { bootstrap, dht }: DiscoveryConfig) {
@@ -57,6 +69,10 @@ class DiscoveryHandle implements Discovery {
     this.bootstrapAddresses = bootstrap
     this.#node = node
     this.#state = node.state
+  }
+
+  get #closed(): boolean {
+    return this.#closing.signal.aborted
   }
 
   get catalog(): Watch<Catalog> {
@@ -139,6 +155,10 @@ class DiscoveryHandle implements Discovery {
   replaceTicket(ticket: Ticket): void {
     checkTicket('ticket', ticket)
     this.#change('replaceTicket', (own, now) => own.replaceTicket(ticket, now))
+  }
+
+  keepTicket(next: TicketSource, options: KeepTicketOptions): Promise<KeptTicket> {
+    return keepTicket(this, next, options, this.#closing.signal)
   }
 
   feed(signed: Uint8Array): boolean {
@@ -227,7 +247,7 @@ class DiscoveryHandle implements Discovery {
   }
 
   close(): Promise<void> {
-    this.#closed = true
+    this.#closing.abort(new MosaikError('ERR_CLOSED', "this node's discovery service was closed"))
     return this.#node.close()
   }
 

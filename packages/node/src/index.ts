@@ -134,10 +134,22 @@ export type {
   Ticket,
   TicketValidator,
   UniqueId,
+  UpdatableValidator,
   WaitOptions,
   Watch,
 } from '@mosaik/core'
-export type { About, Catalog, Discovery, DiscoveryEvent, DiscoveryOptions, PeerEntry, UnsignedEntry } from '@mosaik/discovery'
+export type {
+  About,
+  Catalog,
+  Discovery,
+  DiscoveryEvent,
+  DiscoveryOptions,
+  KeepTicketOptions,
+  KeptTicket,
+  TicketSource,
+  PeerEntry,
+  UnsignedEntry,
+} from '@mosaik/discovery'
 export { currentCall, defineFunction, defineStreamingFunction, FunctionCloseReasons } from '@mosaik/functions'
 export type {
   ApplicationError,

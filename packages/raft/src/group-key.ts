@@ -33,14 +33,14 @@ export function randomGroupKey(): GroupKey {
 /**
  * Derives a group key from a ticket validator's secret, so that everyone who has that secret has the key.
  *
- * Throws `ERR_INVALID_OPTION` if the validator has no secret. Its settings are then all public, so anyone could compute
- * the key.
+ * Throws `ERR_INVALID_OPTION` if the validator has no secret, or has an `id`. Its signature is then public, so anyone
+ * could compute the key. `groupKey(validator.signature)` is the same key, for a program that adds an `id` later.
  */
 export function groupKeyFrom(validator: TicketValidator): GroupKey {
   if (typeof validator?.signature !== 'string' || validator.secret !== true) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      'groupKeyFrom needs a validator that has a secret, since anyone could compute a key from public values; otherwise use groupKey(secret) or randomGroupKey()',
+      'groupKeyFrom needs a validator that has a secret and no id, since anyone could compute a key from public values; otherwise use groupKey(secret) or randomGroupKey()',
     )
   }
   return keyOf(uniqueId(validator.signature))

@@ -8,7 +8,7 @@
  * await using attestation = await attest(network.discovery, { provider: await tsmProvider() })
  *
  * // On any node: only guests that booted this image may consume.
- * const onlyOurs = teeValidator({ tdx: { measurements: { mrtd: '91eb…', rtmr1: '87e5…', rtmr2: '0241…' } }, collateral })
+ * const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements: { mrtd: '91eb…', rtmr1: '87e5…', rtmr2: '0241…' } }, collateral })
  * network.streams.produce(Secrets, { requireTicket: onlyOurs })
  * ```
  *

@@ -43,7 +43,7 @@ const PROGRAM_REGISTERS: Readonly<Record<Platform, readonly string[]>> = {
 
 /**
  * Creates a policy that accepts peers that run the same program as this guest:
- * `teeValidator({ ...(await ownPolicy(provider)), collateral })`.
+ * `teeValidator({ id: 'guests', ...(await ownPolicy(provider)), collateral })`.
  *
  * The policy copies two things from this guest:
  * - The values of the measurement registers that the option `registers` names. The default is `mrtd`, `rtmr1` and

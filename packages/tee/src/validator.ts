@@ -1,5 +1,6 @@
 import { canonical, check, compareBytes, deriveId, MosaikError, noMetrics } from '@mosaik/core'
-import type { Duration, Expiration, Metrics, TicketHolder, TicketValidator } from '@mosaik/core'
+import type { Duration, Expiration, Metrics, TicketHolder, TicketValidator, UpdatableValidator } from '@mosaik/core'
+import { type FixedValidator, identified } from '@mosaik/core/internal'
 import { ccaVerifier, snpVerifier, tdxVerifier } from './evidence.ts'
 import type { PolicyVerifier, VerifiedEvidence } from './evidence.ts'
 import { checkClaims } from './logic/claims.ts'
@@ -16,6 +17,11 @@ import type { TicketContent } from './wire/ticket.ts'
  * satisfy one of them.
  */
 export interface TeeValidatorOptions {
+  /**
+   * A name or an id that stands for this validator in the ids of groups, so that the other options can change, also
+   * with `update`. Default: a hash of the options, so that any change makes new, empty groups.
+   */
+  readonly id?: string
   readonly tdx?: TdxPolicy | readonly TdxPolicy[]
   readonly snp?: SnpPolicy | readonly SnpPolicy[]
   readonly cca?: CcaPolicy | readonly CcaPolicy[]
@@ -48,6 +54,7 @@ interface Rules extends ClaimRules {
 type PolicyVerifiers = Readonly<Record<Platform, readonly PolicyVerifier[]>>
 
 const OPTIONS = [
+  'id',
   'tdx',
   'snp',
   'cca',
@@ -71,18 +78,25 @@ const DAY = '1440m'
  * Otherwise the validator throws `ERR_INVALID_TICKET`, whose value is a {@link TeeRefusal}. If several policies refuse,
  * the first policy's refusal is reported.
  *
- * The options affect the id of a group that uses the validator, because that id includes the validator's `signature`, a
- * fingerprint of the options. The fingerprint ignores `collateral`, `metrics` and the order within lists. Equal
- * policies therefore result in the same group id.
+ * The id of a group includes the validator's `signature`. That is the `id`, or else a fingerprint of the options which
+ * ignores `collateral`, `metrics` and the order within lists.
  *
  * Throws `ERR_INVALID_OPTION` for invalid or unknown options.
  */
+export function teeValidator(options: TeeValidatorOptions & { readonly id: string }): UpdatableValidator<TeeValidatorOptions>
+/** Without an `id`, the options can never change. */
+export function teeValidator(options: TeeValidatorOptions): TicketValidator
 export function teeValidator(options: TeeValidatorOptions): TicketValidator {
   checkNames('options', options, OPTIONS)
+  return identified(options.id, fixedValidator(options, { tdx: [], snp: [], cca: [] }))
+}
+
+/** `kept` has the policies of the platforms that `options` does not name. */
+function fixedValidator(options: TeeValidatorOptions, kept: PolicyVerifiers): FixedValidator<TeeValidatorOptions> {
   const verifiers: PolicyVerifiers = {
-    tdx: check.list('tdx', options.tdx, tdxVerifier, { max: MAX_POLICIES }),
-    snp: check.list('snp', options.snp, snpVerifier, { max: MAX_POLICIES }),
-    cca: check.list('cca', options.cca, ccaVerifier, { max: MAX_POLICIES }),
+    tdx: 'tdx' in options ? check.list('tdx', options.tdx, tdxVerifier, { max: MAX_POLICIES }) : kept.tdx,
+    snp: 'snp' in options ? check.list('snp', options.snp, snpVerifier, { max: MAX_POLICIES }) : kept.snp,
+    cca: 'cca' in options ? check.list('cca', options.cca, ccaVerifier, { max: MAX_POLICIES }) : kept.cca,
   }
   if (Object.values(verifiers).every((list) => list.length === 0)) {
     throw new MosaikError('ERR_INVALID_OPTION', 'teeValidator needs a policy; set tdx, snp or cca')
@@ -101,6 +115,10 @@ export function teeValidator(options: TeeValidatorOptions): TicketValidator {
         metrics.counter('mosaik.tee.refusals', { reason: (cause.value as TeeRefusal).reason }).add()
         throw new MosaikError('ERR_INVALID_TICKET', cause.message, { value: cause.value, cause })
       }
+    },
+    changed: (changes) => {
+      checkNames('options', changes, OPTIONS)
+      return fixedValidator({ ...rules, collateral: lookup, metrics, ...changes } as TeeValidatorOptions, verifiers)
     },
   }
 }

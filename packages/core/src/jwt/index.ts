@@ -9,7 +9,7 @@
  * const ticket = issueJwt({ key, peer: network.local.id, issuer: 'my-app', expiresIn: '10m' })
  * network.discovery.addTicket(ticket)
  *
- * const validator = jwtValidator({ keys: [publicJwtKey(key)], issuers: ['my-app'] })
+ * const validator = jwtValidator({ id: 'members', keys: [publicJwtKey(key)], issuers: ['my-app'] })
  * validator.validate(ticket.data, { peerId: network.local.id, networkId: network.id, now: Date.now() })
  * ```
  *

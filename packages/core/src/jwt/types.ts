@@ -26,6 +26,11 @@ export type GivenJwtKey = JwtKey | { readonly alg: 'Ed25519'; readonly key: JwtK
 /** Options of `jwtValidator`. */
 export interface JwtValidatorOptions {
   /**
+   * A name or an id that stands for this validator in the ids of groups, so that the other options can change, also
+   * with `update`. Default: a hash of the options, so that any change makes new, empty groups.
+   */
+  id?: string
+  /**
    * Accepted keys, 1 to 64. Give several to rotate keys. A token is checked against all keys for its `alg`; its `kid`
    * is ignored.
    */

@@ -1,5 +1,6 @@
 import { canonical, check, deriveId, MosaikError, uniqueId } from '../index.ts'
-import type { CanonicalValue, TicketHolder, TicketValidator, UniqueId } from '../index.ts'
+import type { CanonicalValue, TicketHolder, TicketValidator, UniqueId, UpdatableValidator } from '../index.ts'
+import { type FixedValidator, identified } from '../ticket/updatable.ts'
 import { algorithms } from './algorithms.ts'
 import { readClaims } from './claims.ts'
 import { copyJsonClaims, isObject } from './json.ts'
@@ -18,6 +19,7 @@ const MAX_KEYS = 64
 const MAX_LIST = 256
 const MAX_LEEWAY = '10m'
 const OPTIONS: readonly string[] = [
+  'id',
   'keys',
   'issuers',
   'audiences',
@@ -29,6 +31,8 @@ const OPTIONS: readonly string[] = [
   'leeway',
 ] satisfies (keyof JwtValidatorOptions)[]
 
+type GivenOptions = Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly GivenJwtKey[] }
+
 /**
  * Creates a validator for JWT tickets. It accepts a token that is signed by one of `keys`, names the presenting peer as
  * its subject, is currently valid, and has the required claims. For any other token, the validator throws an
@@ -38,17 +42,25 @@ const OPTIONS: readonly string[] = [
  * configured keys, and `typ`, `kid`, `jku`, `jwk` and `x5u` are ignored. If a token's JSON repeats a field, the last
  * one counts, as in `JSON.parse`.
  *
- * The validator's `signature` property is unrelated to a token's signature: it is a hash of all the options. Two
- * validators have the same hash exactly if they are configured alike; the order of keys and list items does not matter.
- * If a key is a shared secret (an `HS…` algorithm), only holders of that key can compute the hash. The validator's
- * `secret` property is then true.
+ * The validator's `signature` property is unrelated to a token's signature. It is the `id`, or else a hash of all the
+ * options, in which the order of keys and list items does not matter. If a key is a shared secret (an `HS…` algorithm),
+ * only holders of that key can compute the hash. The `secret` property of a validator without `id` is then true.
  *
  * The options are copied. Throws `ERR_INVALID_OPTION` for a malformed key, an invalid option or an unknown option name.
  */
-export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly GivenJwtKey[] }): TicketValidator {
+export function jwtValidator(options: GivenOptions & { readonly id: string }): UpdatableValidator<GivenOptions>
+/** Without an `id`, the options can never change. */
+export function jwtValidator(options: GivenOptions): TicketValidator
+export function jwtValidator(options: GivenOptions): TicketValidator {
   checkNames(options)
-  const keys = check.list('keys', options.keys, (name, key) => verifyingKey(key as GivenJwtKey, name), { min: 1, max: MAX_KEYS })
-  const policy = checkPolicy(options)
+  return identified(options.id, fixedValidator(checkKeys(options.keys), checkPolicy(options)))
+}
+
+function checkKeys(keys: readonly GivenJwtKey[] | undefined): readonly VerifyingKey[] {
+  return check.list('keys', keys, (name, key) => verifyingKey(key as GivenJwtKey, name), { min: 1, max: MAX_KEYS })
+}
+
+function fixedValidator(keys: readonly VerifyingKey[], policy: Policy): FixedValidator<GivenOptions> {
   let hasWarned = false
   /**
    * Warns once if a token names its audience (the services that it is meant for) but the option `audiences` is not set.
@@ -73,6 +85,10 @@ export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { read
       const expiration = enforcePolicy(policy, payload, holder)
       warnOfAudience(payload, holder)
       return expiration
+    },
+    changed: (changes) => {
+      checkNames(changes)
+      return fixedValidator('keys' in changes ? checkKeys(changes.keys) : keys, checkPolicy({ ...policy, ...changes } as GivenOptions))
     },
   }
 }

@@ -31,8 +31,8 @@ export interface TicketHolder {
 }
 
 /**
- * Validates the tickets of one class (a kind of ticket, such as JWT). `signature` is a fingerprint that uniquely
- * identifies the validator and all of its options.
+ * Validates the tickets of one class (a kind of ticket, such as JWT). `signature` is part of the id of each group
+ * that uses the validator. It is the validator's `id`, or else a fingerprint of all its options.
  */
 export interface TicketValidator {
   readonly class: UniqueId
@@ -47,6 +47,16 @@ export interface TicketValidator {
    * if the ticket is invalid.
    */
   validate(data: Uint8Array, holder: TicketHolder): Expiration
+}
+
+/** A validator that was created with an `id`. Its policy can change while nodes use it. */
+export interface UpdatableValidator<Options> extends TicketValidator {
+  /**
+   * Replaces the given options, each as a whole, and keeps the others. `undefined` restores an option's default.
+   * Everything that uses this validator drops the peers that no longer pass, and tries refused peers again. The change
+   * is neither stored nor sent to other processes. Throws `ERR_INVALID_OPTION`, and then changes nothing.
+   */
+  update(changes: { readonly [Name in keyof Options]?: Options[Name] | undefined }): void
 }
 
 /**

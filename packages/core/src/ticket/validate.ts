@@ -1,6 +1,7 @@
 import { withoutContext } from '../async/context.ts'
 import { MosaikError } from '../check/error.ts'
 import type { Expiration, Ticket, TicketHolder, TicketValidator } from './ticket.ts'
+import { policyRevision } from './updatable.ts'
 
 /**
  * A cache of successful validations, owned by the caller of `validateTickets`. See `createTicketCache`.
@@ -35,7 +36,7 @@ const SHOWN_REASONS = 5
 
 /**
  * Creates a cache of accepted tickets, so that a signature is not verified again at every change of the catalog.
- * Results are keyed by validator, ticket, peer and network.
+ * Results are keyed by validator object, its policy, ticket, peer and network.
  *
  * Rejections are not cached. A ticket may become valid later (`nbf`), and rejected peers are rarely checked again.
  *
@@ -45,8 +46,13 @@ const SHOWN_REASONS = 5
  */
 export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = {}): TicketCache {
   const results = new Map<string, Expiration>()
-  const keyOf = (validator: TicketValidator, ticket: Ticket, holder: TicketHolder): string =>
-    `${validator.signature} ${ticket.id} ${holder.networkId} ${holder.peerId}`
+  // Validators with one signature may have different policies, so each object gets its own number.
+  const numbers = new WeakMap<TicketValidator, number>()
+  let count = 0
+  const keyOf = (validator: TicketValidator, ticket: Ticket, holder: TicketHolder): string => {
+    if (!numbers.has(validator)) numbers.set(validator, count++)
+    return `${numbers.get(validator)} ${policyRevision([validator])} ${ticket.id} ${holder.networkId} ${holder.peerId}`
+  }
   return {
     get(validator, ticket, holder) {
       const key = keyOf(validator, ticket, holder)

@@ -110,6 +110,10 @@ export class FakeDiscovery implements Discovery {
     this.#change({ tickets: this.#parts.tickets.filter((ticket) => ticket.class !== uniqueId(cls)) })
   }
 
+  keepTicket(): never {
+    throw new Error('streams do not renew tickets')
+  }
+
   replaceTicket(ticket: Ticket): void {
     this.#change({ tickets: [...this.#parts.tickets.filter((old) => old.class !== ticket.class), ticket] })
   }

@@ -1,5 +1,6 @@
 import { backoff, MosaikError, sleep } from '@mosaik/core'
 import type { Clock, Logger, Metrics, Ticket, WaitOptions } from '@mosaik/core'
+import { renewTickets } from '@mosaik/core/internal'
 import { systemPrng } from '@mosaik/core/system'
 import { lifetimeOf } from '../pki/collateral-key.ts'
 import { createTeeTicket, reportDataOf } from '../ticket.ts'
@@ -31,11 +32,7 @@ export interface IssuedTicket {
   readonly collateralEnds: number
 }
 
-/**
- * Initial and maximum delay between attempts to renew a ticket, as fractions of the ticket's lifetime. The first
- * attempt is made halfway through the lifetime. So even with the maximum delay, eight attempts fit in before the ticket
- * expires.
- */
+/** Initial and maximum delay between attempts to fetch collateral, as fractions of the ticket's lifetime. */
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
@@ -99,11 +96,19 @@ export async function keepRenewed(
   signal: AbortSignal,
   publish: (issued: IssuedTicket) => void,
 ): Promise<void> {
-  try {
-    for (let issued = first; ; issued = await renew(settings, signal, publish)) await awaitRenewal(settings, issued, signal, publish)
-  } catch (error) {
-    if (!signal.aborted && !MosaikError.is(error, 'ERR_CLOSED')) throw error
+  const { clock, lifetime, logger, metrics } = settings
+  let issued = first
+  const due = (): Promise<void> => awaitRenewal(settings, issued, signal, publish)
+  const renew = async (): Promise<void> => {
+    issued = await makeTicket(settings, { signal })
+    publish(issued)
+    metrics.counter('mosaik.tee.renewals', { result: 'renewed' }).add()
   }
+  const failed = (error: unknown, delay: number): void => {
+    metrics.counter('mosaik.tee.renewals', { result: 'failed' }).add()
+    logger.warn('cannot renew the attestation ticket; retrying in %d ms: %s', delay, String(error))
+  }
+  await renewTickets({ clock, prng: systemPrng, lifetime, due, renew, failed }, signal)
 }
 
 /**
@@ -140,24 +145,4 @@ async function awaitRenewal(
     left -= delay + Math.max(0, clock.now() - start)
   }
   await sleep(clock, Math.max(0, left), { signal })
-}
-
-/** Retries until a new ticket has been published. Rejects only when the signal aborts or the network has closed. */
-async function renew(settings: TicketSettings, signal: AbortSignal, publish: (issued: IssuedTicket) => void): Promise<IssuedTicket> {
-  const { clock, lifetime, logger, metrics } = settings
-  const delays = backoff({ initial: lifetime * FIRST_RETRY, factor: 2, max: lifetime * LONGEST_RETRY, jitter: 0.2 }, systemPrng)
-  for (;;) {
-    try {
-      const issued = await makeTicket(settings, { signal })
-      publish(issued)
-      metrics.counter('mosaik.tee.renewals', { result: 'renewed' }).add()
-      return issued
-    } catch (error) {
-      if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
-      const delay = delays.next().value
-      metrics.counter('mosaik.tee.renewals', { result: 'failed' }).add()
-      logger.warn('cannot renew the attestation ticket; retrying in %d ms: %s', Math.round(delay), String(error))
-      await sleep(clock, delay, { signal })
-    }
-  }
 }
