@@ -52,7 +52,10 @@ export interface Machine<Command, Query, Result, Reply = void> {
     readonly reply?: Datum<Reply>
   }
   apply(command: Command, context: ApplyContext): Reply
-  /** Returns the result of a query. Must not change the state. */
+  /**
+   * Returns the result of a query. Must not change the state. The result is not copied: if it is a mutable part of the
+   * state, later commands change it, and a caller that changes it corrupts this member.
+   */
   query(query: Query): Result
 }
 
@@ -356,6 +359,7 @@ export interface CallOptions extends WaitOptions {
  * - `ERR_OFFLINE`: nothing was sent. `error.commands` has the commands.
  * - `ERR_UNKNOWN`: the commands may or may not be applied.
  * - `ERR_TOO_LARGE`: the commands exceed 16 MiB. `error.commands` has them.
+ * - `ERR_INVALID_DATUM`: a command cannot be encoded, or it was applied and its reply cannot be.
  * - `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED` or `ERR_STORAGE`.
  */
 export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {

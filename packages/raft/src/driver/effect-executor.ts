@@ -116,7 +116,7 @@ export class EffectExecutor {
       case 'diverged':
         return this.#onDiverged(effect.peerId, effect.index)
       case 'fatal':
-        return context.fail(new MosaikError('ERR_GROUP_FAILED', effect.reason))
+        return context.fail(new MosaikError('ERR_GROUP_FAILED', effect.reason + (effect.isOfState === true ? env.host.adviceOnState : '')))
       case 'departed':
         return context.shutdown.end()
       case 'lineage':
@@ -159,7 +159,10 @@ export class EffectExecutor {
     env.metrics.count('raft.diverged')
     view.events.publish({ type: 'diverged', peerId, index })
     this.#context.rejoin(
-      { ...CloseReasons.ProtocolViolation, detail: `the member's log or state differs from the majority's at index ${index}` },
+      {
+        ...CloseReasons.ProtocolViolation,
+        detail: `the member's log or state differs from the majority's at index ${index}${env.host.adviceOnState}`,
+      },
       false,
     )
   }

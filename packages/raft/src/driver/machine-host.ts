@@ -6,6 +6,7 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
 
 const NO_KEY = new Uint8Array()
+const INSTALLING = 'installing a snapshot'
 const LISTING_ITEMS = 'listing the items of a snapshot'
 /**
  * Default codec for replies and snapshots. Its `compatible` option makes it encode and decode exactly as release 0.1.0
@@ -58,6 +59,18 @@ class KeptReply {
   }
 }
 
+/** Stands for a reply that cannot be encoded. It omits the reason, whose text may differ between members. */
+const NO_REPLY = Buffer.from('\xffmosaik: no reply', 'latin1')
+
+class FailedReply extends KeptReply {
+  readonly reason: string
+
+  constructor(reason: string) {
+    super(NO_REPLY)
+    this.reason = reason
+  }
+}
+
 /** Returns the bytes of data in a reply that a client session stores. A number or a flag counts as none. */
 export function keptSizeOf(kept: unknown): number {
   return kept instanceof KeptReply ? kept.size : typeof kept === 'string' ? kept.length : 0
@@ -70,7 +83,7 @@ export function electionMachine(): AnyMachine {
 
 /**
  * Wraps a user's state machine together with its codecs, and decides how far an error reaches:
- * - An encoding error, such as a command of the wrong type, fails only the call that caused it.
+ * - An encoding error, such as a command or a reply of the wrong type, fails only the call that caused it.
  * - An error while applying a command stops the whole group on this node. The other members have applied that command,
  *   so this node's state would differ from theirs.
  */
@@ -126,6 +139,12 @@ export class MachineHost {
 
   get name(): string {
     return this.#machine.name
+  }
+
+  /** The end of a message about a state that differs between members. It is empty for a collection. */
+  get adviceOnState(): string {
+    if (this.merging !== undefined) return ''
+    return `. This node runs the state machine '${this.name}' with rulesVersion ${this.rulesVersion}; a release may change the form of the state only in apply(), under a higher rulesVersion`
   }
 
   /**
@@ -233,8 +252,16 @@ export class MachineHost {
   }
 
   #keep(reply: unknown): unknown {
-    if (typeof reply !== 'object' || reply === null) return reply
-    return new KeptReply(this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply), this.merging !== undefined)
+    const isBuiltIn = this.merging !== undefined
+    try {
+      if (typeof reply === 'object' && reply !== null)
+        return new KeptReply(this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply), isBuiltIn)
+      // The next snapshot encodes the reply, and must not fail.
+      if (!isBuiltIn && (this.#replies !== KEPT || !isPlain(reply))) this.#replies.encode(reply)
+      return reply
+    } catch (cause) {
+      return new FailedReply(messageOf(cause))
+    }
   }
 
   /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */
@@ -248,11 +275,15 @@ export class MachineHost {
   }
 
   decodeReply(bytes: Uint8Array): unknown {
-    return new KeptReply(bytes)
+    return NO_REPLY.equals(bytes) ? new FailedReply('its codec has refused it') : new KeptReply(bytes)
   }
 
-  /** Converts a stored reply to a fresh copy for the caller. */
+  /** Converts a stored reply to a fresh copy for the caller. Throws `ERR_INVALID_DATUM`. */
   openReply(kept: unknown): unknown {
+    if (kept instanceof FailedReply) {
+      const message = `the command was applied, but the reply of the state machine '${this.name}' cannot be encoded: ${kept.reason}. Do not repeat the command; make apply() return data that fits the reply's codec`
+      throw new MosaikError('ERR_INVALID_DATUM', message)
+    }
     return kept instanceof KeptReply ? this.#replies.decode(kept.bytes) : kept
   }
 
@@ -286,7 +317,7 @@ export class MachineHost {
    */
   receiver(stamps?: readonly SnapshotItem[], isOwn?: boolean): SnapshotReceiver {
     const machine = this.#machine
-    const doing = 'installing a snapshot'
+    const doing = INSTALLING
     const receiver = this.#guarded(doing, () => {
       if (stamps !== undefined && this.merging !== undefined) return this.merging.receiver(stamps, isOwn)
       return isKeyed(machine) ? machine.receiver() : this.#valueReceiver(machine)
@@ -337,7 +368,7 @@ export class MachineHost {
   }
 
   #failure(doing: string, cause: unknown): MosaikError {
-    const message = cause instanceof Error ? cause.message : String(cause)
+    const message = messageOf(cause) + (doing === INSTALLING ? this.adviceOnState : '')
     return new MosaikError('ERR_GROUP_FAILED', `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
   }
 }
@@ -345,6 +376,16 @@ export class MachineHost {
 /** See `MergingStateMachine.minLevel`. */
 export function minLevelOf(machine: AnyMachine): number {
   return (mergingOf(machine) && (machine as { readonly minLevel?: number }).minLevel) ?? 0
+}
+
+/** Whether the default codec is certain to encode this primitive value. */
+function isPlain(value: unknown): boolean {
+  if (typeof value === 'string') return value.isWellFormed()
+  return typeof value === 'number' || typeof value === 'boolean' || value === undefined || value === null
+}
+
+function messageOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause)
 }
 
 function applying({ index, offset }: ApplyContext): string {

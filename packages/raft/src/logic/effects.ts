@@ -93,7 +93,7 @@ export type Effect =
   /** This leader hands over to a voter, because its own event loop keeps stalling or that voter is nearer to a majority. */
   | { readonly type: 'relieved'; readonly by: PeerId; readonly cause: 'stalls' | 'distance' }
   /** An unrecoverable error has occurred: stop the group on this node. */
-  | { readonly type: 'fatal'; readonly reason: string }
+  | { readonly type: 'fatal'; readonly reason: string; readonly isOfState?: boolean }
   /** The member has finished leaving the group, and the driver can shut down. */
   | { readonly type: 'departed' }
 

@@ -151,7 +151,7 @@ function tallyRoots(s: State, mark: Index, root: string): void {
   const reported = [...counts.values()].reduce((sum, each) => sum + each, 0)
   if (reported === configuration.voters.length && Math.max(...counts.values()) < majorityOf(configuration)) {
     s.halted = `the voters have ${counts.size} different states at index ${mark}, and no majority agrees on one: the state machine is not deterministic`
-    return s.out.emit({ type: 'fatal', reason: s.halted })
+    return s.out.emit({ type: 'fatal', reason: s.halted, isOfState: true })
   }
   if ((counts.get(root) ?? 0) < majorityOf(configuration)) return
   leading.rooted = mark

@@ -5,10 +5,11 @@ import type { SimMachine } from './sim-group/types.ts'
 import { applyCases } from './state-machine/apply-cases.ts'
 import { History, type StateMachineBuilder, type StateMachineCase, type StateMachineSuiteOptions } from './state-machine/harness.ts'
 import { itemCases } from './state-machine/item-cases.ts'
+import { releaseCases } from './state-machine/release-cases.ts'
 import { snapshotCases } from './state-machine/snapshot-cases.ts'
 
 /** One named test case for each observable rule that a state machine must follow. */
-export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...snapshotCases, ...itemCases]
+export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...snapshotCases, ...itemCases, ...releaseCases]
 
 const CASE_LIMIT_MS = 60_000
 const MAX_COUNT = 1_000_000
@@ -65,10 +66,16 @@ function resolve({ histories, commands, seed }: StateMachineSuiteOptions): Requi
   }
 }
 
-function isFor<M extends SimMachine>({ query, usesContext, create }: StateMachineBuilder<M>): (testCase: StateMachineCase) => boolean {
+function isFor<M extends SimMachine>({
+  query,
+  usesContext,
+  create,
+  previous,
+}: StateMachineBuilder<M>): (testCase: StateMachineCase) => boolean {
   const hasItems = isKeyed(create())
   return ({ needs }) => {
     if (needs === 'queries') return query !== undefined
+    if (needs === 'previous') return previous !== undefined
     if (needs === 'items') return hasItems
     return needs !== 'no context' || usesContext !== true
   }

@@ -248,7 +248,8 @@ describe('a machine that', () => {
 
 test('each rule has caught something', () => {
   const rules = PLANTED.map(([, rule]) => stateMachineCases.find(({ name }) => name.includes(rule)))
-  expect(new Set(rules)).toEqual(new Set(stateMachineCases))
+  // `group/mistakes.test.ts` breaks the rules for two releases.
+  expect(new Set(rules)).toEqual(new Set(stateMachineCases.filter(({ needs }) => needs !== 'previous')))
 })
 
 test('the seed of a failure brings it back, at the same command', () => {

@@ -12,6 +12,8 @@ export interface ChunkedStateInit {
   readonly hashes: Uint8Array
   /** Total size of the chunks. */
   readonly bytes: number
+  /** The chunks from which the state was installed. They are stored and served until `verify` shows that `sections` give the same. */
+  readonly received?: readonly Uint8Array[] | undefined
 }
 
 /**
@@ -26,9 +28,11 @@ export class ChunkedState {
    * list.
    */
   readonly hashes: Uint8Array
-  readonly #init: Omit<ChunkedStateInit, 'hashes'>
+  readonly #init: Omit<ChunkedStateInit, 'hashes' | 'received'>
+  #received: readonly Uint8Array[] | undefined
 
-  constructor({ hashes, ...init }: ChunkedStateInit) {
+  constructor({ hashes, received, ...init }: ChunkedStateInit) {
+    this.#received = received
     this.#init = init
     this.hashes = new Uint8Array(hashes) // copied, since a view would keep Node's shared buffer pool alive
     this.root = rootOf(hashes)
@@ -47,13 +51,23 @@ export class ChunkedState {
    * valid only until the process encodes another chunk.
    */
   chunk(number: number): Uint8Array | undefined {
+    if (this.#received !== undefined) return this.#received[number]
     const { sections, maxItems, starts } = this.#init
     const start = starts[number]
     return start === undefined ? undefined : new Chunker(sections, maxItems, start).nextTransient()?.bytes
   }
 
+  /** Resolves with whether the state encodes to the chunks that it was installed from, and frees those if so. Rejects like `chunkState`. */
+  async verify(background: BackgroundQueue, signal: AbortSignal): Promise<boolean> {
+    if (this.#received === undefined) return true
+    const { root } = await chunkState(this.#init.sections, this.#init.maxItems, { background, signal })
+    if (root === this.root) this.#received = undefined
+    return root === this.root
+  }
+
   /** Yields all chunks, encoding one per event-loop iteration. */
   async *chunks(background: BackgroundQueue): AsyncGenerator<Uint8Array, void, undefined> {
+    if (this.#received !== undefined) return yield* this.#received
     const { sections, maxItems } = this.#init
     const chunker = new Chunker(sections, maxItems)
     for (;;) {

@@ -24,11 +24,14 @@ export class SnapshotInstaller {
   readonly #maxItems: number
   readonly #unchunker = new Unchunker()
   readonly #hashes: Uint8Array[] = []
+  readonly #received: Uint8Array[] | undefined
   #bytes = 0
   /** The items of the latest chunk that the receiver has not got yet. */
   #staged: { readonly section: number; readonly items: readonly SnapshotItem[] } = { section: 0, items: [] }
 
-  constructor(receiver: StateReceiver, maxItems: number) {
+  /** `keepsChunks`: the installed state may encode to other bytes. See `ChunkedStateInit.received`. */
+  constructor(receiver: StateReceiver, maxItems: number, keepsChunks: boolean = false) {
+    this.#received = keepsChunks ? [] : undefined
     this.#receiver = receiver
     this.#maxItems = maxItems
   }
@@ -52,6 +55,7 @@ export class SnapshotInstaller {
   /** Reads the next chunk, whose items `step` then adds. The previous chunk must be finished. Throws `ERR_PROTOCOL`. */
   stage(chunk: Uint8Array, hash: Uint8Array): void {
     this.#staged = this.#unchunker.read(chunk)
+    this.#received?.push(new Uint8Array(chunk)) // copied, since the machine may change the bytes of its items
     this.#hashes.push(hash)
     this.#bytes += chunk.byteLength
   }
@@ -73,6 +77,7 @@ export class SnapshotInstaller {
     this.#unchunker.end()
     const sections = this.#receiver.commit()
     const { starts } = this.#unchunker
-    return new ChunkedState({ sections, maxItems: this.#maxItems, starts, hashes: Buffer.concat(this.#hashes), bytes: this.#bytes })
+    const [hashes, received] = [Buffer.concat(this.#hashes), this.#received?.splice(0)]
+    return new ChunkedState({ sections, maxItems: this.#maxItems, starts, hashes, bytes: this.#bytes, received })
   }
 }

@@ -33,6 +33,8 @@ import { SnapshotSender } from './sender.ts'
  * their root hash. Above the limit, the oldest is dropped.
  */
 const MAX_HELD = 4
+const REENCODED =
+  'the state that was installed from the snapshot at index %d encodes to other bytes, so members of different releases will differ at the next snapshot, and the minority will rejoin%s'
 
 interface SnapshotContext extends DriverContext {
   readonly applier: Applier
@@ -139,7 +141,7 @@ export class SnapshotManager {
 
   #newInstaller({ index }: SnapshotMeta, annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(applier.receiver(index, annex, isOwn), env.settings.sync.fetchBatchSize)
+    return new SnapshotInstaller(applier.receiver(index, annex, isOwn), env.settings.sync.fetchBatchSize, env.host.merging === undefined)
   }
 
   /**
@@ -416,7 +418,12 @@ export class SnapshotManager {
   }
 
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
-    const { settings, background } = this.#context.env
+    const { settings, background, logger, host } = this.#context.env
+    const { signal } = this.#aborter
+    state.verify(background, signal).then(
+      (isSame) => isSame || logger.warn(REENCODED, meta.index, host.adviceOnState),
+      (error: unknown) => signal.aborted || this.#context.fail(failure(meta, error)),
+    )
     let held: Promise<ChunkedState> | undefined
     this.#sender.offer(
       meta.index,

@@ -19,6 +19,13 @@ export interface StateMachineBuilder<M extends SimMachine> {
   /** Returns a new machine in its initial state. */
   create(): M
   /**
+   * Returns a new machine of the previous release. The suite then checks that both releases can share a group until its
+   * `upgrade()`. Those cases need commands that both know: see `previousCommand`.
+   */
+  previous?(): SimMachine
+  /** Returns a random command that the previous release knows. Default: `command`. */
+  previousCommand?(prng: Prng): CommandOf<M>
+  /**
    * Returns a random command. Include commands that the machine refuses, and use few keys and values so that commands
    * conflict.
    */
@@ -48,7 +55,7 @@ export interface StateMachineSuiteOptions {
 export interface StateMachineCase {
   /** The rule that this test case checks, as a sentence. */
   readonly name: string
-  readonly needs?: 'queries' | 'items' | 'no context'
+  readonly needs?: 'queries' | 'items' | 'no context' | 'previous'
   /**
    * Checks the rule on one random command sequence. If the rule is broken, throws an error that names the rule, the
    * command and the seed.
@@ -93,6 +100,23 @@ export class History {
 
   create(): SimMachine {
     return this.#builder.create()
+  }
+
+  /**
+   * Returns one sequence of commands for the previous release and for this one, each with its own machine and codecs.
+   * Returns undefined if the builder has no previous release.
+   *
+   * @internal
+   */
+  releases(): readonly [previous: History, current: History] | undefined {
+    const builder = this.#builder
+    if (builder.previous === undefined) return undefined
+    const commands = this.commands.map((command) => (builder.previousCommand === undefined ? command : builder.previousCommand(this.prng)))
+    const historyOf = (create: () => SimMachine): History => {
+      let next = 0
+      return new History(this.rule, { create, command: () => commands[next++] }, this.seed, commands.length)
+    }
+    return [historyOf(builder.previous.bind(builder)), historyOf(() => builder.create())]
   }
 
   /** Returns a new machine that has applied the first `commands` commands. */
@@ -180,11 +204,11 @@ export class TestedMachine {
   }
 
   /** Applies the `i`-th command, and returns the machine's reply without encoding it. */
-  apply(i: number, context: Partial<ApplyContext> = {}): unknown {
+  apply(i: number, context: Partial<ApplyContext> = {}, newestRules: number = this.machine.rulesVersion ?? 0): unknown {
     const { commands, context: ids } = this.#history
     const command = this.#history.through('command', commands[i], i + 1)
     // Each version of the rules gets an equal share of the commands.
-    const rulesVersion = Math.floor((i * ((this.machine.rulesVersion ?? 0) + 1)) / commands.length)
+    const rulesVersion = Math.floor((i * (newestRules + 1)) / commands.length)
     const all = { index: i + 1, offset: 0, term: 1, ...ids, ...(rulesVersion > 0 && { rulesVersion }), ...context }
     return this.#answer(i + 1, 'apply', () => this.machine.apply(command, all))
   }
@@ -258,7 +282,7 @@ function feed(receiver: SnapshotReceiver, items: readonly SnapshotItem[]): void 
 const MAX_SHOWN = 120
 
 /** Formats a value on one line for an error message, truncating it if it is long. */
-function shown(value: unknown): string {
+export function shown(value: unknown): string {
   const text = inspect(value, { breakLength: Infinity })
   return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text
 }
