@@ -72,6 +72,7 @@ export function simWorld(options: SimWorldOptions): SimWorld {
   const wire = async (endpoint: Endpoint, nodeOptions: SimNodeOptions): Promise<Network> => {
     const network = await networkOn(endpoint, { ...nodeOptions, discovery: discoveryOptions(nodeOptions) })
     started.set(network, nodeOptions)
+    endpoints.set(network, endpoint)
     return network
   }
   const node: SimWorld['node'] = async (name, nodeOptions = {}) => wire(await world.endpoint(name, nodeOptions), nodeOptions)
@@ -105,7 +106,12 @@ export function simWorld(options: SimWorldOptions): SimWorld {
   }
 }
 
-const endpointOf = (machine: Network | Endpoint): Endpoint => ('discovery' in machine ? machine.discovery.endpoint : machine)
+/** The endpoint of each node that a world has started. A closed network would warn if its `discovery` were read. */
+const endpoints = new WeakMap<Network, Endpoint>()
+
+function endpointOf(machine: Network | Endpoint): Endpoint {
+  return 'discovery' in machine ? (endpoints.get(machine) ?? machine.discovery.endpoint) : machine
+}
 
 function endpointsOf(group: Group): readonly Endpoint[] {
   return (Array.isArray(group) ? (group as readonly (Network | Endpoint)[]) : [group as Network | Endpoint]).map(endpointOf)

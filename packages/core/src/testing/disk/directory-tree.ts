@@ -34,7 +34,9 @@ export class DirectoryTree {
   #directories = new Map<string, Directory>()
 
   makeDirectory(path: string): void {
-    if (!this.#directories.has(path)) this.#directories.set(path, { live: new Map(), synced: new Map(), unsynced: [] })
+    if (this.#directories.has(path)) return
+    this.#directories.set(path, { live: new Map(), synced: new Map(), unsynced: [] })
+    if (path.lastIndexOf('/') > 0) this.makeDirectory(split(path)[0])
   }
 
   list(directory: string): readonly string[] {
