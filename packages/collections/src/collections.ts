@@ -151,7 +151,7 @@ class NodeCollections extends OpenHandles {
     const { storage = parts.joining.storage, preference = isWriter ? 'normal' : 'observer', retention } = options
     const machine = parts.machine()
     // A collection with a secret does not publish its name.
-    const shown = { name: parts.options.secret === undefined && definition.name, kind: parts.kind }
+    const shown = { name: parts.options.secret === undefined && definition.name, storeName: definition.name, kind: parts.kind }
     const local = {
       ...(storage !== undefined && { storage }),
       ...(retention !== undefined && { retention }),

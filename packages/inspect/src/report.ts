@@ -34,6 +34,14 @@ export interface NodeReport {
   /** One item for each file system that holds a log store of this node. */
   readonly disks: readonly DiskReport[]
   /**
+   * The stores in the node's data directory that no group has open: their number, and the first 32 unless the node
+   * withholds names. `title` names the store's group, if that is known. Missing if there are none, and before release 0.8.
+   */
+  readonly unopenedStores?: {
+    readonly count: number
+    readonly stores: readonly { readonly directory: string; readonly title: string | undefined }[]
+  }
+  /**
    * Events that the node has observed since it started, oldest first. It keeps the latest 64 events for each of three
    * topics: nodes, elections and lineages. Nodes of earlier releases do not report this field.
    */
@@ -189,6 +197,8 @@ export interface GroupReport {
   readonly committed: number
   /** Log index up to which this node has applied entries. */
   readonly applied: number
+  /** The version of the rules that the group follows. Missing before release 0.8. */
+  readonly rulesVersion?: number | undefined
   readonly members: readonly MemberReport[]
   /** Number of members omitted from `members` to fit the report's limits. */
   readonly omittedMembers: number
@@ -232,6 +242,8 @@ export interface MemberReport {
   readonly silence: number | undefined
   /** The member's option `zone`. Missing if it has none, or if the reporting node runs release 0.6. */
   readonly zone?: string | undefined
+  /** The `rulesVersion` of the member's machine. Missing if it is unknown, and before release 0.8. */
+  readonly rulesVersion?: number | undefined
   /** A short phrase that says why the member votes or does not. Missing if the reporting node runs release 0.6. */
   readonly reason?: string | undefined
 }

@@ -78,7 +78,7 @@ function booleanVariable(env: Environment, name: string): boolean | undefined {
 function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
   const text = env['MOSAIK_COMPATIBLE_WITH']?.trim()
   if (!text || check.options('groups', groups).compatibleWith !== undefined) return groups
-  return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', ['0.5', '0.6'] as const) }
+  return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', ['0.5', '0.6', '0.7'] as const) }
 }
 
 function membersVariable(env: Environment, name: string): number | undefined {

@@ -125,6 +125,13 @@ export function groupHint(key: GroupKey): Uint8Array {
   return blake3(utf8.encode('hint'), { key: secretOf(key), dkLen: HINT_BYTES })
 }
 
+/** Returns the settings that enter a group's id, by the names of their options. Durations are in ms. */
+export function settingsInId({ consensus, sync }: GroupIdParts): Record<string, string | number> {
+  const named = (prefix: string, given: CanonicalValue): [string, string | number][] =>
+    Object.entries(given as Record<string, string | number>).map(([name, value]) => [`${prefix}.${name}`, value])
+  return Object.fromEntries([...named('consensus', normalConsensus(consensus)), ...named('sync', normalSync(sync))])
+}
+
 /**
  * Returns the consensus options in the form that is hashed into the group's id. Durations are in ms, and options that
  * were not given are left out. So are `forwardTimeout` and `queryTimeout`, since each member may choose its own.

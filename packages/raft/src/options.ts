@@ -164,7 +164,7 @@ function limitsFor(retention: JoinOptions['retention']): Limits {
 
 export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {
   if (compatibleWith === undefined) return MAX_LEVEL
-  return { '0.5': 1, '0.6': 2 }[check.oneOf('compatibleWith', compatibleWith, ['0.5', '0.6'] as const)]
+  return { '0.5': 1, '0.6': 2, '0.7': 2 }[check.oneOf('compatibleWith', compatibleWith, ['0.5', '0.6', '0.7'] as const)]
 }
 
 export function sizingOf(given: ReplicaOptions, ofNode?: Sizing): Sizing {
@@ -244,6 +244,7 @@ export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machin
   name: true,
   kind: true,
   noun: true,
+  storeName: true,
   timingInId: true,
   inFlightUntil: true,
 })

@@ -28,8 +28,8 @@ export interface SteerOptions extends WaitOptions {
   group: GroupId
   /** The group's key. The caller proves that it has the key without sending it. */
   key: GroupKey
-  /** The method that the member calls on its group: `transferLeadership(to)` or `recover()`. */
-  action: 'transfer' | 'recover'
+  /** The method that the member calls on its group: `transferLeadership(to)`, `recover()` or `upgrade()`. */
+  action: 'transfer' | 'recover' | 'upgrade'
   /** The peer that should become leader, for `transfer`. Default: the voter with the most up-to-date log. */
   to?: PeerId | undefined
 }
@@ -37,8 +37,9 @@ export interface SteerOptions extends WaitOptions {
 const STEER = optionNames<SteerOptions>('steerGroup', { member: true, group: true, key: true, action: true, to: true, signal: true })
 
 /**
- * Asks a member to transfer leadership or to recover its group, and resolves when it has done so. The calling node need
- * not be in the group and needs no state machine. The member continues even if the caller stops waiting.
+ * Asks a member to transfer leadership, to recover its group or to upgrade it, and resolves when it has done so. The
+ * calling node need not be in the group and needs no state machine. The member continues even if the caller stops
+ * waiting. It gives up an upgrade after one election timeout, with an `ERR_TIMEOUT` that says what the upgrade waits for.
  *
  * Rejects with:
  * - `ERR_NOT_ALLOWED` if the key is wrong, or a required ticket is missing;
@@ -64,6 +65,8 @@ export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Pro
   const late = (): Error =>
     new MosaikError('ERR_TIMEOUT', `${member} has not answered within ${ANSWER_MS} ms; it may still carry out the ${action} request`)
   const answer = await deadline(endpoint.clock, ANSWER_MS, ask, late, signal === undefined ? {} : { signal })
+  if (action === 'upgrade' && answer.code === CloseReasons.ProtocolViolation.code)
+    throw new MosaikError('ERR_NOT_SERVED', `${member} runs a release of Mosaik before 0.8; call upgrade() in its program`)
   if (answer.code !== CloseReasons.Success.code) throw errorOf(member, answer)
 }
 

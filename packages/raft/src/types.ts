@@ -194,6 +194,8 @@ export interface JoinOptions extends ReplicaOptions {
   kind?: string
   /** @internal What log lines and errors call the group. Default: `group` if that is its `kind`, and otherwise `collection`. */
   noun?: string
+  /** @internal The name by which a store of this group is recognized under another key. Default: `name`, or the machine's. */
+  storeName?: string
   /**
    * Whether `consensus` and `sync` are part of the group's id. Default true. If false, members may differ in them, so
    * each announces its heartbeat interval, and stretches its timeouts to that of the slowest member.
@@ -237,6 +239,8 @@ export interface MemberStatus extends Member {
   readonly silence?: number
   /** The member's `zone`, if it has announced one. */
   readonly zone?: string
+  /** The `rulesVersion` of the member's machine. Absent if this node has not heard from the member. */
+  readonly rulesVersion?: number
   /** A phrase for display that says why the member votes or does not. Set only on the leader. */
   readonly reason?: string
 }
@@ -244,6 +248,8 @@ export interface MemberStatus extends Member {
 /** The current status of a group, for display. */
 export interface GroupStatus {
   readonly members: readonly MemberStatus[]
+  /** The version of the rules that the group follows, as `Group.rulesVersion`. */
+  readonly rulesVersion?: number
   /**
    * Explains why no leader is known: for how long, which voters are missing, and what happens next. Undefined while
    * there is a leader, unless its lineage has ended in a merge, or this member's store hangs, or it is far behind.
@@ -371,6 +377,8 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   /** Whether this member currently knows a leader. */
   readonly isOnline: boolean
   readonly term: Term
+  /** The version of the rules at this member's position in the log. It is 0 until the group's first `upgrade`. */
+  readonly rulesVersion: number
   /**
    * The level that this member has applied. It says which releases' commands the log may hold.
    *
@@ -423,9 +431,10 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    */
   transferLeadership(peer?: PeerId): Promise<void>
   /**
-   * Switches the group to the `rulesVersion` of this member's machine, as soon as all members have that version or a
-   * later one. Resolves when this member has applied the switch, and has no timeout. Any member may call this, and again
-   * at every start.
+   * Switches the group to the `rulesVersion` of this member's machine, as soon as every voter is present and all
+   * members have that version or a later one. Another member with earlier rules is awaited for `memberGrace` after it was
+   * last heard. Resolves when this member has applied the switch, and has no timeout. Call it once, on any member, when
+   * the release no longer needs a rollback. Further calls do nothing.
    *
    * The switch cannot be undone: a member with an earlier `rulesVersion` stops at it with `ERR_GROUP_FAILED`.
    */
@@ -496,6 +505,8 @@ export interface Groups extends AsyncDisposable {
   join(options: JoinOptions): Group<never, never, never, never>
   /** Describes every group that this node is in. */
   describe(): readonly GroupDescription[]
+  /** @internal Returns the stores in this node's data directory that no group has open. Rejects with `ERR_STORAGE`. */
+  unopenedStores?(): Promise<readonly { readonly directory: string; readonly title: string | undefined }[]>
   /**
    * Registers a listener for changes of leader or lineage in any group of this node. The listener must not throw.
    * Returns a function that removes the listener.
@@ -545,7 +556,7 @@ export interface GroupsOptions extends ReplicaOptions {
    * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Release 0.5 has no databases, so
    * `'0.5'` keeps those usable by 0.6. Default: no such limit.
    */
-  compatibleWith?: '0.5' | '0.6'
+  compatibleWith?: '0.5' | '0.6' | '0.7'
   /**
    * The failure domain of this node, such as `eu-1a`: any text of 1 to 256 characters. Groups spread their voters over
    * the zones. Default: a zone of its own.

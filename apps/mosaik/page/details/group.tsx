@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import { groupAdvice } from '../../src/monitor/advice.ts'
+import { describeRules, groupAdvice } from '../../src/monitor/advice.ts'
 import type { GroupState, MemberState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDuration } from '../../src/terminal/units.ts'
@@ -15,6 +15,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
   const { id, kind, health, term, committed, voters, mayLose, members, missing } = group
   const { tone, text } = HEALTH[health]
   const advice = groupAdvice(group, page.now)
+  const rules = describeRules(group)
   const collection = page.collections.find((each) => each.group === id && each.database === undefined)
   const database = page.databases.find((each) => each.group === id)
   return (
@@ -36,6 +37,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
           Voters: `${voters.up} of ${voters.total} up, ${voters.needed} needed`,
           Term: formatCount(term),
           Entries: `${formatCount(committed)} committed`,
+          Rules: rules,
           Contents: collection && (
             <DetailsLink kind="collection" id={id}>
               {formatCount(collection.size)} {collection.size === 1 ? 'entry' : 'entries'}
@@ -63,6 +65,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
                   {member.name}
                 </DetailsLink>
                 {member.zone !== undefined && <p class="note">zone {member.zone}</p>}
+                {rules !== undefined && <p class="note">rules {member.rulesVersion ?? 'unknown'}</p>}
               </td>
               <td>
                 {roleOf(member, page.now)}

@@ -7,6 +7,7 @@ import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { definitionFor, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { joinCollection, openCollection } from '../data/collections/open.ts'
 import { invalidOption } from '../errors.ts'
+import { describeRules } from '../monitor/advice.ts'
 import { groupAdvice, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
@@ -15,7 +16,9 @@ import { quoted, sanitize } from '../terminal/text.ts'
 import { formatCount, formatDuration } from '../terminal/units.ts'
 import { HEALTH_COLOURS, nameIn, nameOrId, nodeCalled } from './tables.ts'
 
-const ACTIONS = ['show', 'transfer', 'recover'] as const
+const ACTIONS = ['show', 'transfer', 'recover', 'upgrade'] as const
+/** Time for which an upgrade waits for members, ms. It outlasts the default `memberGrace`. */
+const UPGRADE_MS = 20_000
 /**
  * Delay before polling the nodes again after a leadership transfer or a recovery, ms. Nodes cache their status report
  * for a little over 100 ms, so an earlier poll would show the old leader.
@@ -35,6 +38,7 @@ const MEMBERS: readonly TableColumn[] = [
   { title: 'ROLE' },
   { title: 'LAG', align: 'right' },
   { title: 'LOG' },
+  { title: 'RULES', align: 'right' },
   { title: 'ZONE', min: 12 },
   { title: 'STATE', min: 10 },
   { title: 'REASON', min: 20 },
@@ -43,7 +47,7 @@ const MEMBERS: readonly TableColumn[] = [
 export const group: ProgramCommand<GroupFlags> = {
   name: 'group',
   description:
-    'Shows the leader and members of a group, and how many more voters may fail. `transfer` hands over leadership. `recover` continues without members whose disks are lost.',
+    'Shows the leader and members of a group, and how many more voters may fail. `transfer` hands over leadership. `recover` continues without members whose disks are lost. `upgrade` switches its state machine to the newest rules, for good.',
   json: 'values',
   operands: [
     new Argument('<name>', 'name of the group or its collection, or a prefix of the group id'),
@@ -54,7 +58,7 @@ export const group: ProgramCommand<GroupFlags> = {
     new Option('--collection-secret <text>', 'the secret that its collection is defined with'),
     new Option(
       '--group-secret <text>',
-      'the text that its members pass to groupKey(); needed to transfer or recover a group that is not a collection',
+      'the text that its members pass to groupKey(); needed to transfer, recover or upgrade a group that is not a collection',
     ),
   ],
   async main(run) {
@@ -114,8 +118,11 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
   screen.line(`${screen.paint('bold', nameOrId(state))}  ${sanitize(kind)}, ${screen.paint(HEALTH_COLOURS[health], verdict)}`)
   screen.line(`leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${formatCount(committed)} entries committed`)
   screen.line(`voters ${voters.up} of ${voters.total} up, ${voters.needed} needed`)
+  const rules = describeRules(state)
+  if (rules !== undefined) screen.line(`rules ${rules}`)
   screen.line()
-  screen.table(MEMBERS, members.map(memberRow))
+  const shown = <T>(row: readonly T[]): T[] => row.filter((_, i) => rules !== undefined || MEMBERS[i]?.title !== 'RULES')
+  screen.table(shown(MEMBERS), members.map(memberRow).map(shown))
   const advice = groupAdvice(state, Date.now())
   if (advice.length > 0) screen.line()
   for (const line of advice) screen.line(`→ ${sanitize(line.replace('NAME', nameOrId(state)))}`)
@@ -134,6 +141,7 @@ function memberRow(member: MemberState): readonly (Cell | string)[] {
     isLeader ? { text: 'leader', colour: 'bold' } : standing,
     lag === undefined ? '-' : formatCount(lag),
     isDurable === undefined ? '-' : isDurable ? 'disk' : 'memory',
+    String(member.rulesVersion ?? '-'),
     sanitize(zone),
     state,
     sanitize(reason),
@@ -143,6 +151,7 @@ function memberRow(member: MemberState): readonly (Cell | string)[] {
 async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: GroupState, overview: Overview): Promise<void> {
   const { options, signal } = run
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
+  if (options.action === 'upgrade') return upgradeGroup(run, client, state, overview)
   const database = overview.databases.find((each) => each.group === state.id)
   if (database?.definition.hasSecret === true && options.collectionSecret === undefined)
     throw invalidOption('the database has a secret; give it with --collection-secret')
@@ -165,8 +174,32 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   await abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal)
 }
 
+/** Asks a member with the newest rules to switch the group to them, and prints what that waits for. */
+async function upgradeGroup(run: Run<GroupFlags>, client: NetworkClient, state: GroupState, overview: Overview): Promise<void> {
+  if ([...overview.databases, ...overview.collections].some((each) => each.group === state.id))
+    throw invalidOption(`${nameOrId(state)} needs no upgrade: only a program's own state machine has a rulesVersion`)
+  const newest = Math.max(0, ...state.members.map(({ rulesVersion = 0 }) => rulesVersion))
+  if (newest === state.rulesVersion) return run.output.say(`no member has later rules than version ${newest}, which the group follows`)
+  const members = state.members.filter(({ rulesVersion = 0 }) => rulesVersion === newest)
+  const { clock } = client.network.discovery.endpoint
+  const end = clock.monotonic() + UPGRADE_MS
+  for (let said = ''; ;) {
+    try {
+      return await askMember(run, client, { ...state, members }, undefined)
+    } catch (error) {
+      if (!MosaikError.is(error, 'ERR_TIMEOUT')) throw error
+      const reason = state.members.reduce(
+        (text, { peerId, name }) => text.replace(peerId, () => `${sanitize(name)} (${peerId})`),
+        error.message,
+      )
+      if (clock.monotonic() >= end) throw new MosaikError('ERR_TIMEOUT', `${reason}. Then repeat this command`)
+      if (reason !== said) run.output.say((said = reason))
+    }
+  }
+}
+
 /**
- * Asks a member of the group to perform a leadership transfer or a recovery. This is needed for groups that are not
+ * Asks a member of the group to perform a transfer, a recovery or an upgrade. This is needed for groups that are not
  * collections: this program lacks their state machine, so it cannot join them.
  */
 async function askMember(
@@ -178,13 +211,13 @@ async function askMember(
 ): Promise<void> {
   if (key === undefined) {
     throw invalidOption(
-      `a transfer or recovery of ${nameOrId(state)} needs the group's key; give it with --group-secret, as the text that the members pass to groupKey()`,
+      `a transfer, recovery or upgrade of ${nameOrId(state)} needs the group's key; give it with --group-secret, as the text that the members pass to groupKey()`,
     )
   }
   const present = state.members.filter(({ isReachable }) => isReachable)
   const member = present.find(({ isLeader }) => isLeader) ?? present.find(({ standing }) => standing === 'voter') ?? present[0]
   if (member === undefined) throw new MosaikError('ERR_UNREACHABLE', `no member of ${nameOrId(state)} can be reached; start one of them`)
-  const action = options.action === 'recover' ? 'recover' : 'transfer'
+  const action = options.action === 'show' ? 'transfer' : options.action
   await steerGroup(network.discovery.endpoint, {
     member: member.peerId,
     group: state.id,

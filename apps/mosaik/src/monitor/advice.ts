@@ -69,3 +69,11 @@ function sinceOf(members: readonly MemberState[], now: number): string {
   const since = members.flatMap(({ missingSince }) => missingSince ?? [])
   return since.length === 0 ? '' : ` (missing for ${formatDuration(now - Math.min(...since))})`
 }
+
+/** Says which rules a group follows, and how many members have later ones. Returns undefined if none has a `rulesVersion`. */
+export function describeRules({ rulesVersion = 0, members }: GroupState): string | undefined {
+  const newest = Math.max(rulesVersion, ...members.map((member) => member.rulesVersion ?? 0))
+  if (newest === rulesVersion) return newest === 0 ? undefined : `version ${newest}`
+  const count = members.filter((member) => member.rulesVersion === newest).length
+  return `version ${rulesVersion}; version ${newest} is on ${count} of ${members.length} members`
+}

@@ -47,6 +47,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     ...options(overview),
     linkRoutes(nodes),
     ...disks(nodes),
+    ...nodes.flatMap(unopenedStores),
     ...groups(overview.groups, now),
     ...zones(overview.groups),
     ...clients(overview),
@@ -203,6 +204,20 @@ function disks(nodes: readonly NodeState[]): readonly Finding[] {
     return [{ check: 'disks', verdict, text, help: 'free some space: a member whose disk is full leaves its group' }]
   })
   return findings.length > 0 ? findings : [{ check: 'disks', verdict: 'ok', text: `${plural(all.length, 'disk')} with room` }]
+}
+
+function unopenedStores({ name, report }: NodeState): readonly Finding[] {
+  const { count = 0, stores = [] } = report?.unopenedStores ?? {}
+  const items = stores.map(({ directory, title = 'of an earlier release' }) => `${directory} (${title})`)
+  if (count > stores.length) items.push(plural(count - stores.length, stores.length > 0 ? 'more store' : 'store'))
+  const help =
+    'if a release has changed a key, secret, version or validator, the earlier data is there; remove a store that no program needs'
+  return items.map((item, i) => ({
+    check: 'stores',
+    verdict: 'warning',
+    text: `nothing on ${name} has opened ${item}`,
+    ...(i === items.length - 1 && { help }),
+  }))
 }
 
 function groups(all: readonly GroupState[], now: number): readonly Finding[] {

@@ -48,6 +48,7 @@ function groupState(id: GroupId, statements: readonly MemberStatement[], claimed
     leader: report?.leader,
     term: report?.term ?? 0,
     committed: Math.max(0, ...statements.map(({ report: { committed } }) => committed)),
+    rulesVersion: report?.rulesVersion,
     voters,
     mayLose: report?.mayLose ?? 0,
     members: membersOf(authority, statements, claimed, nameOf),
@@ -99,7 +100,7 @@ function membersOf(
   const seen = new Map(claimed.map((observedNode) => [observedNode.peerId, observedNode]))
   const durable = new Map(statements.map(({ by, report }) => [by.peerId, report.isDurable]))
   const members = (authority?.report.members ?? []).map((member): MemberState => {
-    const { peerId, standing, isReachable, lag, zone, reason } = member
+    const { peerId, standing, isReachable, lag, zone, rulesVersion, reason } = member
     const isLeader = peerId === authority?.report.leader
     const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
     return {
@@ -112,6 +113,7 @@ function membersOf(
       lag,
       isDurable: durable.get(peerId),
       zone,
+      rulesVersion,
       reason,
     }
   })

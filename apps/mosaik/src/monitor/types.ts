@@ -148,6 +148,8 @@ export interface GroupState {
   readonly term: number
   /** Highest commit index that any member reports. */
   readonly committed: number
+  /** The version of the rules that the group follows. Undefined if its report does not say. */
+  readonly rulesVersion?: number | undefined
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
   /**
    * Number of additional voters that may fail before writes stop. A negative value gives the number of voters that must
@@ -190,6 +192,8 @@ export interface MemberState {
   readonly isDurable: boolean | undefined
   /** The member's zone, which may be any text. Undefined if it names none. */
   readonly zone: string | undefined
+  /** The `rulesVersion` of the member's machine. Undefined if the group's report does not say. */
+  readonly rulesVersion?: number | undefined
   /** Why the member votes or does not. Undefined if the group's report does not say. */
   readonly reason: string | undefined
 }

@@ -1,6 +1,6 @@
 /** The main test case of each command that can run in the simulated world. */
 import { sleep } from '@mosaik/core'
-import { defineFunction, defineMap, defineStream, fileLog, type MapWriter, type Network } from '@mosaik/node'
+import { defineFunction, defineMap, defineStream, fileLog, groupKey, type MapWriter, type Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { expect } from 'vitest'
 import { readContexts } from '../../src/contexts.ts'
@@ -162,6 +162,25 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
     expect(await scene.mosaik('group stock recover')).toMatchObject([{ leader: eve.network.local.id }])
     await eve.stock.insert('nuts', 3)
     expect(Object.fromEntries(eve.stock)).toEqual({ bolts: 1, nuts: 3 })
+  },
+  async 'group upgrade'({ node, mosaik }, world) {
+    const join = async (label: string, rulesVersion: number) => {
+      const machine = { name: 'ledger', rulesVersion, apply() {}, query() {}, snapshot: () => 0, install() {} }
+      const group = (await node(label)).groups.join({ key: groupKey('sesame'), machine })
+      await group.when.online()
+      return group
+    }
+    const [ann, bob] = [await join('ann', 0), await join('bob', 1), await join('eve', 1)]
+    await sleep(world.clock, 5_000)
+    const members = [0, 1, 1].map((rulesVersion) => ({ rulesVersion }))
+    expect(await mosaik('group ledger')).toMatchObject([{ rulesVersion: 0, members }])
+    await expect(mosaik('group ledger upgrade')).rejects.toThrow('--group-secret')
+    await expect(mosaik('group ledger upgrade --group-secret sesame')).rejects.toThrow('waits for the member ann')
+    await ann.close()
+    await sleep(world.clock, 20_000)
+    expect(bob.rulesVersion, 'a command that has failed leaves no upgrade pending').toBe(0)
+    expect(await mosaik('group ledger upgrade --group-secret sesame')).toMatchObject([{ rulesVersion: 1 }])
+    expect(bob.status().rulesVersion).toBe(1)
   },
 
   async pub({ node, mosaik }) {

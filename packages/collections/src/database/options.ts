@@ -41,6 +41,7 @@ export function joinOptionsOf(name: string, options: DatabaseOptions): JoinOptio
     key: databaseKeyOf(name, secret),
     // A database with a secret does not publish its name.
     name: secret === undefined && name,
+    storeName: name,
     kind: 'database',
     noun: 'database',
     resubmit: true,

@@ -48,6 +48,7 @@ export type Write<R> = Promise<Committed<R>>
  */
 export type CollectionGroup = Omit<
   Group<unknown, unknown, unknown, unknown>,
+  | 'rulesVersion'
   | 'execute'
   | 'executeMany'
   | 'feed'

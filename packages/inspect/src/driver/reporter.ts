@@ -5,7 +5,7 @@ import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
 import { functionReports } from '../logic/calls.ts'
 import type { EventHistory } from '../logic/event-history.ts'
-import { MAX_ITEMS, MAX_REPORT_DETAILS } from '../logic/limits.ts'
+import { MAX_ITEMS, MAX_REPORT_DETAILS, MAX_REPORT_STORES, MAX_REPORT_TEXT } from '../logic/limits.ts'
 import { withoutCallDetails, withoutGroupNames } from '../logic/withheld-names.ts'
 import type {
   ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
@@ -35,7 +35,7 @@ export class NodeReporter {
   async report(): Promise<NodeReport> {
     const { discovery, streams, groups, collections } = this.#node
     const { clock } = discovery.endpoint
-    const [links, disks] = await Promise.all([this.#links(), this.#disks(groups.describe())])
+    const [links, disks, unopenedStores] = await Promise.all([this.#links(), this.#disks(groups.describe()), this.#unopenedStores()])
     const functions = this.#functions()
     const { databases, clientOf } = this.#databases()
     const memory = collections.describeMemory?.()
@@ -53,6 +53,7 @@ export class NodeReporter {
       ...(memory !== undefined && { memory }),
       warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings, groups.describe()),
       disks,
+      ...(unopenedStores !== undefined && { unopenedStores }),
       history: this.#history
         .events(clock.monotonic())
         .map((event) => ('group' in event ? { ...event, name: this.#named(event.name) } : event)),
@@ -116,13 +117,14 @@ export class NodeReporter {
     return {
       ...group,
       name: this.#named(name),
-      members: members.map(({ peerId, standing, isReachable, lag, silence, zone, reason }) => ({
+      members: members.map(({ peerId, standing, isReachable, lag, silence, zone, rulesVersion, reason }) => ({
         peerId,
         standing,
         isReachable,
         lag,
         silence,
         zone,
+        rulesVersion,
         reason,
       })),
       omittedMembers: 0,
@@ -181,8 +183,6 @@ export class NodeReporter {
 
   async #disks(groups: readonly GroupDescription[]): Promise<readonly DiskReport[]> {
     const { clock } = this.#node.discovery.endpoint
-    const late = (): Error =>
-      new MosaikError('ERR_TIMEOUT', `reading the disk usage for the inspection report took more than ${DISK_MS} ms`)
     const spaceOf = async ({ id, store }: GroupDescription): Promise<(readonly [GroupId, StoreSpace])[]> => {
       if (store.space === undefined) return []
       try {
@@ -199,9 +199,25 @@ export class NodeReporter {
     return [...disks.values()]
   }
 
+  async #unopenedStores(): Promise<NodeReport['unopenedStores']> {
+    const { discovery, groups } = this.#node
+    const all = await deadline(discovery.endpoint.clock, DISK_MS, async () => groups.unopenedStores?.(), late).catch(() => undefined)
+    if (all === undefined || all.length === 0) return undefined
+    const short = (text: string): string => text.slice(0, MAX_REPORT_TEXT).toWellFormed()
+    const shown = all.slice(0, this.#areNamesShown ? MAX_REPORT_STORES : 0)
+    return {
+      count: all.length,
+      stores: shown.map(({ directory, title }) => ({ directory: short(directory), title: title && short(title) })),
+    }
+  }
+
   #named(name: string | undefined): string | undefined {
     return this.#areNamesShown ? name?.toWellFormed() : undefined
   }
+}
+
+function late(): Error {
+  return new MosaikError('ERR_TIMEOUT', `reading the disk for the inspection report took more than ${DISK_MS} ms`)
 }
 
 function trafficOf({ datums, bytes, dropped }: StreamDescription['stats']): Traffic {

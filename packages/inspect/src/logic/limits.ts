@@ -20,6 +20,8 @@ export const MAX_REPORT_PEERS = 64
 export const MAX_REPORT_CLIENTS = 256
 /** Maximum number of lock requests or cursors that a report lists for each collection. */
 export const MAX_REPORT_DETAILS = 64
+/** Maximum number of unopened stores that a report lists. */
+export const MAX_REPORT_STORES = 32
 export const MAX_REPORT_TEXT = 500
 export const MAX_REPORT_NAME = 64
 

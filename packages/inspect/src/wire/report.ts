@@ -7,6 +7,7 @@ import {
   MAX_REPORT_DETAILS,
   MAX_REPORT_NAME,
   MAX_REPORT_PEERS,
+  MAX_REPORT_STORES,
   MAX_REPORT_TEXT,
   withinLimits,
 } from '../logic/limits.ts'
@@ -71,6 +72,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     ...(memory.limit > 0 && { memory }),
     warnings: report.list('warnings', MAX_ITEMS.warnings, readWarning),
     disks: report.list('disks', MAX_ITEMS.disks, readDisk),
+    ...(report.has('unopenedStores') && { unopenedStores: readStores(report.record('unopenedStores')) }),
     ...(history.length > 0 && { history }),
     omitted: Object.fromEntries(omitted.filter(([, count]) => count > 0)),
   }
@@ -191,6 +193,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     lineage: group.id('lineage'),
     committed: group.amount('committed'),
     applied: group.amount('applied'),
+    ...numbers(group, ['rulesVersion']),
     members: group.list('members', MAX_REPORT_PEERS, readMember),
     omittedMembers: group.amount('omittedMembers'),
     voters: { total: voters.amount('total'), up: voters.amount('up'), needed: voters.amount('needed') },
@@ -211,6 +214,7 @@ function readMember(member: ReportFields): MemberReport | undefined {
       lag: member.number('lag'),
       silence: member.number('silence'),
       zone: member.text('zone', MAX_REPORT_TEXT),
+      ...numbers(member, ['rulesVersion']),
       reason: member.text('reason', MAX_REPORT_TEXT),
     }
   )
@@ -348,4 +352,12 @@ function readEvent(event: ReportFields): HistoryEvent | undefined {
 function readDisk(disk: ReportFields): DiskReport | undefined {
   const groups = disk.list('groups', MAX_ITEMS.groups, (_, id) => (isUniqueId(id) ? id : undefined))
   return { path: disk.text('path', MAX_REPORT_TEXT), groups, free: disk.amount('free'), size: disk.amount('size') }
+}
+
+function readStores(unopened: ReportFields): NonNullable<NodeReport['unopenedStores']> {
+  const stores = unopened.list('stores', MAX_REPORT_STORES, (store) => {
+    const directory = store.text('directory', MAX_REPORT_TEXT)
+    return directory === undefined ? undefined : { directory, title: store.text('title', MAX_REPORT_TEXT) }
+  })
+  return { count: unopened.amount('count'), stores }
 }

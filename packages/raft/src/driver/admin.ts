@@ -78,7 +78,7 @@ export class AdminServer {
     const answer = await this.#answer(link, isQuestion).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
     if (answer !== CloseReasons.Success)
       logger.info(
-        'an administrative request (transfer, recover or read) from %s failed: %s %s',
+        'an administrative request (transfer, recover, upgrade or read) from %s failed: %s %s',
         link.peerId,
         answer.name,
         answer.detail ?? '',
@@ -144,6 +144,7 @@ export class AdminServer {
     try {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
+      else if (request.action === 'upgrade') await upgrade(member)
       else await sendState(link, member, request.action === 'read-stale', isQuestion)
       return CloseReasons.Success
     } catch (error) {
@@ -169,6 +170,12 @@ export class AdminServer {
       return because(GroupCloseReasons.NotAllowed, error)
     }
   }
+}
+
+/** The wait is short, so that no upgrade stays pending when its operator has given up. */
+function upgrade({ env, gate }: GroupMember): Promise<void> {
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', gate.whyNotUpgraded())
+  return deadline(env.clock, env.settings.timing.electionTimeout, (signal) => gate.upgradeRules(signal), late)
 }
 
 function because(reason: CloseReason, error: unknown): CloseReason {

@@ -68,6 +68,8 @@ export interface MemberEnvironment {
   /** Queue for long-running work, shared by all groups of the node. */
   readonly background: BackgroundQueue
   readonly store: LogStore
+  /** Opens `store`, unless the group would start empty beside its earlier data. */
+  readonly openStore: LogStore['open']
   readonly volumes: Volumes
   readonly host: MachineHost
   readonly metrics: GroupMetrics

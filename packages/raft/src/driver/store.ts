@@ -6,7 +6,7 @@ import { entryCountOf, lastIndexOf, type Span } from '../logic/entry.ts'
 import { Log } from '../logic/log.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
-import type { LogEntry, LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
+import type { LogEntry, LogStore, NewSnapshot, Opened } from '../storage/types.ts'
 import { lineageShape, memberShape, viewEntryData } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
 import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from '../wire/run-codec.ts'
@@ -40,8 +40,8 @@ export class StoreLease {
     this.#logger = logger
   }
 
-  open(options: OpenOptions): Promise<Opened> {
-    const opening = Promise.try(() => this.#store.open(options))
+  open(open: () => Promise<Opened>): Promise<Opened> {
+    const opening = Promise.try(open)
     this.#isOpen = opening.then(
       () => true,
       () => false,

@@ -1,6 +1,7 @@
 import { explained, type PeerId } from '@mosaik/core'
 import type { UpgradeCause } from '../logic/messages.ts'
-import { knowsOlderMember, memberWithoutRules } from '../logic/upgrade.ts'
+import { rulesObstacle } from '../logic/rules.ts'
+import { knowsOlderMember } from '../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from './context.ts'
 
@@ -32,8 +33,8 @@ export class UpgradeGate implements Gate {
   #blamed: PeerId | undefined
   /** Number of pending calls of `upgradeRules`. */
   #upgrades = 0
-  /** The member that this member has last logged as lacking the rules. */
-  #awaited: PeerId | undefined
+  /** The obstacle to later rules that this member has last logged. */
+  #awaited: string | undefined
 
   constructor(context: GateContext) {
     this.#context = context
@@ -81,10 +82,20 @@ export class UpgradeGate implements Gate {
     try {
       this.#requestRules()
       const applied = view.position.until(() => applier.rulesVersion >= rulesVersion, { signal })
-      await explained(applied, signal, () => this.#explainRules(rulesVersion) ?? `waited for the upgrade; ${this.#context.missing()}`)
+      await explained(applied, signal, () => this.whyNotUpgraded())
     } finally {
       this.#upgrades--
     }
+  }
+
+  /** Says what a pending `upgradeRules` waits for. */
+  whyNotUpgraded(): string {
+    const { env, state } = this.#context
+    if (state?.leader === undefined) return `waited for the upgrade; ${this.#context.missing()}`
+    return (
+      this.#explainRules(env.host.rulesVersion) ??
+      `the upgrade waits for the leader ${state.leader}, which must have run for memberGrace and reach every voter`
+    )
   }
 
   /** Says which member keeps this member's commands waiting, if one does. */
@@ -93,22 +104,28 @@ export class UpgradeGate implements Gate {
   }
 
   #explainRules(version: number): string | undefined {
-    const { state } = this.#context
-    const older = state && memberWithoutRules(state, version)
-    return (
-      older &&
-      `the upgrade to rulesVersion ${version} waits for the member ${older}, which has not announced it; upgrade or stop that member`
-    )
+    const { state, env } = this.#context
+    const obstacle = state && rulesObstacle(state, version)
+    if (obstacle === undefined) return undefined
+    const waits = `the upgrade to rulesVersion ${version} waits`
+    const grace = `memberGrace (${env.settings.timing.memberGrace} ms)`
+    if (obstacle.why === 'new-leader') return `${waits} until the leader has run for ${grace}, so that all members can connect to it`
+    const detail = {
+      older: 'has not announced it; upgrade or stop that member',
+      absent: 'is a voter and is absent; start that member with the new rules, or replace it',
+      departed: `had earlier rules when it was last heard; it may return within ${grace}`,
+    }[obstacle.why]
+    return `${waits} for the member ${obstacle.peerId}, which ${detail}`
   }
 
   #requestRules(): void {
     const { applier, env, incarnation, state } = this.#context
     const version = this.#upgrades > 0 ? env.host.rulesVersion : applier.highestRulesVersion
     if (applier.rulesVersion >= version || state?.leader === undefined) return
-    const older = memberWithoutRules(state, version)
-    if (older === undefined) incarnation?.runner.submit({ type: 'upgrade', rulesVersion: version })
-    else if (older !== this.#awaited) env.logger.info('%s', this.#explainRules(version))
-    this.#awaited = older
+    const obstacle = this.#explainRules(version)
+    if (obstacle === undefined) incarnation?.runner.submit({ type: 'upgrade', rulesVersion: version })
+    else if (obstacle !== this.#awaited) env.logger.info('%s', obstacle)
+    this.#awaited = obstacle
   }
 
   /**

@@ -24,9 +24,10 @@ import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
 import { onSnapshotTaken, proposeMark, pruneLog } from './snapshot.ts'
+import { advanceRules, requestRules } from './rules.ts'
 import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
-import { beginAtPreferredLevel, requestRules, requestUpgrade } from './upgrade.ts'
+import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
 
 // This folder implements Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and
 // `follower.ts`. `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a
@@ -155,6 +156,7 @@ function dispatch(s: State, event: Event): void {
 function finishStep(s: State): void {
   beginStamps(s)
   beginAtPreferredLevel(s)
+  advanceRules(s)
   if (s.leading !== undefined && isInTransition(s)) {
     reviewMembership(s)
     releaseLeavers(s)
@@ -216,6 +218,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     out: new EffectCollector(() => state),
     log,
     now: 0,
+    uptime: 0,
     lineage: undefined,
     term: 0,
     vote: undefined,
@@ -243,6 +246,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     peers: new Map(),
     refused: new Set(),
     absences: new Map(),
+    departed: new Map(),
     mustSendAbsences: false,
     vacancy: undefined,
     memoryUse: 0,

@@ -18,6 +18,7 @@ import { forgetReadsOf } from './read-index.ts'
 import { startReplication } from './replication.ts'
 import { randomizeElectionTimeout } from './election-timeout.ts'
 import { becomeFollower, startFastElection } from './role.ts'
+import { noteDeparted } from './rules.ts'
 import type { State } from './state.ts'
 import type { MemberId } from './types.ts'
 
@@ -62,6 +63,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
   s.peers.delete(peerId)
+  noteDeparted(s, peer)
   if (peerId === s.leader) {
     // The leader may come back as a restarted process, which has not agreed to quiesce.
     s.isQuiescent = false
@@ -76,7 +78,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   if (absence !== undefined) {
     absence.version = peer.version
     absence.zone = peer.introduction?.zone
-    absence.rulesVersion = peer.introduction?.rulesVersion
+    absence.rulesVersion = peer.introduction && (peer.introduction.rulesVersion ?? 0)
     probeFollowers(s)
   }
   noteAbsences(s)

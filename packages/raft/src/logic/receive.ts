@@ -21,7 +21,8 @@ import type { State } from './state.ts'
 import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
 import { onTransferRequest } from './leader-placement.ts'
 import { onTimeoutNow } from './leader-transfer.ts'
-import { appendRules, onUpgradeRequest } from './upgrade.ts'
+import { onRulesRequest } from './rules.ts'
+import { onUpgradeRequest } from './upgrade.ts'
 
 /**
  * Maximum amount by which one message may raise the term. The limit keeps a group from reaching the highest possible
@@ -211,7 +212,7 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'sighting':
       return onSighting(s, peer, m)
     case 'rules-request':
-      return appendRules(s, m.version)
+      return onRulesRequest(s, m.version)
     case 'upgrade-request':
       return onUpgradeRequest(s, peer, m)
     case 'upgrade-refusal':

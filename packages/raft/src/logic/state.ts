@@ -57,6 +57,8 @@ export interface Leadership {
   level?: number
   /** Version in the last `rules` entry that this leader has appended. */
   rulesVersion?: number
+  /** The requested `rules` entry for which this leader awaits the voters' responses, `until` that uptime. */
+  rulesProbe?: { readonly version: number; readonly until: number } | undefined
   /** Whether an older member has kept this leader from appending an `upgrade` entry. */
   hasMetOlder?: boolean
   /** Whether proposals and reads wait until this leader has brought the state up to date. */
@@ -86,6 +88,8 @@ export interface State {
    * interval, so it runs slower than real time when ticks are rare.
    */
   now: number
+  /** Real time from the core's start to its last tick, in ms. */
+  uptime: number
   lineage: Lineage | undefined
   term: Term
   vote: MemberId | undefined
@@ -130,6 +134,8 @@ export interface State {
   /** The running members whose release is too old. They may hold the group's data, so no lineage starts beside them. */
   readonly refused: Set<PeerId>
   readonly absences: Map<PeerId, Absence>
+  /** The members with earlier rules whose bond has ended. A switch of the rules awaits each `until` that uptime. */
+  readonly departed: Map<PeerId, { readonly rulesVersion: number; until?: number }>
   /** Whether the list of absent voters has changed and must be sent to the peers. */
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined

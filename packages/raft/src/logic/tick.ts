@@ -18,6 +18,7 @@ import { noteBondActivity, isFullyReplicated, unquiesce } from './quiescence.ts'
 import { retryReads } from './read-index.ts'
 import { sendHeartbeats, tickReplication } from './replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
+import { tickDeparted } from './rules.ts'
 import { proposeMark } from './snapshot.ts'
 import { hasQuorumOf, isVoterPeer, type Leadership, type State } from './state.ts'
 import { checkStore } from './store-health.ts'
@@ -35,6 +36,8 @@ const MAX_INTERVALS = 4
  */
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
+  s.uptime += elapsed
+  tickDeparted(s)
   ageVacancy(s, elapsed)
   noteBondActivity(s, heard)
   noteHeadcount(s, elapsed)

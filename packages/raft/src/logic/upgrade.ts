@@ -11,7 +11,7 @@ import type { State } from './state.ts'
 // A member of an older release skips a command that it does not know, so its state would diverge. The log therefore
 // gets an `upgrade` entry before the first such command, and older members stop at that entry. This file decides
 // whether the leader may append it. `driver/upgrade-gate.ts` holds the commands back until the entry is applied.
-// A `rules` entry does the same for the releases of a program's own state machine.
+// `rules.ts` does the same for the releases of a program's own state machine.
 
 interface Refusal {
   readonly older?: PeerId
@@ -91,32 +91,4 @@ function unbondedOlderMember(s: Readonly<State>, level: number): PeerId | undefi
 
 function mayRun({ options, now }: Readonly<State>, { hasLeft, isForGood, notedAt }: Absence): boolean {
   return !hasLeft && !isForGood && now - notedAt <= options.timing.memberGrace
-}
-
-/** Asks the leader for a `rules` entry. The driver repeats the request until that entry is applied. */
-export function requestRules(s: State, version: number): void {
-  if (s.leading !== undefined) return appendRules(s, version)
-  if (s.leader !== undefined && memberWithoutRules(s, version) === undefined)
-    s.out.send(s.leader, { type: 'rules-request', version }, 'nothing')
-}
-
-/** Appends a `rules` entry, if this member is the leader and knows no member that would stop at it. */
-export function appendRules(s: State, version: number): void {
-  const { leading, log } = s
-  if (leading === undefined || leading.transfer !== undefined || log.yieldIndex !== undefined) return
-  if (version <= (leading.rulesVersion ?? 0) || memberWithoutRules(s, version) !== undefined) return
-  leading.rulesVersion = version
-  appendOwn(s, { kind: 'rules', version })
-  advanceCommit(s)
-}
-
-/**
- * Returns a member that has not announced `version` of the rules: this member, a bonded one of any lineage, or an absent
- * voter that may still be running.
- */
-export function memberWithoutRules(s: Readonly<State>, version: number): PeerId | undefined {
-  if ((s.options.rulesVersion ?? 0) < version) return s.options.me.peerId
-  for (const [peerId, { introduction }] of s.peers) if ((introduction?.rulesVersion ?? 0) < version) return peerId
-  for (const [peerId, absence] of s.absences) if (mayRun(s, absence) && (absence.rulesVersion ?? 0) < version) return peerId
-  return undefined
 }

@@ -112,6 +112,10 @@ class FileLog implements LogStore {
     }
   }
 
+  get location(): StoreOptions {
+    return this.#options
+  }
+
   get first(): Index {
     return (this.#store?.state.boundary.index ?? 0) + 1
   }

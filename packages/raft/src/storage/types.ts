@@ -1,4 +1,4 @@
-import type { Clock, DiskSpace, Logger } from '@mosaik/core'
+import type { Clock, Disk, DiskSpace, Logger } from '@mosaik/core'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 
 /** One entry of a group's log, as a store sees it. */
@@ -159,6 +159,8 @@ export interface LogStore extends AsyncDisposable {
    * read those chunks back.
    */
   readonly durable: boolean
+  /** @internal Where a `fileLog` keeps its files. */
+  readonly location?: { readonly disk: Disk; readonly directory: string }
   /**
    * Opens the store. Must be called first, and again after `close`. Rejects with `ERR_STORAGE` if the store is already
    * open, in this process or another.

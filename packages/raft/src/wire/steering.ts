@@ -5,7 +5,7 @@ import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShap
 
 /**
  * The protocol with which a node outside a group sends one request to a member: to transfer leadership, to recover the
- * group, or to read the group's state.
+ * group, to switch its rules, or to read the group's state.
  *
  * The member reports the outcome by closing the link, with the outcome as the close reason. The exception is a
  * successful read, which returns data.
@@ -16,7 +16,7 @@ export const MAX_STEER_BYTES = 1024
 export const ASK_PROTOCOL = '/mosaik/ask/1.0'
 /** A question may hold a command, so it has a link's highest limit. */
 export const MAX_QUESTION_BYTES: number = 16 * 1024 * 1024
-export const STEER_ACTIONS = ['transfer', 'recover'] as const
+export const STEER_ACTIONS = ['transfer', 'recover', 'upgrade'] as const
 /** A client proves its key with `use`, and its replica with `serve`. */
 const READ_ACTIONS = ['read', 'read-stale', 'use', 'serve'] as const
 

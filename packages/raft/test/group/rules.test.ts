@@ -74,16 +74,50 @@ it.each(['aborted', 'closed'])('a call that was %s rejects, and upgrades nothing
   expect(leader.machine.query()).toEqual(['a undefined'])
 })
 
-it('a voter that has not been seen since a restart counts as older for memberGrace', async () => {
+it('an upgrade waits for a voter that keeps its seat, however long it is absent', async () => {
   await using cluster = await simGroup({ machine: FIRST, seed: 4, storage: 'durable', consensus: { preset: 'fast', memberGrace: '10s' } })
   await cluster.settled()
   for (const member of cluster.members) cluster.crash(member)
   for (const member of cluster.members.slice(1)) await cluster.restart(member, { machine: SECOND })
   const call = upgrading(cluster.members[1])
   await cluster.leader()
-  await cluster.pass('3s')
+  await cluster.pass('1m')
   expect(call.outcome).toBe('pending')
+  await cluster.restart(cluster.members[0], { machine: SECOND })
   await cluster.until(() => call.outcome === 'done', 'the upgrade')
+})
+
+it('a leader whose voters have just died appends nothing, so they can be rolled back', async () => {
+  await using cluster = await simGroup({ machine: SECOND, seed: 8, storage: 'durable' })
+  const leader = await cluster.settled()
+  const others = cluster.members.filter((member) => member !== leader)
+  const heal = cluster.partition(leader)
+  const call = upgrading(leader)
+  await cluster.pass(50)
+  for (const member of others) cluster.crash(member)
+  heal()
+  await cluster.restart(others[0], { machine: FIRST })
+  await cluster.run(others[0].group.execute('a'))
+  expect([call.outcome, leader.group.rulesVersion]).toEqual(['pending', 0])
+})
+
+it.each(['leaves', 'is cut off while all voters restart'])('an older observer that %s is awaited for memberGrace', async (how) => {
+  await using cluster = await simGroup({ machine: SECOND, seed: 9, storage: 'durable', consensus: { preset: 'fast', memberGrace: '10s' } })
+  const voters = [...cluster.members]
+  const observer = await cluster.add({ machine: FIRST, preference: 'observer' })
+  const { members } = (await cluster.settled()).group.status()
+  expect(members.map(({ rulesVersion }) => rulesVersion)).toEqual(members.map(({ peerId }) => (peerId === observer.id ? 0 : 1)))
+  await cluster.pass('20s')
+  if (how === 'leaves') await cluster.leave(observer)
+  else {
+    cluster.partition(observer)
+    for (const voter of voters) await cluster.restart(voter)
+  }
+  const call = upgrading(voters[0])
+  await cluster.pass('9s')
+  expect(call.outcome).toBe('pending')
+  await cluster.pass('5s')
+  expect([call.outcome, voters[0].group.rulesVersion]).toEqual(['done', 1])
 })
 
 it('commands of an upgraded lineage wait until the lineage that absorbs it has their rules', async () => {

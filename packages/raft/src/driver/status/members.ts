@@ -3,7 +3,7 @@ import { majorityOf, sameMember } from '../../logic/configuration.ts'
 import { wantedVoters } from '../../logic/membership/candidates.ts'
 import { isOfOtherLineage, missingVoters } from '../../logic/membership/reachability.ts'
 import type { Exclusion, VoterChoice } from '../../logic/membership/voter-selection.ts'
-import type { Peer } from '../../logic/peer.ts'
+import type { Absence, Peer } from '../../logic/peer.ts'
 import { standingOf, type State } from '../../logic/state.ts'
 import type { GroupDescription, Member, MemberStatus } from '../../types.ts'
 
@@ -42,15 +42,24 @@ export function votersOf(state: Readonly<State>): GroupDescription['voters'] {
 export function statusOf(state: Readonly<State>): MemberStatus[] {
   const choice = state.leading === undefined ? undefined : wantedVoters(state as State)
   return membersOf(state).map((member) => {
-    const zone = zoneOf(state, member)
+    const { zone, rulesVersion } = announcedBy(state, member) ?? {}
     const reason = choice && explainChoice(choice, member)
-    return { ...member, ...contactWith(state, member), ...(zone !== undefined && { zone }), ...(reason !== undefined && { reason }) }
+    return {
+      ...member,
+      ...contactWith(state, member),
+      ...(zone !== undefined && { zone }),
+      ...(rulesVersion !== undefined && { rulesVersion }),
+      ...(reason !== undefined && { reason }),
+    }
   })
 }
 
-function zoneOf({ options, peers, absences }: Readonly<State>, { peerId }: Member): string | undefined {
-  if (peerId === options.me.peerId) return options.zone
-  return peers.has(peerId) ? peers.get(peerId)?.introduction?.zone : absences.get(peerId)?.zone
+function announcedBy(
+  { options, peers, absences }: Readonly<State>,
+  { peerId }: Member,
+): Pick<Absence, 'zone' | 'rulesVersion'> | undefined {
+  const present = peerId === options.me.peerId ? options : peers.get(peerId)?.introduction
+  return present === undefined ? absences.get(peerId) : { zone: present.zone, rulesVersion: present.rulesVersion ?? 0 }
 }
 
 const EXCLUSIONS: Readonly<Record<Exclusion, string>> = {

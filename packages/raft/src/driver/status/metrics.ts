@@ -38,6 +38,7 @@ export interface SnapshotCounts {
 export interface MetricsSample {
   readonly state: Readonly<State>
   readonly sessions: number
+  readonly rulesVersion: number
   /** Number of the group's nodes that this leader cannot reach. */
   readonly apart: number
   readonly calls: number
@@ -48,7 +49,7 @@ export interface MetricsSample {
 const GAUGES = [
   'raft.role', 'raft.online', 'raft.term', 'raft.committed', 'raft.applied', 'raft.lag', 'raft.log.entries', 'raft.log.bytes',
   'raft.sessions', 'raft.committee.voters', 'raft.committee.non_voters', 'raft.committee.observers', 'raft.committee.size',
-  'raft.apart',   'calls.waiting', 'queries.waiting', 'disk.shortage',
+  'raft.apart',   'calls.waiting', 'queries.waiting', 'disk.shortage', 'rules.version', 'rules.supported',
 ] as const // prettier-ignore
 type GaugeName = (typeof GAUGES)[number]
 
@@ -171,7 +172,7 @@ export class GroupMetrics implements TrafficCounter {
     this.#metrics.close()
   }
 
-  #take({ state, sessions, apart, calls, reads, snapshots }: MetricsSample): void {
+  #take({ state, sessions, rulesVersion, apart, calls, reads, snapshots }: MetricsSample): void {
     const { log } = state
     const members = membersOf(state)
     const voters = members.filter(({ standing }) => standing === 'voter').length
@@ -194,6 +195,8 @@ export class GroupMetrics implements TrafficCounter {
       'calls.waiting': calls,
       'queries.waiting': reads,
       'disk.shortage': state.diskUse,
+      'rules.version': rulesVersion,
+      'rules.supported': state.options.rulesVersion ?? 0,
     }
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
     // When the member starts over with a new Raft core (a new incarnation), its count of ignored messages restarts at
