@@ -133,7 +133,7 @@ it('a service with a database is upgraded with zones, rolled back and upgraded a
   await service.works()
   await using client = await createNetwork('upgrade', { client: true, listen: [], bootstrap: service.addresses, logger: false })
   const copy = client.database('service').writer(defineMap<string, number>('map'))
-  await expect.poll(() => client.whyNotReady().join()).toContain('upgrade the replicas first')
+  await client.ready()
   for (const [round, release] of (['current', 'previous', 'current'] as const).entries()) {
     for (const place of PLACES) {
       const stopped = running.get(place) as Member
@@ -145,11 +145,10 @@ it('a service with a database is upgraded with zones, rolled back and upgraded a
       await service.start(place, release)
       await service.works()
     }
-    if (round > 0) continue
-    await copy.insert('client', 1)
-    expect([client.isReady, copy.get('client'), copy.get('previous 0:0')]).toEqual([true, 1, 0])
-    await client.close()
+    await copy.insert('client', round)
+    expect([client.isReady, copy.get('client'), copy.get('previous 0:0')]).toEqual([true, round, 0])
   }
+  await client.close()
 
   const undelivered = (): string[] => [...lost(service, 'queue'), ...lost(service, 'topic')]
   const pending = new Set(undelivered())

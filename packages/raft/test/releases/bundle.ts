@@ -15,7 +15,6 @@ export { createWatch } from '@mosaik/core'
 export { createDiscovery } from '@mosaik/discovery'
 export { createGroups, fileLog, groupKey, memoryLog } from '@mosaik/raft'
 export * from '@mosaik/collections'
-export * as machines from '@mosaik/collections/machines'
 export * as entries from '@mosaik/raft/wire/entry-codec.ts'
 export * as messages from '@mosaik/raft/wire/message-codec.ts'
 `

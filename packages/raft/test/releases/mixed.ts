@@ -25,9 +25,11 @@ export const ungathered: Release = release('0.4.0')
 export const upgrading: Release = release('0.5.0')
 /** The last release of level 1. A simulated node names no release, so it is admitted, and shows how a member stops at a later level. */
 export const levelOne: Release = release('0.5.1')
-/** The previous release, and the first with databases and stores of format 5. */
-export const previous: Release = release('0.6.0')
-/** The previous release as it runs directly after an upgrade from 0.5. It keeps its groups at level 1. */
+/** The first release with databases and stores of format 5. */
+export const levelTwo: Release = release('0.6.0')
+/** The previous release, and the first with clients and stores of format 6. */
+export const previous: Release = release('0.7.0')
+/** The previous release with `compatibleWith: '0.5'`. It keeps its groups at level 1. */
 export const heldBack: Release = { ...previous, createGroups: (discovery) => previous.createGroups(discovery, { compatibleWith: '0.5' }) }
 export const current: Release = {
   ...collections,

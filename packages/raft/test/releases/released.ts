@@ -54,6 +54,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   '0.5.0': '44aca2d',
   '0.5.1': 'ab42982',
   '0.6.0': '1ff8d8da',
+  '0.7.0': '6f3a7f98',
 }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { filesOf, nextPlace } from '../format-2/stores.ts'
 import { database } from '../kinds.ts'
-import { previous } from '../mixed.ts'
+import { levelTwo } from '../mixed.ts'
 import { MANY, play, running } from '../upgrade.ts'
 import { shopOf, STORES } from './shop.ts'
 
@@ -19,7 +19,7 @@ async function fill(
 
 await play('format 5', 'disk', database, async (group) => {
   const first = await nextPlace(group)
-  for (const place of [first, await nextPlace(group), await nextPlace(group)]) await group.start(place, previous)
+  for (const place of [first, await nextPlace(group), await nextPlace(group)]) await group.start(place, levelTwo)
   const shop = shopOf(running(first))
   await fill(shop, 'snapshot')
   const { index } = shop.map.version

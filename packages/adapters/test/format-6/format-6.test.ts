@@ -1,0 +1,34 @@
+import { readFileSync } from 'node:fs'
+import { simWorld } from '@mosaik/node/testing'
+import { Worker } from 'bullmq'
+import { expect, it } from 'vitest'
+import { putFiles } from '../../../raft/test/releases/format-2/stores.ts'
+import { NAMES, startProgram, STORES } from './program.ts'
+
+const stored = JSON.parse(readFileSync(STORES, 'utf8'))
+const PARTS = ['snapshot', 'tail']
+
+it('an unchanged program of 0.7.0 keeps its group ids, and opens its stores whole', async () => {
+  await using world = simWorld({ seed: 1 })
+  NAMES.forEach((name, i) => putFiles(world.disk(name), stored.members[i]))
+  await world.run(async () => {
+    const warnings = []
+    const program = await startProgram(world, warnings)
+    const { ids, group, backend, queue, accounts, map, vec, set, cell, once, ranks, locks, jobs, topic } = program
+    expect([ids, warnings]).toEqual([stored.ids, []])
+    expect([(await group.query(null)).result, group.rulesVersion]).toEqual([['first 0', 'snapshot 2', 'tail 2'], 2])
+    expect(Object.fromEntries(accounts)).toEqual({ snapshot: 100, tail: 100, count: 70 })
+    expect(Object.fromEntries(map)).toEqual({ snapshot: 1, tail: 1, count: 70 })
+    expect([[...vec], [...set], cell.get(), once.get()]).toEqual([PARTS, PARTS, 'tail', 'snapshot'])
+    expect([...ranks]).toEqual(PARTS.toReversed().map((part) => [part.length, part, part]))
+    expect(PARTS.map((id) => jobs.get(id))).toMatchObject(PARTS.map((data) => ({ data, state: 'waiting' })))
+    expect(await Array.fromAsync(topic.read({ from: 0, to: topic.end }), ({ value }) => value)).toEqual(PARTS)
+    expect((await locks.acquire('lock')).token).toBeGreaterThan(stored.token)
+
+    expect(await queue.getCompleted()).toMatchObject([{ id: 'done', returnvalue: 'sent' }])
+    expect(await queue.getFailed()).toMatchObject([{ id: 'failed', failedReason: 'no address' }])
+    const worker = new Worker('mail', null, { connection: {} }, backend)
+    for (const part of PARTS) expect((await worker.getNextJob('token')).data).toBe(part)
+    await Promise.all([worker.close(true), queue.close()])
+  })
+})
