@@ -932,6 +932,9 @@ importers:
       '@mosaik/streams':
         specifier: workspace:^
         version: link:../streams
+      '@mosaik/tee':
+        specifier: workspace:^
+        version: link:../tee
 
   packages/streams:
     dependencies:

@@ -5,6 +5,7 @@ import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
 import { MUTATIONS } from '../src/mutations/list.ts'
 import type { WorldName } from '../src/outcome.ts'
 import { PRESSURE_COUNTS } from '../src/pressure/run.ts'
+import { CHANGE_COUNTS, isOfChanges } from '../src/releases/changes/run.ts'
 import { drawFleetPlan, FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
 import { FLEET_COUNTS } from '../src/releases/fleets/run.ts'
 import { failureReport } from '../src/report.ts'
@@ -59,7 +60,9 @@ const KEPT = {
   releases: [108, 115, 120, 182, 316, 825, 5003], // in 108, a long disk failure makes the liveness probe restart a pod; 5003 has clients
 }
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
-const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter((seed) => isFleet(String(seed)))
+const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter(
+  (seed) => isFleet(String(seed)) || isOfChanges(String(seed)),
+)
 /** Seeds that keep their collections in a database. The first and every second one also place orders. */
 const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 + 2 * i)
 /** The worlds that have no collections, or only a database. */
@@ -90,6 +93,7 @@ const RELEASES = [
   'failed syncs',
   'busy files',
   'restarts by the liveness probe',
+  ...CHANGE_COUNTS,
   ...FLEET_COUNTS.filter((name) => name !== 'writes that no survivor had' && name !== 'recoveries by hand'),
 ]
 
