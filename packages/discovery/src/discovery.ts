@@ -3,6 +3,7 @@ import {
   createTicket,
   explained,
   isBytes,
+  isPeerId,
   isUniqueId,
   MosaikError,
   splitAddress,
@@ -62,6 +63,8 @@ class DiscoveryHandle implements Discovery {
   readonly #state: CatalogState
   readonly #closing = new AbortController()
   #hasDialled: boolean
+  /** Number of pending calls of `syncWith` for addresses of peers that are not in the catalog. */
+  #firstSyncs = 0
 
   constructor(endpoint: Endpoint, node: DiscoveryNode, { bootstrap, dht }: DiscoveryConfig) {
     this.#hasDialled = bootstrap.length > 0 || dht !== undefined
@@ -85,6 +88,10 @@ class DiscoveryHandle implements Discovery {
 
   get isBootstrapping(): boolean {
     return this.#node.connector.isBootstrapping
+  }
+
+  get isMakingContact(): boolean {
+    return this.#node.connector.isMakingContact || this.#firstSyncs > 0
   }
 
   get isIsolated(): boolean {
@@ -118,11 +125,18 @@ class DiscoveryHandle implements Discovery {
     warnUnknownOptions(this.endpoint.logger, waitNames, options)
     const { signal } = options
     const to = checkDialTarget('address', address)
-    await explained(
-      withoutContext(() => this.#node.syncWith(to, signal)),
-      signal,
-      () => `waited for a catalog sync with ${to}, but that node has not answered`,
-    )
+    const { peerId } = splitAddress(to)
+    const isFirst = !isPeerId(to) && (peerId === undefined || !this.catalog.value.has(peerId))
+    if (isFirst) this.#firstSyncs++
+    try {
+      await explained(
+        withoutContext(() => this.#node.syncWith(to, signal)),
+        signal,
+        () => `waited for a catalog sync with ${to}, but that node has not answered`,
+      )
+    } finally {
+      if (isFirst) this.#firstSyncs--
+    }
   }
 
   addTags(...text: string[]): void {

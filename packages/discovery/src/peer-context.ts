@@ -1,5 +1,6 @@
 import { componentLogger, createTicketCache, deadline, MosaikError, validateTickets } from '@mosaik/core'
 import type { Clock, Endpoint, Expiration, Logger, PeerId, Prng, TicketValidator } from '@mosaik/core'
+import { onPolicyChange } from '@mosaik/core/internal'
 import { signedEntry } from './logic/catalog/entry.ts'
 import type { PeerRequirements } from './peer-options.ts'
 import type { Discovery, PeerEntry, PeerView } from './types.ts'
@@ -105,6 +106,40 @@ export class PeerContext {
   atExpiry(until: Expiration, task: () => void): () => void {
     if (until === 'never') return () => {}
     return this.clock.after(Math.min(Math.max(until - this.clock.now(), 1), LONGEST_TIMER_MS), task)
+  }
+
+  /**
+   * @internal Checks a peer now, and again when its tickets change or expire or a policy changes, until `signal` aborts.
+   * Calls `onRefused` with the reason if the peer does not pass.
+   */
+  watchTickets(validators: readonly TicketValidator[], peerId: PeerId, signal: AbortSignal, onRefused: (error: Error) => void): void {
+    if (validators.length === 0 || signal.aborted) return
+    let checked: PeerEntry['tickets'] | undefined
+    let cancel = (): void => {}
+    const review = (): void => {
+      cancel()
+      if (signal.aborted) return
+      const entry = this.entryOf(peerId)
+      checked = entry?.tickets
+      try {
+        if (entry === undefined) throw new Error(`peer ${peerId} is not in the catalog, so its tickets are unknown`)
+        cancel = this.atExpiry(this.ticketsHold(validators, entry), review)
+      } catch (error) {
+        onRefused(error as Error)
+      }
+    }
+    const follow = async (): Promise<void> => {
+      while (!signal.aborted) {
+        review()
+        await this.discovery.catalog.until(() => (this.entryOf(peerId)?.tickets ?? checked) !== checked, { signal })
+      }
+    }
+    const unsubscribe = onPolicyChange(validators, review)
+    const stop = (): void => {
+      unsubscribe()
+      cancel()
+    }
+    follow().then(stop, stop)
   }
 
   /**

@@ -266,6 +266,8 @@ export interface Discovery extends AsyncDisposable {
    * A DNS name may have several addresses. Once one of them has answered, the node waits at most 2 s for the others.
    */
   readonly isBootstrapping?: boolean
+  /** @internal Like `isBootstrapping`, but also for the peers that this node has found or was given later. */
+  readonly isMakingContact?: boolean
   /** @internal The addresses of the option `bootstrap`. */
   readonly bootstrapAddresses?: readonly string[]
   /** @internal True if nobody can dial this node, and it has nobody to dial. */

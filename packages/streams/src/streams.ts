@@ -1,6 +1,6 @@
-import { check, CloseReasons, createClosing, MosaikError, warnUnknownOptions } from '@mosaik/core'
+import { check, CloseReasons, createLink, createClosing, MosaikError, warnUnknownOptions } from '@mosaik/core'
 import type { ByteStream, OptionNames, PeerId, StreamId } from '@mosaik/core'
-import { withoutContext } from '@mosaik/core/internal'
+import { withoutContext, onPolicyChange } from '@mosaik/core/internal'
 import { createPeerRoster, sameContent } from '@mosaik/discovery'
 import type { Discovery, PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
 import { consumerSettings, producerSettings, type PubSubHooks, resolveBackoff } from './config.ts'
@@ -18,7 +18,7 @@ import type {
   StreamsOptions,
 } from './types.ts' // prettier-ignore
 import type { Subscribe } from './wire/messages.ts'
-import { STREAMS_PROTOCOL } from './wire/protocol.ts'
+import { INVITE_PROTOCOL, STREAMS_PROTOCOL } from './wire/protocol.ts'
 
 /**
  * Creates a node's streams service on top of its discovery. It serves the streams protocol until it or the discovery is
@@ -52,6 +52,10 @@ class NodeStreams implements Streams, PeerFollower {
     this.#subscriptions = new SubscriptionPool(this.#context, (stream) => this.#acceptor.accept(stream))
     this.#roster = createPeerRoster(discovery, this)
     discovery.endpoint.handle(STREAMS_PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
+    discovery.endpoint.handle(INVITE_PROTOCOL, (stream: ByteStream) => {
+      createLink(stream, { clock: this.#context.clock }).abort(CloseReasons.Success)
+      this.#onInvited(stream.peerId)
+    })
     this.#roster.follow(this.#following.signal).catch((error: unknown) => {
       if (!this.#closing.hasBegun && !MosaikError.is(error, 'ERR_CLOSED'))
         this.#context.logger.error('could not follow changes of the catalog, so all streams of this node are being closed: %o', error)
@@ -83,8 +87,17 @@ class NodeStreams implements Streams, PeerFollower {
       onClose: (done) => {
         this.#producers.delete(definition.id)
         this.#leaving.set(producer, done)
-        void done.finally(() => this.#leaving.delete(producer))
+        void done.finally(() => {
+          unsubscribe()
+          this.#leaving.delete(producer)
+        })
       },
+    })
+    const unsubscribe = onPolicyChange(settings.rules.tickets, () => {
+      for (const peerId of producer.onPolicyChange()) {
+        if (peerId === this.#context.endpoint.id) this.#onInvited(peerId)
+        else void this.#context.invite(peerId)
+      }
     })
     this.#producers.set(definition.id, producer)
     return producer as Producer<T, Input>
@@ -114,10 +127,12 @@ class NodeStreams implements Streams, PeerFollower {
       settings: { ...settings, pubSub },
       subscriptions: this.#subscriptions,
       onClose: () => {
+        unsubscribe()
         this.#consumers.delete(consumer)
         if (!this.#closing.hasBegun) withdraw?.()
       },
     })
+    const unsubscribe = onPolicyChange(settings.rules.tickets, () => consumer.reconsider())
     withoutContext(() => {
       this.#roster.refresh()
       this.#consumers.add(consumer)
@@ -173,7 +188,7 @@ class NodeStreams implements Streams, PeerFollower {
   /** Retries refused subscriptions when this node's entry changes, since the producers may now accept it. */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     this.onEntry(entry.peerId, entry)
-    if (!sameContent(before, entry)) for (const consumer of this.#consumers) consumer.onOwnEntryChanged()
+    if (!sameContent(before, entry)) for (const consumer of this.#consumers) consumer.reconsider()
   }
 
   onCatalog(): void {
@@ -183,6 +198,10 @@ class NodeStreams implements Streams, PeerFollower {
 
   onConnected(peerId: PeerId): void {
     for (const consumer of this.#consumers) consumer.onConnected(peerId)
+  }
+
+  #onInvited(peerId: PeerId): void {
+    for (const consumer of this.#consumers) consumer.onInvited(peerId)
   }
 
   /**
@@ -196,6 +215,7 @@ class NodeStreams implements Streams, PeerFollower {
 
   async #close(): Promise<void> {
     this.#following.abort(new MosaikError('ERR_CLOSED', 'the streams of this node are closed'))
+    this.#context.endpoint.unhandle(INVITE_PROTOCOL)
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const end of [...this.#producers.values(), ...this.#pubSubs.values()]) void end.close()

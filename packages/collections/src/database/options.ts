@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { check, deriveId, isUniqueId, MosaikError, optionNames, type OptionNames, type StoreId, uniqueId } from '@mosaik/core'
+import { shareValidators } from '@mosaik/core/internal'
 import type { GroupKey, JoinOptions } from '@mosaik/raft'
 import { type DefinitionParts, groupKeyOf } from '../definition.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'
@@ -62,6 +63,7 @@ export function assertSameOptions(name: string, first: DatabaseOptions, given: D
         `${option} differs from the value with which this node has opened the database ${name}; omit it, or give the same value`,
       )
   }
+  shareValidators([first.requireTicket ?? []].flat(), [options.requireTicket ?? []].flat())
 }
 
 /** Returns the address of a definition's collection. Throws if the definition or the handle's options do not fit a database. */

@@ -12,6 +12,9 @@ export interface FixedValidator<Options> extends TicketValidator {
 
 interface Updates {
   count: number
+  current: TicketValidator
+  /** The validators that get this one's updates: itself, and those that a node uses in its place. */
+  readonly targets: Set<Updates>
   readonly listeners: Set<() => void>
 }
 
@@ -30,25 +33,45 @@ export function identified<Options extends { readonly id?: string }>(
   const { changed: _, ...fixed } = first
   if (id === undefined) return fixed
   const signature = uniqueId(check.text<string>('id', id))
-  const updates: Updates = { count: 0, listeners: new Set() }
-  let current = first
+  const updates: Updates = { count: 0, current: first, targets: new Set(), listeners: new Set() }
+  updates.targets.add(updates)
   const validator: UpdatableValidator<Options> = {
     class: first.class,
     signature,
     secret: false,
-    validate: (data, holder) => current.validate(data, holder),
+    validate: (data, holder) => updates.current.validate(data, holder),
     update(changes) {
-      const next = current.changed(changes as Partial<Options>)
+      const next = (updates.current as typeof first).changed(changes as Partial<Options>)
       if (uniqueId(check.text<string>('id', changes.id ?? id)) !== signature)
         throw new MosaikError('ERR_INVALID_OPTION', "update cannot change a validator's id, which is part of its groups' ids; omit id")
-      current = next
-      updates.count += 1
-      // The listeners run later, because the caller may be a callback of a group or stream that they would change.
-      for (const listener of updates.listeners)
-        void withoutContext(() => Promise.resolve().then(() => updates.listeners.has(listener) && listener()))
+      for (const target of updates.targets) install(target, next)
     },
   }
   return Object.assign(validator, { [UPDATES]: updates })
+}
+
+function install(updates: Updates, next: TicketValidator): void {
+  updates.current = next
+  updates.count += 1
+  // The listeners run later, because the caller may be a callback of a group or stream that they would change.
+  for (const listener of updates.listeners)
+    void withoutContext(() => Promise.resolve().then(() => updates.listeners.has(listener) && listener()))
+}
+
+/**
+ * Handles a second opening of a group, whose `given` validators have the signatures of those that are `used` already.
+ * The group keeps the used ones, so they get the updates of the given ones. Throws if their policies differ.
+ */
+export function shareValidators(used: readonly TicketValidator[], given: readonly TicketValidator[]): void {
+  for (const [i, validator] of given.entries()) {
+    const [first, second] = [updatesOf(used[i] ?? validator), updatesOf(validator)]
+    if (first?.current.signature !== second?.current.signature)
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        'requireTicket has another policy than the validator of the same id with which this node has opened the group; pass that validator, and change it with update()',
+      )
+    if (first !== undefined) second?.targets.add(first)
+  }
 }
 
 /** Returns the number of updates of these validators. A verdict holds only while that number stays the same. */

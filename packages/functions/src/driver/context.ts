@@ -1,5 +1,5 @@
 import { type Labels, shortId } from '@mosaik/core'
-import { renderError, type TimeSlice, timeSlice } from '@mosaik/core/internal'
+import { renderError, type TimeSlice, timeSlice, policyRevision } from '@mosaik/core/internal'
 import { type PeerRequirements, type Discovery, PeerContext, type PeerEntry, type PeerView } from '@mosaik/discovery'
 import type { FunctionParts } from '../define.ts'
 import type { FunctionDescription } from '../types.ts'
@@ -41,6 +41,7 @@ export class PeerCheck {
   readonly #context: FunctionsContext
   readonly #rules: PeerRequirements
   #tickets: PeerView['tickets'] | undefined
+  #revision = 0
   #refusal: string | undefined
 
   constructor(context: FunctionsContext, rules: PeerRequirements) {
@@ -50,12 +51,18 @@ export class PeerCheck {
 
   /** Returns why the peer is refused, or undefined if it passes. */
   refusal(view: PeerView): string | undefined {
+    return this.#context.brokenRule(this.#rules, view) ?? this.ticketRefusal(view)
+  }
+
+  /** Like `refusal`, without the `require` rules. */
+  ticketRefusal(view: PeerEntry): string | undefined {
+    if (this.#rules.tickets.length === 0) return undefined
     const context = this.#context
-    const broken = context.brokenRule(this.#rules, view)
-    if (broken !== undefined || this.#rules.tickets.length === 0) return broken
     const now = context.clock.now()
-    if (view.tickets === this.#tickets && now < this.until) return this.#refusal
+    const revision = policyRevision(this.#rules.tickets)
+    if (view.tickets === this.#tickets && revision === this.#revision && now < this.until) return this.#refusal
     this.#tickets = view.tickets
+    this.#revision = revision
     try {
       const until = context.ticketsHold(this.#rules.tickets, view)
       this.until = until === 'never' ? Infinity : until

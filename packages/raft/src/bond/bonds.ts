@@ -125,6 +125,10 @@ class BondedGroupTransport implements GroupTransport {
     return this.#node.knownMembers.admits(this.#group, entry)
   }
 
+  refusals(): readonly string[] {
+    return this.#group.refusalsOf(this.unbonded().map(({ peerId }) => peerId))
+  }
+
   setStatus(status: Uint8Array, isUrgent: boolean = false): void {
     if (status.length > MAX_STATUS_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `the group's heartbeat status has ${status.length} bytes; the limit is ${MAX_STATUS_BYTES}`)

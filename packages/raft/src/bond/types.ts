@@ -147,6 +147,8 @@ export interface GroupTransport {
   unbonded(): readonly PeerEntry[]
   /** Returns whether the tickets in `entry` are currently valid for the group. */
   admits(entry: PeerEntry): boolean
+  /** Describes a few of the refusals of tickets that keep this node and other members apart. */
+  refusals(): readonly string[]
   /**
    * Sets the group's status, a short message that the next heartbeat carries to every connected (bonded) peer. It
    * replaces any status that has not been sent yet. Throws `ERR_TOO_LARGE` if it is longer than 64 bytes.

@@ -254,7 +254,8 @@ export class GroupClient {
       if (reason === Moved) this.#choice.leftLeader(link.peerId)
       if (hasServed && reason.code === CloseReasons.Timeout.code) this.#choice.forgetRoundTrips()
       // After a merge or a snapshot, the same member is as good as before.
-      if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code)) this.#choice.failed(link.peerId, reason.detail ?? reason.name)
+      if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code))
+        this.#choice.failed(link.peerId, reason.detail ?? reason.name, reason.name === 'NotAllowed')
       this.#failures = hasServed ? 0 : this.#failures + 1
       this.#init.logger.debug('the link to the replica %s has ended: %s %s', link.peerId, reason.name, reason.detail ?? '')
       if (!signal.aborted) this.#onLinkEnded()

@@ -13,6 +13,8 @@ const MAX_MEASURED = 8
 const AVOID_MS = 30_000
 /** The pause before a client returns to a member that has failed it, ms. It doubles with each failure in a row. */
 const PAUSE_MS = { min: 100, max: 2_000 }
+/** The longest pause after tickets were refused, ms. A changed policy must take effect within a second. */
+const REFUSED_PAUSE_MS = 750
 /** Time after which a waiting client dials again, ms. */
 const REDIAL_MS = 1_000
 const NO_CHANGE = new Error('no member has connected')
@@ -113,8 +115,8 @@ export class ReplicaChoice {
     this.#leftAsLeader.set(peerId, this.#discovery.endpoint.clock.monotonic())
   }
 
-  failed(peerId: PeerId, why: string): void {
-    const pause = Math.min(PAUSE_MS.max, 2 * (this.#failures.get(peerId)?.pause ?? PAUSE_MS.min / 2))
+  failed(peerId: PeerId, why: string, isRefusal = false): void {
+    const pause = Math.min(isRefusal ? REFUSED_PAUSE_MS : PAUSE_MS.max, 2 * (this.#failures.get(peerId)?.pause ?? PAUSE_MS.min / 2))
     this.#failures.set(peerId, { at: this.#discovery.endpoint.clock.monotonic(), pause, why })
   }
 

@@ -58,11 +58,14 @@ export class ReplicaLink {
   async #open({ peers, group, key, validators }: LinkTarget, entry: PeerEntry, listener: LinkListener): Promise<void> {
     const { endpoint, clock } = peers
     const { signal } = this.#ending
-    peers.ticketsHold(validators, entry)
+    peers.watchTickets(validators, entry.peerId, signal, ({ message }) => this.end(refusal('this client refuses the replica', message)))
+    if (signal.aborted) return
     const stream = await endpoint.open(this.peerId, CLIENT_PROTOCOL, { signal })
     const link = (this.#link = createLink(stream, { clock, ...CLIENT_LINK, firstMessageMs: 0 }))
     if (signal.aborted) return link.abort(signal.reason as CloseReason)
-    void link.closed.then((reason) => this.end(reason))
+    void link.closed.then((reason) =>
+      this.end(reason.code === GroupCloseReasons.NotAllowed.code ? refusal('the replica refuses this client', reason.detail) : reason),
+    )
     const parties = { networkId: endpoint.networkId, caller: endpoint.id, member: this.peerId }
     const instruction = { group, action: 'use', to: undefined } as const
     link.send(encodeSteerRequest({ ...instruction, proof: steerProof(secretOf(key), instruction, parties) }))
@@ -81,6 +84,10 @@ export class ReplicaLink {
       if (!signal.aborted) join(piece)
     })
   }
+}
+
+function refusal(side: string, why = 'no reason was given'): CloseReason {
+  return { ...GroupCloseReasons.NotAllowed, detail: `${side}: ${why}` }
 }
 
 function explain({ peers }: LinkTarget, { peerId, about }: PeerEntry, error: Error): string {

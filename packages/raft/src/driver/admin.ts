@@ -114,24 +114,20 @@ export class AdminServer {
     const { key, networkId, me } = member.env
     const proof = steerProof(secretOf(key), { ...request, action: 'serve' }, { networkId, caller: link.peerId, member: me })
     sendInPieces(link, [proof, member.view.leader.value ?? null])
-    this.#watchTickets(link, member, new ServedClient(link, member, feeds))
+    const client = new ServedClient(link, member, feeds)
+    this.#watchTickets(link, member, (reason) => client.end(reason))
     return undefined
   }
 
-  /** Ends a client's link when its tickets are no longer valid. */
-  #watchTickets(link: Link, { env }: GroupMember, client: ServedClient): void {
-    let cancel = (): void => {}
-    const review = (): void => {
-      try {
-        const entry = this.#context.entryOf(link.peerId)
-        if (entry === undefined) throw new Error('the client is not in the catalog, so its tickets are unknown')
-        cancel = this.#context.atExpiry(this.#context.ticketsHold(env.settings.validators, entry), review)
-      } catch (error) {
-        client.end(because(GroupCloseReasons.NotAllowed, error))
-      }
-    }
-    if (env.settings.validators.length > 0) review()
-    void link.closed.then(() => cancel())
+  /** Calls `end` when the peer of an open link no longer has valid tickets. */
+  #watchTickets(link: Link, { env }: GroupMember, end: (reason: CloseReason) => void): void {
+    const watching = new AbortController()
+    void link.closed.then(() => watching.abort())
+    this.#context.watchTickets(env.settings.validators, link.peerId, watching.signal, (error) => {
+      watching.abort()
+      env.logger.warn('this member no longer admits the client %s: %s', link.peerId, error.message)
+      end(because(GroupCloseReasons.NotAllowed, error))
+    })
   }
 
   async #answer(link: Link, isQuestion: boolean): Promise<CloseReason> {
@@ -140,6 +136,7 @@ export class AdminServer {
     if (member === undefined) return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
     if (refusal !== undefined) return refusal
+    this.#watchTickets(link, member, (reason) => link.abort(reason))
     member.env.logger[isQuestion ? 'debug' : 'info']('peer %s requests the administrative action %s', link.peerId, request.action)
     try {
       if (request.action === 'recover') await member.recover()

@@ -1,8 +1,8 @@
-import { shortId, warnWhenLate } from '@mosaik/core'
-import type { CloseReason } from '@mosaik/core'
+import { CloseReasons, createLink, shortId, warnWhenLate } from '@mosaik/core'
+import type { CloseReason, PeerId } from '@mosaik/core'
 import { PeerContext } from '@mosaik/discovery'
 import type { PeerRequirements, Discovery, PeerEntry } from '@mosaik/discovery'
-import { StreamCloseReasons } from '../wire/protocol.ts'
+import { INVITE_PROTOCOL, StreamCloseReasons } from '../wire/protocol.ts'
 import type { ChannelContext } from './channel.ts'
 import { StreamMetrics } from './metrics.ts'
 import { Redialer } from './redialer.ts'
@@ -46,6 +46,15 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   /** Like `checkPeer`, but does not log or count refused tickets. */
   allows(rules: PeerRequirements, entry: PeerEntry): boolean {
     return this.#decide(rules, entry, () => {}).allowed
+  }
+
+  /** Asks a peer to retry its subscriptions to this node. If that fails, the peer retries by its backoff. */
+  async invite(peerId: PeerId): Promise<void> {
+    try {
+      await createLink(await this.endpoint.open(peerId, INVITE_PROTOCOL), { clock: this.clock }).close(CloseReasons.Success)
+    } catch (error) {
+      this.logger.debug('could not invite %s to subscribe again: %o', peerId, error)
+    }
   }
 
   #decide(rules: PeerRequirements, entry: PeerEntry, onTickets: (error: unknown) => void): AdmissionDecision {

@@ -55,3 +55,6 @@ export const StreamCloseReasons: Readonly<Record<'NotAllowed' | 'StreamNotFound'
     /** The producer already serves `maxConsumers` subscriptions. */
     NoCapacity: Object.freeze({ code: 10509, name: 'NoCapacity' }),
   })
+
+/** A producer opens a stream of this protocol to ask a node to retry the subscriptions that it has refused. */
+export const INVITE_PROTOCOL = '/mosaik/streams/invite/1.0'

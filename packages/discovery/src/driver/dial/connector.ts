@@ -20,6 +20,8 @@ import { isPeerSetName, DnsNameDialer } from './dns-name-dialer.ts'
 
 /** Maximum number of addresses dialled from one DHT or local-network lookup result. The rest are ignored. */
 const MAX_HINTS = 8
+/** Maximum number of addresses and peers whose first dial is remembered. The oldest is forgotten first. */
+const MAX_CONTACTS = 256
 /**
  * Delays between the redials of an isolated node, in ms. Including jitter, they grow from at least 1 s to at most 10 s.
  */
@@ -89,6 +91,8 @@ export class Connector {
   #idle: ReadonlySet<PeerId> = new Set()
   /** Bootstrap addresses whose first dial, or the sync that follows it, is pending. */
   readonly #firstDials = new Set<string>()
+  /** The other addresses and peers that this node has found or was given, each with the state of its first dial and sync. */
+  readonly #contacts = new Map<string, 'pending' | 'ended'>()
   readonly #names = new Map<string, DnsNameDialer>()
   #planned = false
   /**
@@ -109,7 +113,7 @@ export class Connector {
     this.#dialQueue = new DialQueue(node)
     this.#dialQueue.onReached = (to, peer) => this.#reached(to, peer)
     this.#dialQueue.onUnreachable = (to) => {
-      this.#firstDials.delete(to)
+      this.#dialEnded(to)
       if (!isPeerId(to)) return
       this.#avoid(to)
       this.onUndialable(to)
@@ -122,6 +126,11 @@ export class Connector {
 
   get isBootstrapping(): boolean {
     return this.#firstDials.size > 0 || this.#node.config.bootstrap.some((name) => this.#names.get(name)?.isBootstrapping === true)
+  }
+
+  get isMakingContact(): boolean {
+    if (this.#firstDials.size > 0 || this.#contacts.values().some((state) => state === 'pending')) return true
+    return this.#names.values().some(({ isBootstrapping }) => isBootstrapping)
   }
 
   start(): void {
@@ -142,7 +151,20 @@ export class Connector {
     if (this.#isOwn(address)) return
     if (this.#isName(address) && this.#names.size < MAX_NAMES) return this.#followName(address)
     this.#book.remember(undefined, [address])
-    this.#dialQueue.dial(address)
+    this.#contact(address)
+  }
+
+  /** Only the first dial counts as pending, because a search keeps finding the record of a dead peer. */
+  #contact(to: string): void {
+    this.#dialQueue.dial(to)
+    if (this.#contacts.has(to) || !this.#dialQueue.has(to)) return
+    if (this.#contacts.size >= MAX_CONTACTS) this.#contacts.delete(this.#contacts.keys().next().value as string)
+    this.#contacts.set(to, 'pending')
+  }
+
+  #dialEnded(to: string): void {
+    this.#firstDials.delete(to)
+    if (this.#contacts.has(to)) this.#contacts.set(to, 'ended')
   }
 
   #isName(address: string): boolean {
@@ -176,10 +198,10 @@ export class Connector {
     const usable = addresses.filter(isAddress).slice(0, MAX_HINTS)
     const peer = splitAddress(usable[0] ?? '').peerId
     if (peer === undefined || !usable.every((address) => splitAddress(address).peerId === peer)) {
-      for (const address of usable) this.#dialQueue.dial(address)
+      for (const address of usable) this.#contact(address)
     } else if (peer !== endpoint.id && !this.#neighbours().has(peer) && (this.isIsolated || !this.#isListed(peer, usable))) {
       endpoint.learn(peer, usable)
-      this.#dialQueue.dial(peer)
+      this.#contact(peer)
     }
   }
 
@@ -348,7 +370,7 @@ export class Connector {
   #reached(to: string, peer: PeerId): void {
     if (to !== peer) this.#book.answered(to, peer)
     this.#failed.delete(peer)
-    this.#node.scope.spawn(() => this.onDialled(peer).finally(() => this.#firstDials.delete(to)))
+    this.#node.scope.spawn(() => this.onDialled(peer).finally(() => this.#dialEnded(to)))
   }
 
   #avoid(peer: PeerId): void {

@@ -33,6 +33,11 @@ export class DialQueue {
     this.#drain()
   }
 
+  /** Whether a dial of `to` is queued or in progress. */
+  has(to: string): boolean {
+    return this.#waiting.has(to) || this.#dialling.has(to)
+  }
+
   #drain(): void {
     for (const to of this.#waiting) {
       if (this.#dialling.size >= CONCURRENCY) return

@@ -176,6 +176,18 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
     this.fail('ERR_UNKNOWN', `the handler of function ${parts.name} on ${this.tried} was lost (${why}); the call may or may not have run`)
   }
 
+  /** Cancels the attempts on handlers whose tickets no longer pass. */
+  onPolicyChange(): void {
+    for (const attempt of [...this.#attempts]) {
+      const { check, entry, node, peerId } = attempt.route
+      const refusal = check.ticketRefusal(this.owner.context.entryOf(peerId) ?? entry)
+      if (refusal === undefined || !this.#attempts.includes(attempt)) continue
+      node.cancel(attempt)
+      if (attempt.number === 0) this.onUnsent(attempt)
+      else this.onLost(attempt, `this caller no longer admits the handler: ${refusal}`)
+    }
+  }
+
   #onValue(attempt: Attempt, frame: ValueFrame, now: number): void {
     const { parts } = this.owner
     const { route } = attempt
@@ -203,7 +215,8 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
 
   #onFailure(attempt: Attempt, frame: ProblemFrame, now: number): void {
     const { route } = attempt
-    if (frame.code === CloseReasons.GracefulShutdown.code) return this.onLost(attempt, frame.text)
+    if (frame.code === CloseReasons.GracefulShutdown.code || frame.code === FunctionCloseReasons.NotAllowed.code)
+      return this.onLost(attempt, frame.text)
     // A failure after the deadline is usually its consequence, for example the timeout of a further call.
     if (frame.code === CloseReasons.Timeout.code || now >= this.deadline) return this.#expire(now)
     this.#release(attempt, now)

@@ -1,5 +1,6 @@
 import { type AbortTracker, closedError, metricsScope, MosaikError } from '@mosaik/core'
 import type { Counter, FunctionId, Histogram, MetricsScope, PeerId } from '@mosaik/core'
+import { onPolicyChange } from '@mosaik/core/internal'
 import type { CallerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CALL_ABORTED, CallTally } from '../../logic/tally.ts'
@@ -44,6 +45,7 @@ export class CallDispatcher implements CallOwner, RouteEvents {
   readonly #metrics: MetricsScope
   readonly #attempts: Counter
   readonly #durations = new Map<string, Histogram>()
+  readonly #unsubscribe: () => void
   #isClosed = false
 
   constructor(host: DispatcherHost, parts: FunctionParts, settings: CallerSettings) {
@@ -56,6 +58,10 @@ export class CallDispatcher implements CallOwner, RouteEvents {
     this.routes = new CallRoutes(context, parts.id, settings, (peerId) => host.nodeOf(peerId), this)
     this.#metrics = metricsScope(context.endpoint.metrics)
     this.#attempts = this.#metrics.counter('mosaik.functions.calls.attempts', context.labelsOf(parts))
+    this.#unsubscribe = onPolicyChange(settings.rules.tickets, () => {
+      this.routes.review()
+      for (const call of [...this.#calls]) call.onPolicyChange()
+    })
   }
 
   get hasWaiting(): boolean {
@@ -147,6 +153,7 @@ export class CallDispatcher implements CallOwner, RouteEvents {
 
   close(): void {
     this.#isClosed = true
+    this.#unsubscribe()
     const message = `the caller of function ${this.parts.name} was closed; the call may or may not have run`
     for (const call of [...this.#calls]) call.fail('ERR_CLOSED', message)
     this.routes.close()

@@ -1,6 +1,6 @@
 import { createAllowance, createClosing, metricsScope, MosaikError } from '@mosaik/core'
 import type { CloseReason, Counter, Duration, FunctionId, Gauge, MetricsScope, PeerId } from '@mosaik/core'
-import { bindContext } from '@mosaik/core/internal'
+import { bindContext, onPolicyChange } from '@mosaik/core/internal'
 import { drainTimeout, type HandlerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CallTally } from '../../logic/tally.ts'
@@ -19,6 +19,7 @@ export interface HandlerHost {
   /** Called when the handler begins to close. `done` resolves when it has closed. */
   onClose(handler: ServedFunction, done: Promise<void>): void
   stopRuns(handler: ServedFunction): void
+  onPolicyChange(handler: ServedFunction): void
 }
 
 /** A function that this node serves: its implementation, its limits and its counts. */
@@ -33,6 +34,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
   /** Removes the function from this node's entry. Idempotent. */
   readonly withdraw: () => void
   readonly #host: HandlerHost
+  readonly #unsubscribe: () => void
   readonly #closing = createClosing()
   readonly #warnings = createAllowance(WARNINGS.burst, WARNINGS.everyMs)
   readonly #metrics: MetricsScope
@@ -62,6 +64,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
         'this discovery lacks advertiseFunction(); create it with createDiscovery of this release',
       )
     this.withdraw = context.discovery.advertiseFunction(parts.id)
+    this.#unsubscribe = onPolicyChange(settings.rules.tickets, () => host.onPolicyChange(this))
     const labels = context.labelsOf(parts)
     const metrics = (this.#metrics = metricsScope(context.endpoint.metrics))
     this.#meters = {
@@ -137,6 +140,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
         await this.untilEnded()
         cancel()
       }
+      this.#unsubscribe()
       this.#metrics.close()
     })
   }

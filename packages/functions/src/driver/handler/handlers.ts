@@ -124,6 +124,10 @@ export class NodeHandlers implements HandlerRegistry, HandlerHost {
     for (const link of this.#links) link.stopRuns(handler)
   }
 
+  onPolicyChange(handler: ServedFunction): void {
+    for (const link of this.#links) link.onPolicyChange(handler)
+  }
+
   /** See `Functions.drain`. It ignores later calls, because a program that keeps calling its own node is never idle. */
   drain(): Promise<void> | undefined {
     if (this.#phase === 'open') {

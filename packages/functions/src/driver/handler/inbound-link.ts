@@ -87,6 +87,16 @@ export class InboundCallLink implements RunLink {
     for (const run of [...this.#runs.values()]) if (run.owner === handler && !run.hasEnded) run.stop('closed')
   }
 
+  /** Stops the runs of a caller whose tickets no longer pass. Any other caller may send its refused calls again. */
+  onPolicyChange(handler: ServedFunction): void {
+    const [check, sent, listed] = [this.#checks.get(handler), this.#entry, this.#context.entryOf(this.#peerId)]
+    if (check === undefined || sent === undefined) return
+    // A caller sends its entry only with a call, so the catalog may have the ticket that it got during a long call.
+    const refusal = check.ticketRefusal(listed?.signed === true && listed.updatedAt > sent.updatedAt ? listed : sent)
+    if (refusal === undefined) return this.#onWant(handler.id)
+    for (const run of [...this.#runs.values()]) if (run.owner === handler) run.stop('refused', refusal)
+  }
+
   /**
    * Tells the caller which call was the last to be accepted, and ignores later ones. The link closes after its last
    * reply, and then waits up to `lingerMs()` for the caller to confirm that everything has arrived.

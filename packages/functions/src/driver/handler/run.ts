@@ -37,8 +37,8 @@ export interface RunLink {
   forget(run: CallRun): void
 }
 
-/** Why a run is stopped early: its deadline has passed, its caller has cancelled or was lost, or its handler has closed. */
-export type StopCause = 'deadline' | 'cancel' | 'lost' | 'closed'
+/** Why a run is stopped early. */
+export type StopCause = 'deadline' | 'cancel' | 'lost' | 'closed' | 'refused'
 
 /** Estimated memory of a run whose last reply waits to be sent, besides the bytes of that reply. */
 const ENDED_RUN_BYTES = 1024
@@ -48,6 +48,7 @@ const STOPS = {
   cancel: { code: 'ERR_CLOSED', why: 'its caller no longer needs the result', reply: undefined },
   lost: { code: 'ERR_CLOSED', why: 'the link to its caller has ended', reply: undefined },
   closed: { code: 'ERR_CLOSED', why: 'it did not finish within the timeout of close()', reply: CloseReasons.GracefulShutdown },
+  refused: { code: 'ERR_CLOSED', why: 'the handler no longer admits the caller', reply: FunctionCloseReasons.NotAllowed },
 } as const
 
 /** One run of an implementation, from the accepted call to its last reply. */
@@ -115,9 +116,10 @@ export class CallRun implements DueCall, OutgoingValue {
   }
 
   /** Aborts the implementation's signal, and drops whatever the run has yet to send. */
-  stop(cause: StopCause): void {
+  stop(cause: StopCause, detail?: string): void {
     if (this.#stopped !== undefined) return
-    const { code, why, reply } = STOPS[cause]
+    const { code, reply } = STOPS[cause]
+    const why = STOPS[cause].why + (detail === undefined ? '' : `: ${detail}`)
     this.#stopped = cause === 'cancel' ? CALL_ABORTED : code
     this.owner.context.deadlines.set(this, Infinity)
     this.#link.frames.withdraw(this)

@@ -18,6 +18,8 @@ export interface BondHost {
   /** Checks the peer's tickets against the validators of this group. */
   checkTickets(group: LocalGroup): GroupAdmission
   onGroupUp(group: LocalGroup): void
+  /** Called when the peer denies or closes a group's channel. */
+  onDeclined(groupId: GroupId, reason: CloseReason): void
   /**
    * Called when one group's channel was refused or has closed. The bond (the link to the peer, which all groups share)
    * stays open. `upAt` is the monotonic time at which the channel's handshake completed, or undefined if it never did.
@@ -199,8 +201,10 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
       case 'start':
       case 'welcome':
         throw bondViolation(`received a ${frame.type} frame on an established bond; it is valid only as the first frame`)
-      case 'ask':
       case 'deny':
+        this.#opener.received(frame)
+        return this.#host.onDeclined(frame.groupId, frame.reason)
+      case 'ask':
       case 'open':
         return this.#opener.received(frame)
       case 'beat':
@@ -220,6 +224,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
       case 'up':
         return this.#opener.proceed(channel, frame)
       case 'close':
+        this.#host.onDeclined(channel.group.groupId, frame.reason)
         return this.#endChannel(channel, frame.reason)
       case 'standing':
         channel.peerObserves = frame.observer

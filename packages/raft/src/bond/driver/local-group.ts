@@ -7,6 +7,9 @@ import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 
 /** Maximum number of peers for which a group remembers the reason for refusing them. */
 const MAX_REMEMBERED_REFUSALS = 4096
+/** Number of a peer's refusals in a row at which this node warns. The first ones may concern an outdated entry. */
+const WARNING_REFUSAL = 3
+const SHOWN_REFUSALS = 3
 
 /**
  * What the connection layer (the bonds) keeps about a group that this node has joined: its settings, its callbacks and
@@ -42,6 +45,8 @@ export class LocalGroup {
   readonly pieceTimes: Map<PeerId, number> = new Map()
   /** For each refused peer, the reason that was last logged. */
   readonly #refusals = new Map<PeerId, string>()
+  /** For each peer that refuses this node's tickets, its latest reason and the number of its refusals in a row. */
+  readonly #refusedBy = new Map<PeerId, { readonly why: string; readonly count: number }>()
   readonly #options: BondingOptions
   readonly #logger: Logger
 
@@ -86,8 +91,33 @@ export class LocalGroup {
     return true
   }
 
+  /** Records and logs that a peer has refused this node's tickets. */
+  refusedBy(peer: PeerId, why: string): void {
+    const count = (this.#refusedBy.get(peer)?.count ?? 0) + 1
+    if (count === 1 && this.#refusedBy.size >= MAX_REMEMBERED_REFUSALS) return
+    this.#refusedBy.set(peer, { why, count })
+    if (count !== 1 && count !== WARNING_REFUSAL) return
+    this.#logger[count === 1 ? 'info' : 'warn'](
+      "peer %s refuses this node in %s; change this node's ticket or that peer's policy: %s",
+      peer,
+      this.title,
+      why,
+    )
+  }
+
+  /** Says which side refuses whom and why, for the first few of these peers that have a refusal. */
+  refusalsOf(peers: readonly PeerId[]): string[] {
+    const refusalOf = (peer: PeerId): string | [] => {
+      const [ours, theirs] = [this.#refusals.get(peer), this.#refusedBy.get(peer)]
+      if (ours !== undefined) return `this node refuses ${peer} (${ours})`
+      return theirs === undefined ? [] : `${peer} refuses this node (${theirs.why})`
+    }
+    return peers.flatMap(refusalOf).slice(0, SHOWN_REFUSALS)
+  }
+
   /** Forgets a peer that has left the network. */
   forget(peer: PeerId): void {
+    this.#refusedBy.delete(peer)
     this.#refusals.delete(peer)
   }
 
@@ -96,6 +126,7 @@ export class LocalGroup {
    * that the group's callback threw, if any.
    */
   up(bond: Bond, hello: Uint8Array): unknown {
+    this.#refusedBy.delete(bond.peerId)
     const at = this.bonds.value.findIndex(({ peerId }) => peerId > bond.peerId)
     this.bonds.set(this.bonds.value.toSpliced(at < 0 ? this.bonds.value.length : at, 0, bond))
     return this.#guard(() => this.#options.onUp(bond.peerId, hello))

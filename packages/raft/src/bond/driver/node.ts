@@ -9,6 +9,7 @@ import {
   type Scope,
   type Ticket,
 } from '@mosaik/core'
+import { onPolicyChange } from '@mosaik/core/internal'
 import { createPeerRoster, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
 import type { StartFrame } from '../wire/frames.ts'
 import { BOND_PROTOCOL } from '../wire/protocol.ts'
@@ -78,7 +79,12 @@ export class BondNode implements PeerStateHost, PeerFollower {
     }
     const { groupId, hint, label } = group
     const named = label?.name === undefined ? {} : { name: label.name, kind: label.kind }
-    const withdraw = this.context.discovery.advertise({ group: groupId, hint, ...named })
+    const unlist = this.context.discovery.advertise({ group: groupId, hint, ...named })
+    const unsubscribe = onPolicyChange(group.validators, () => this.#onPolicyChange(group))
+    const withdraw = (): void => {
+      unsubscribe()
+      unlist()
+    }
     this.#groups.set(group.groupId, { group, withdraw })
     for (const entry of [...this.#roster.entries]) {
       if (entry.groups.has(group.groupId)) this.ensurePeer(entry.peerId).consider(group, true)
@@ -163,6 +169,11 @@ export class BondNode implements PeerStateHost, PeerFollower {
     this.context.endpoint.unhandle(BOND_PROTOCOL)
     for (const { group } of [...this.#groups.values()]) void this.leave(group, CloseReasons.GracefulShutdown)
     await Promise.all([...this.peerStates.map((peerState) => peerState.close()), ...this.#leaving, closing])
+  }
+
+  #onPolicyChange(group: LocalGroup): void {
+    for (const { bond } of this.peerStates) bond?.recheckTickets(group)
+    for (const { peerId } of [...this.#roster.entries]) if (this.isNamed(group, peerId)) this.ensurePeer(peerId).consider(group, true)
   }
 
   async #leaveAll(group: LocalGroup, reason: CloseReason): Promise<void> {

@@ -310,9 +310,15 @@ export class PeerState implements BondHost {
     if (!group.recordRefusal(this.peerId, detail) || detail === undefined) return admission
     this.#context.metrics.refusedTickets.add()
     const { logger } = this.#context
-    if (this.#bond?.has(group) !== true) logger.info('peer %s is not admitted to %s: %s', this.peerId, group.title, detail)
-    else logger.warn('peer %s is no longer admitted to %s, and needs a valid ticket: %s', this.peerId, group.title, detail)
+    if (this.#bond?.has(group) !== true) logger.info('peer %s is not admitted to %s by this node: %s', this.peerId, group.title, detail)
+    else logger.warn('peer %s is no longer admitted to %s by this node, and needs a valid ticket: %s', this.peerId, group.title, detail)
     return admission
+  }
+
+  onDeclined(groupId: GroupId, { code, name, detail }: CloseReason): void {
+    const group = this.#host.groupOf(groupId)
+    if (code === GroupCloseReasons.NotAllowed.code && group !== undefined && this.#host.isNamed(group, this.peerId))
+      group.refusedBy(this.peerId, detail ?? name)
   }
 
   onGroupUp(group: LocalGroup): void {

@@ -206,8 +206,12 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.#connectedPeers.update()
   }
 
-  onOwnEntryChanged(): void {
-    for (const upstream of this.#upstreams.values()) upstream.ownEntryChanged()
+  reconsider(): void {
+    for (const upstream of this.#upstreams.values()) upstream.reconsider()
+  }
+
+  onInvited(peerId: PeerId): void {
+    this.#upstreams.get(peerId)?.reconsider()
   }
 
   onCatalog(): void {

@@ -123,11 +123,8 @@ export class Upstream implements Subscriber {
     this.#consider(before === undefined || !sameContent(before, entry))
   }
 
-  /**
-   * Retries subscribing after this node's own catalog entry has changed, since a producer that refused this node may
-   * now accept it.
-   */
-  ownEntryChanged(): void {
+  /** Checks the producer again and retries at once, because this node's entry or the policy of either side has changed. */
+  reconsider(): void {
     this.#consider(true)
   }
 

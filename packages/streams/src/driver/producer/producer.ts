@@ -305,6 +305,18 @@ export class StreamProducer implements Producer<unknown> {
     }
   }
 
+  /** Drops the consumers that no longer pass. Returns the nodes that consume the stream and pass, but are not subscribed. */
+  onPolicyChange(): PeerId[] {
+    for (const downstream of this.#fanout.downstreams) this.#checkPeer(downstream)
+    const served = new Set(this.#fanout.downstreams.map(({ channel }) => channel.peerId))
+    const catalog = this.#context.discovery.catalog.value
+    return [...catalog, catalog.me]
+      .filter(
+        (entry) => entry.consumed?.has(this.id) === true && !served.has(entry.peerId) && this.#context.allows(this.settings.rules, entry),
+      )
+      .map(({ peerId }) => peerId)
+  }
+
   #admitted(downstream: Downstream, until: number | 'never'): void {
     this.#metrics.accepted.add()
     this.#expireAt(downstream, until)
