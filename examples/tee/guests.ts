@@ -14,6 +14,7 @@ console.log(isMock ? 'no TDX here: a mock takes its place' : 'this machine is a 
 const sameProgram = await ownPolicy(provider, isMock ? { roots: mock.roots } : {})
 await using fetched = await createCollateralStore({ sources: isMock ? [] : [intelPcs()] })
 const onlyOurs = teeValidator({
+  id: 'guests',
   ...sameProgram,
   collateral: isMock ? mock.collateral : fetched,
   recheck: '1s', // detects a revocation quickly; the default is an hour

@@ -8,7 +8,7 @@ const tee = createMockTee({ measurements: ours })
 await using owner = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 await using guest = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 
-const onlyOurs = teeValidator({ tdx: { measurements: ours, roots: tee.roots }, collateral: tee.collateral })
+const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements: ours, roots: tee.roots }, collateral: tee.collateral })
 const Secrets = defineStream<string>('secrets')
 const producer = owner.streams.produce(Secrets, { requireTicket: onlyOurs })
 const consumer = guest.streams.consume(Secrets)

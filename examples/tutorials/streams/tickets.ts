@@ -2,7 +2,7 @@ import { generateJwtKey, issueJwt, jwtValidator, publicJwtKey } from 'mosaik/cor
 import { createNetwork, defineStream } from 'mosaik'
 
 const key = generateJwtKey('ES256') // stays with the issuer; producers need only its public half
-const friends = jwtValidator({ keys: [publicJwtKey(key)], issuers: ['tutorial'] })
+const friends = jwtValidator({ id: 'friends', keys: [publicJwtKey(key)], issuers: ['tutorial'] })
 const Secrets = defineStream<string>('secrets', undefined, { producer: { requireTicket: friends } })
 
 await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
