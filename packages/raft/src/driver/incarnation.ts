@@ -293,6 +293,10 @@ class RunningIncarnation implements Incarnation {
     else logger.warn('the store completes writes again')
   }
 
+  withRefusals(why: string | undefined): string | undefined {
+    return why && [why, ...this.membership.refusals()].join('; ')
+  }
+
   whyStuck(): string | undefined {
     return explainStoreHang(this.core.state) ?? explainLag(this.#lag, this.core.state)
   }
