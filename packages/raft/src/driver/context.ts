@@ -102,6 +102,8 @@ export interface Incarnation {
   tickIn(ms: number): void
   /** Returns why this member cannot complete calls even with a leader: its store hangs, or it is far behind. */
   whyStuck(): string | undefined
+  /** Adds to an explanation the refusals of tickets that keep this member and others apart. */
+  withRefusals(why: string | undefined): string | undefined
   /** Whether the group is idle and its bonds are healthy, so that this member needs only infrequent ticks. */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
