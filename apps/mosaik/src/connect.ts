@@ -1,10 +1,11 @@
 import { format } from 'node:util'
 import type { Run } from '@mosaik/cli'
-import { deadline } from '@mosaik/core'
+import { abortable, deadline } from '@mosaik/core'
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
 import { invalidOption } from './errors.ts'
 import { createMonitor, type Monitor, type Overview, VISITOR } from './monitor/index.ts'
+import { loadSetup, type Setup } from './setup.ts'
 
 /** Timeout for finding the first peer, ms. */
 const FIND_PEER_MS = 15_000
@@ -19,7 +20,16 @@ export interface NetworkClient extends Disposable {
   readonly monitor: Monitor
   /** The command's own logger. The node's warnings may be demoted. */
   readonly logger: Logger
+  readonly setup?: GivenSetup | undefined
 }
+
+interface GivenSetup {
+  readonly module: Setup
+  /** The names on the command line. Reports withhold the name of a database or collection that has a secret. */
+  readonly names: readonly string[]
+}
+
+const setups = new WeakMap<Network, GivenSetup>()
 
 /**
  * How this program's node appears to other nodes.
@@ -41,12 +51,16 @@ export async function connectToNetwork(run: Run, part: Visibility): Promise<Netw
 }
 
 /** Starts this program's node without waiting for peers. This is the first step of `connectToNetwork`. */
-export async function startCliNode({ options, connect, logger }: Run, part: Visibility): Promise<Network> {
+export async function startCliNode({ options, connect, logger, signal }: Run, wanted: Visibility): Promise<Network> {
   if (options.networkId === undefined) {
     throw invalidOption(
       'no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID, or save it once: mosaik context save NAME --network-id …',
     )
   }
+  const flags = options as { setup?: string; name?: string; database?: string; only?: readonly string[] }
+  const module = flags.setup === undefined ? undefined : await loadSetup(flags.setup)
+  // Peers find a node's tickets in their catalogs.
+  const part = wanted === 'looking' && module?.start !== undefined ? 'acting' : wanted
   const heard: string[] = []
   const { network } = await connect({
     dataDir: false,
@@ -55,12 +69,14 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
     logger: part === 'staying' ? logger : demoteWarnings(logger, heard),
   })
   warnings.set(network, heard)
+  if (module !== undefined) setups.set(network, { module, names: [flags.name ?? [], flags.database ?? [], flags.only ?? []].flat() })
+  await abortable(Promise.resolve(module?.start?.(network)), signal)
   return network
 }
 
 export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger): NetworkClient {
   const monitor = createMonitor(network, { ask: inspect, compare: withRates })
-  return { network, monitor, logger, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
+  return { network, monitor, logger, setup: setups.get(network), [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
 /** Polls the members of groups, and the clients, which may be the only nodes that know a collection's settings. When many commands start at once, they may at first find only each other. */

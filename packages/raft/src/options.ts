@@ -233,6 +233,7 @@ export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machin
   machine: true,
   consensus: CONSENSUS,
   storage: true,
+  restore: true,
   preference: optionNames<{ reluctant: number }>('preference', { reluctant: true }),
   requireTicket: true,
   sync: SYNC_NAMES,

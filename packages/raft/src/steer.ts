@@ -103,6 +103,7 @@ export function errorOf(member: PeerId, { code, name, detail = name }: CloseReas
       return new MosaikError(
         'ERR_NOT_ALLOWED',
         'the given key is not the key of this group; give the secret of its members, as they pass it to groupKey() or to a database',
+        { value: GroupCloseReasons.InvalidProof.name },
       )
     case GroupCloseReasons.NotAllowed.code:
       return new MosaikError('ERR_NOT_ALLOWED', `the group requires a ticket that this node lacks: ${detail}`)

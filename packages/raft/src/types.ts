@@ -149,6 +149,13 @@ export interface JoinOptions extends ReplicaOptions {
    * `memoryLog()`.
    */
   storage?: LogStore
+  /**
+   * The contents of a file from `Group.backup` or `mosaik backup`. If the group does not exist yet, it starts with that
+   * state and its `rulesVersion`. The saved group may have had another key, validators and settings. A group that exists
+   * keeps its state. `join` throws `ERR_INVALID_DATUM` for a damaged file, and `ERR_INVALID_OPTION` for that of another
+   * machine or of later rules. Not part of the group's id.
+   */
+  restore?: Uint8Array | undefined
   /** How willing this member is to vote and lead. Default `normal`. */
   preference?: Preference
   /** Members must hold valid tickets for all of these validators. Part of the group's id. */
@@ -414,6 +421,12 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * `index` is the last entry that the result reflects.
    */
   query(query: Query, options?: CallOptions & { consistency?: 'strong' | 'weak' }): Promise<{ result: Result; index: Index }>
+  /**
+   * Returns the contents of a backup file, from which a new group can start (`JoinOptions.restore`). It holds the state
+   * at one index, with every command that was acknowledged before this call, and is not encrypted. The group keeps
+   * running. `timeout` limits the wait for a leader's confirmation. Rejects like a strong `query`.
+   */
+  backup(options?: CallOptions): Promise<Uint8Array>
   /** Returns the current status. Use the watches, such as `members`, to follow changes. */
   status(): GroupStatus
   readonly when: GroupConditions

@@ -3,7 +3,7 @@ import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { streamBytes } from '@mosaik/cli/files'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { type Backup, encodeBackup, readBackup, type SavedCollection } from '../data/backup/file.ts'
+import { type Backup, encodeBackup, readBackup, type SavedCollection, type SavedGroup } from '../data/backup/file.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
 import { saveCollections } from '../data/backup/save.ts'
 import { type CollectionFilter, collectionTitle, matches, select } from '../data/backup/selection.ts'
@@ -18,7 +18,8 @@ interface Flags extends CollectionFilter {
   readonly file: string
   readonly collectionSecret: readonly string[]
 }
-type BackupFlags = Flags & { readonly stale?: boolean }
+type BackupFlags = Flags & { readonly stale?: boolean; readonly groupSecret: readonly string[] }
+type Saved = SavedCollection | SavedGroup
 type RestoreFlags = Flags & {
   readonly replace?: boolean
   readonly check?: boolean
@@ -34,8 +35,8 @@ const repeatable = (flags: string, description: string): Option =>
   new Option(flags, `${description}, repeatable`).argParser((word, all: readonly string[]) => [...all, word]).default([], 'none')
 
 const sharedFlags = (): readonly Option[] => [
-  repeatable('--only <name>', 'include only this collection or database'),
-  repeatable('--exclude <name>', 'skip this collection or database'),
+  repeatable('--only <name>', 'include only this collection, database or group'),
+  repeatable('--exclude <name>', 'skip this collection, database or group'),
   repeatable('--collection-secret <text>', 'a secret that collections are defined with'),
 ]
 
@@ -44,7 +45,11 @@ export const backup: ProgramCommand<BackupFlags> = {
   description: 'Saves a consistent copy of each collection and database to a file. Fails if one of them cannot be saved.',
   json: 'values',
   operands: [new Argument('<file>', 'gzip file to write; - for the standard output')],
-  flags: [...sharedFlags(), new Option('--stale', 'if a collection has no majority, save the best remaining copy')],
+  flags: [
+    ...sharedFlags(),
+    repeatable('--group-secret <text>', 'also save groups with your own state machine: a text that members pass to groupKey()'),
+    new Option('--stale', 'if a collection has no majority, save the best remaining copy'),
+  ],
   main: (run) => failIfStopped(run, 'the backup was stopped, and no file was replaced', () => save(run)),
 }
 
@@ -74,6 +79,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   const saved = await saveCollections(client, {
     ...options,
     secrets: options.collectionSecret,
+    groupSecrets: options.groupSecret,
     stale: options.stale === true,
     signal,
     onProgress: progress.show,
@@ -87,16 +93,17 @@ async function save(run: Run<BackupFlags>): Promise<void> {
         )
     },
   })
-  const { collections, missing } = saved
+  const { collections, groups = [], missing } = saved
+  const all = [...collections, ...groups]
   const reasons = missing.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
-  if (collections.length === 0)
+  if (all.length === 0)
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no backup was written: ${reasons === '' ? 'no collection was found' : `no collection could be saved:${reasons}`}`,
+      `no backup was written: ${reasons === '' ? 'no collection was found; a group with your own state machine needs --group-secret' : `no collection could be saved:${reasons}`}`,
     )
   const where = await write(saved, options.file, signal)
-  for (const each of collections) output.value(factsOf(each))
-  const summary = `${plural(collections.length, 'collection')} saved to ${where}`
+  for (const each of all) output.value(factsOf(each))
+  const summary = `${countOf(all)} saved to ${where}`
   if (missing.length === 0) return createScreen(output, options).note(summary)
   throw new MosaikError(
     'ERR_INCOMPLETE',
@@ -122,22 +129,29 @@ async function write(saved: Backup, given: string, signal: AbortSignal): Promise
 
 async function load(run: Run<RestoreFlags>): Promise<void> {
   const { options, output, signal, logger } = run
-  const { createdAt, collections: all, missing } = await read(options.file, signal)
-  const collections = select(all, options)
+  const { createdAt, missing, ...held } = await read(options.file, signal)
+  const all = [...held.collections, ...(held.groups ?? [])]
+  const selected = select(all, options)
+  const collections = selected.filter((each) => each.kind !== 'group')
   for (const word of options.exclude)
     if (!all.some((each) => matches(each, word)))
       logger.warn('--exclude %s matches nothing in the file; check its spelling', sanitize(word))
   for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
-  for (const each of collections)
+  for (const each of selected)
     if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', collectionTitle(each))
   using progress = createProgress(run)
-  const summary = `${plural(collections.length, 'collection')} of ${sanitize(createdAt)}`
+  const summary = `${countOf(options.check === true ? selected : collections)} of ${sanitize(createdAt)}`
   if (options.check === true) {
-    for (const each of collections) {
+    for (const each of selected) {
       progress.finish(each, formatBytes(each.items.length))
       output.value(factsOf(each))
     }
     return createScreen(output, options).line(`the file is intact: ${summary}`)
+  }
+  for (const each of selected.filter(({ kind }) => kind === 'group')) {
+    const way = `this command cannot restore the ${collectionTitle(each)}; start its program with the file in the option restore of groups.join()`
+    if (collections.length === 0) throw invalidOption(way)
+    logger.warn('%s', way)
   }
   using client = await connectToNetwork(run, 'acting')
   await restoreCollections(client, collections, {
@@ -196,7 +210,7 @@ async function failIfStopped({ signal }: Run, message: string, work: () => Promi
 
 interface Progress extends Disposable {
   readonly show: (title: string, done: number, total: number) => void
-  finish(saved: SavedCollection, detail: string): void
+  finish(saved: Saved, detail: string): void
 }
 
 /**
@@ -215,6 +229,12 @@ function createProgress({ options, output }: Run): Progress {
   }
 }
 
-function factsOf({ name, kind, group, entries, version, isStale, database }: SavedCollection): object {
+function countOf(all: readonly Saved[]): string {
+  const groups = all.filter(({ kind }) => kind === 'group').length
+  const collections = plural(all.length - groups, 'collection')
+  return groups === 0 ? collections : `${groups === all.length ? '' : `${collections} and `}${plural(groups, 'group')}`
+}
+
+function factsOf({ name, kind, group, entries, version, isStale, database }: Saved & Pick<SavedCollection, 'database'>): object {
   return { name, kind, group, entries, version: version.index, isStale, ...(database && { database: database.name ?? database.id }) }
 }

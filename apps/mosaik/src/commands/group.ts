@@ -6,6 +6,7 @@ import { steerGroup } from '@mosaik/raft'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { definitionFor, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { joinCollection, openCollection } from '../data/collections/open.ts'
+import { validatorsOf } from '../data/collections/tickets.ts'
 import { invalidOption } from '../errors.ts'
 import { describeRules } from '../monitor/advice.ts'
 import { groupAdvice, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
@@ -167,7 +168,13 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
     secret: options.collectionSecret,
     group: state.id,
   }
-  const definition = definitionFor(findCollection(wanted, overview.collections), wanted.secret, wanted.name)
+  const definition = definitionFor(
+    findCollection(wanted, overview.collections),
+    wanted.secret,
+    wanted.name,
+    undefined,
+    validatorsOf(client, collection),
+  )
   const isRecovery = options.action === 'recover'
   await using handle = await (isRecovery ? joinCollection(client, definition) : openCollection(client, definition, run))
   signal.throwIfAborted()

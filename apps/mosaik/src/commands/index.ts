@@ -41,16 +41,21 @@ const networkCommands: readonly ProgramCommand<never>[] = [
 ]
 
 /**
- * Adds the `--context` flag, which selects a saved set of connection flags. The command does not read the value itself:
- * `withContext` reads it before the other flags are parsed.
+ * Adds `--context`, which `withContext` reads before the other flags are parsed, and `--setup`, which `startCliNode` reads.
  */
-const withContextFlag = (command: ProgramCommand<never>): ProgramCommand => ({
+const withSharedFlags = (command: ProgramCommand<never>): ProgramCommand => ({
   ...(command as ProgramCommand),
-  flags: [...(command.flags ?? []), new Option('--context <name>', 'saved network to use, see `mosaik context`')],
+  flags: [
+    ...(command.flags ?? []),
+    new Option('--context <name>', 'saved network to use, see `mosaik context`'),
+    ...(command === dht
+      ? []
+      : [new Option('--setup <file>', 'module that exports start(network), to add tickets, or options(name), such as requireTicket')]),
+  ],
 })
 
 export const program: Extract<Program, { readonly commands: unknown }> = {
   name: 'mosaik',
   description: 'Inspects and operates a running network.',
-  commands: [...networkCommands.map(withContextFlag), context as ProgramCommand],
+  commands: [...networkCommands.map(withSharedFlags), context as ProgramCommand],
 }

@@ -46,6 +46,8 @@ export const ui: ProgramCommand<UiFlags> = {
         const found = overview.value.collections.find((collection) => referenceOf(collection) === group)
         if (found?.name === undefined)
           throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because no node reports its name')
+        if (found.definition.validators > 0)
+          throw new MosaikError('ERR_INVALID_OPTION', 'the page does not open a collection that needs a ticket; use a command with --setup')
         const kind = found.kind as CollectionKind
         const allowed = await withFullName(client, accessible(found, undefined), signal)
         const handle = await openFound(client, allowed, { secret: undefined, signal })

@@ -49,6 +49,7 @@ export type Write<R> = Promise<Committed<R>>
 export type CollectionGroup = Omit<
   Group<unknown, unknown, unknown, unknown>,
   | 'rulesVersion'
+  | 'backup'
   | 'execute'
   | 'executeMany'
   | 'feed'

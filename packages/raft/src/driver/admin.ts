@@ -202,11 +202,10 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
   const take = async (): Promise<readonly [StateHead, SnapshotSource]> => {
     if (member.isUnloaded)
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
-    const { lineage, position } = member.view
-    const { index } = position.value
+    const head = headOf(member)
     const source = question === undefined ? host.source() : await member.leadership.onQuestion?.(question)
     if (source === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'this group answers no questions')
-    return [{ lineage, index, count: source.count }, source]
+    return [{ ...head, count: source.count }, source]
   }
   const [head, source] = await (isStale ? take() : member.reads.read(take, { timeout: READ_MS }))
   const stalled = (): Error =>
@@ -218,6 +217,12 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
     else await deadline(clock, STALL_MS, () => drained(link), stalled)
   }
   await deadline(clock, STALL_MS, () => link.closed, stalled)
+}
+
+/** Describes a member's current state, for a copy of it. */
+export function headOf({ view, applier, env: { host } }: GroupMember): Omit<StateHead, 'count'> {
+  const machine = { name: host.name, isKeyed: host.isKeyed, rulesVersion: applier.rulesVersion }
+  return { lineage: view.lineage, index: view.position.value.index, ...(host.merging === undefined && { machine }) }
 }
 
 function drained(link: Link): Promise<unknown> {

@@ -15,7 +15,7 @@ import { LEVELS } from '../logic/level.ts'
 import type { SessionCache } from '../logic/session-trimming.ts'
 import type { Index } from '../logic/types.ts'
 import type { Steps } from '../merging.ts'
-import type { SnapshotItem, SnapshotSource } from '../types.ts'
+import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '../types.ts'
 import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
@@ -226,9 +226,14 @@ export class Applier {
   reset(): void {
     const machine = this.#env.host.receiver()
     machine.add([...this.#genesis.items()])
+    this.startFrom(machine, 0)
+  }
+
+  /** Replaces the state with what `machine` has received, without client sessions. */
+  startFrom(machine: SnapshotReceiver, rulesVersion: number): void {
     machine.commit()
     this.#level = 0
-    this.#setRules(0)
+    this.#setRules(rulesVersion)
     this.merger.restore(undefined)
     this.#sessions.restore([])
   }

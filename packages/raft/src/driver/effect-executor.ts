@@ -1,5 +1,5 @@
 import { CloseReasons, MosaikError, type PeerId } from '@mosaik/core'
-import type { Effect, SendEffect } from '../logic/effects.ts'
+import type { Effect, PersistEffect, SendEffect } from '../logic/effects.ts'
 import { type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../logic/entry.ts'
 import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
@@ -18,6 +18,7 @@ import type { Resubmission } from './lineage/resubmission.ts'
 import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
+import type { BackupRestorer } from './snapshot/restorer.ts'
 
 interface ExecutorContext extends DriverContext {
   readonly leadership: MemberLeadership
@@ -25,6 +26,7 @@ interface ExecutorContext extends DriverContext {
   readonly reads: PendingReads
   readonly applier: Applier
   readonly snapshots: SnapshotManager
+  readonly restorer: BackupRestorer
   readonly resubmission: Resubmission
   readonly contributor: Contributor
   readonly migration: LineageMigration
@@ -67,11 +69,8 @@ export class EffectExecutor {
     const { env, view, calls, reads } = context
     if (context.isUnloaded && !STATELESS.has(effect.type)) return context.reload()
     switch (effect.type) {
-      case 'persist': {
-        const last = effect.entries.at(-1)
-        if (last !== undefined && incarnation.core.state.leading !== undefined) env.metrics.commits.begin(lastIndexOf(last))
-        return incarnation.writer.persist(effect)
-      }
+      case 'persist':
+        return this.#persist(effect, incarnation)
       case 'apply':
         return this.queue.push(() => this.#apply(effect.entries))
       case 'committed':
@@ -107,6 +106,8 @@ export class EffectExecutor {
         return context.snapshots.settle(effect.snapshot)
       case 'need-snapshot':
         return this.#fetchSnapshot(effect.snapshot, incarnation)
+      case 'need-backup':
+        return context.restorer.install(incarnation)
       case 'store-stalled':
         return env.logger.warn(STALLED, Math.round(effect.ms))
       case 'relieved':
@@ -143,6 +144,12 @@ export class EffectExecutor {
     this.#context.incarnation?.runner.withdraw()
     for (const waiting of [calls, resubmission, reads]) waiting.leaderChanged(leader !== undefined)
     contributor.wake()
+  }
+
+  #persist(effect: PersistEffect, { core, writer }: Incarnation): void {
+    const last = effect.entries.at(-1)
+    if (last !== undefined && core.state.leading !== undefined) this.#context.env.metrics.commits.begin(lastIndexOf(last))
+    writer.persist(effect)
   }
 
   #enterLineage(lineage: Lineage, { core }: Incarnation): void {

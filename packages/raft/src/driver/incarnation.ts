@@ -33,6 +33,7 @@ import { ProcessWatch } from './process-watch.ts'
 import { ProposalGate } from './proposal-gate.ts'
 import { Runner } from './runner.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
+import type { BackupRestorer } from './snapshot/restorer.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
 /**
@@ -67,6 +68,7 @@ interface IncarnationContext extends DriverContext {
   readonly calls: CallLanes
   readonly contributor: Contributor
   readonly snapshots: SnapshotManager
+  readonly restorer: BackupRestorer
   onStep(state: Core['state']): void
   /** Called when a peer has announced its `quorum` option. */
   compareQuorum(peer: PeerId, quorum: number): void
@@ -131,6 +133,7 @@ class RunningIncarnation implements Incarnation {
         quorum: settings.quorum,
         replicas: settings.replicas,
         existing: settings.existing,
+        hasBackup: context.restorer.hasBackup,
         zone: context.env.zone,
         memoryLimit: context.env.memory().limit,
         isVisitor: context.env.isVisitor,

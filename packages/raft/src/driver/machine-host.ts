@@ -137,6 +137,10 @@ export class MachineHost {
     return this.#levels.bytes
   }
 
+  get isKeyed(): boolean {
+    return isKeyed(this.#machine)
+  }
+
   get name(): string {
     return this.#machine.name
   }

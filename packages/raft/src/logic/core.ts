@@ -6,7 +6,7 @@ import { onSnapshotInstalled } from './follower.ts'
 import { sendHellos } from './hello.ts'
 import { announceRoundTrips, onTransferRequest } from './leader-placement.ts'
 import { advanceTransfer, onLoopStalling } from './leader-transfer.ts'
-import { onAllMet } from './lineage/bootstrap.ts'
+import { onAllMet, onBackupInstalled } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
 import { recoverNow } from './lineage/recovery.ts'
 import { beginStamps } from './lineage/stamps.ts'
@@ -111,7 +111,7 @@ function dispatch(s: State, event: Event): void {
     case 'log-aged':
       return pruneLog(s, event.index)
     case 'snapshot-installed':
-      return onSnapshotInstalled(s, event.snapshot)
+      return s.bootstrap.restoring === undefined ? onSnapshotInstalled(s, event.snapshot) : onBackupInstalled(s, event.snapshot)
     case 'snapshot-failed':
       return void (s.installing = undefined)
     case 'successor-failed':

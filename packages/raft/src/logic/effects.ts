@@ -35,6 +35,8 @@ export type Effect =
    * the leader only after the other members.
    */
   | { readonly type: 'need-snapshot'; readonly snapshot: SnapshotMeta }
+  /** Install this member's backup and store it as a snapshot, then report `snapshot-installed`. */
+  | { readonly type: 'need-backup' }
   /**
    * A majority of the voters has computed the same root hash for this snapshot. The driver must keep the snapshot and
    * serve it to other members. It may discard older snapshots.

@@ -143,7 +143,10 @@ export function requestSnapshot(s: State, snapshot: SnapshotMeta): void {
 export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
-  if (!isAwaited || snapshot.index <= s.commit) return
+  if (isAwaited && snapshot.index > s.commit) startLogAfter(s, snapshot)
+}
+
+export function startLogAfter(s: State, snapshot: SnapshotMeta): void {
   // Update this member's description of its lineage from the snapshot, but only if both name the same lineage. They can
   // differ after a fork, in which a new lineage continues an older one. A snapshot taken before the fork still names
   // the older lineage, and must not move the member back to it.

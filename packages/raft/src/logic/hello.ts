@@ -16,13 +16,17 @@ function isLed(s: State): boolean {
 
 /** Sends a `hello` message, which describes this member and its log, to a peer. */
 export function sendHello(s: State, to: PeerId): void {
-  const { preference, durable, existing = false } = s.options
+  const { preference, durable, existing = false, hasBackup = false } = s.options
   const origin = factsOf(s)
   const { last, configuration } = s.log
   const committed = committedCursor(s)
   const led = isLed(s)
   // Release 0.1 closes the bond at an unknown field, and could then not be told apart from a broken member.
-  const more = { ...(existing && { existing }), ...(s.peers.get(to)?.version !== undefined && placementOf(s)) }
+  const more = {
+    ...(existing && { existing }),
+    ...(hasBackup && { hasBackup }),
+    ...(s.peers.get(to)?.version !== undefined && placementOf(s)),
+  }
   s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more })
 }
 

@@ -56,6 +56,8 @@ export interface HelloMessage {
   readonly durable: boolean
   /** Whether the sender takes no part in a bootstrap. */
   readonly existing?: boolean
+  /** See `CoreOptions.hasBackup`. */
+  readonly hasBackup?: boolean
   /** The sender's lineage, with its parent and statistics about its log. Undefined if the sender has no lineage yet. */
   readonly origin: LineageFacts | undefined
   readonly last: Cursor

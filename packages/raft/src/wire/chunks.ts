@@ -253,10 +253,11 @@ export function writeRecord(bytes: Buffer, at: number, [key, value]: SnapshotIte
   return at + RECORD_BYTES + key.length + value.length
 }
 
-function readRecords(bytes: Uint8Array): SnapshotItem[] {
+/** Reads the first `limit` items that `writeRecord` has written. Throws `ERR_PROTOCOL`. */
+export function readRecords(bytes: Uint8Array, limit: number = Infinity): SnapshotItem[] {
   const view = viewOf(bytes)
   const items: SnapshotItem[] = []
-  for (let at = 0; at < bytes.length;) {
+  for (let at = 0; at < bytes.length && items.length < limit;) {
     if (at + RECORD_BYTES > bytes.length) throw malformed('chunk: a snapshot item extends past the end of its chunk')
     const valueAt = at + RECORD_BYTES + view.getUint32(at)
     const end = valueAt + view.getUint32(at + 4)

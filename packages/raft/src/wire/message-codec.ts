@@ -104,6 +104,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     preference: preferenceShape,
     durable: flag,
     existing: optional(flag),
+    hasBackup: optional(flag),
     origin: maybe(factsShape),
     last: cursorShape,
     committed: cursorShape,

@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Index, LineageId } from '../logic/types.ts'
 import type { SnapshotItem } from '../types.ts'
-import { count, maybe, toCanonical, struct, uniqueIdShape } from './shape.ts'
+import { count, flag, maybe, optional, type Shape, text, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
 /** Maximum number of bytes of state items in one message. The rest continues in the next message. */
 const PIECE_BYTES = 256 * 1024
@@ -16,9 +16,25 @@ export interface StateHead {
   readonly index: Index
   /** Number of items in the state. */
   readonly count: number
+  /** @internal Absent for a collection, and from members before release 0.8. */
+  readonly machine?: MachineFacts
 }
 
-const HEAD = struct<StateHead>({ lineage: maybe(uniqueIdShape), index: count, count })
+/** What a state machine must have to take over a state. */
+export interface MachineFacts {
+  readonly name: string
+  readonly isKeyed: boolean
+  /** The version of the rules that the group follows. */
+  readonly rulesVersion: number
+}
+
+export const machineShape: Shape<MachineFacts> = struct<MachineFacts>({
+  name: (value, what) => (typeof value === 'string' ? value : text(value, what)), // a machine's name may have any length
+  isKeyed: flag,
+  rulesVersion: count,
+})
+
+const HEAD = struct<StateHead>({ lineage: maybe(uniqueIdShape), index: count, count, machine: optional(machineShape) })
 
 export const encodeStateHead = (head: StateHead): Uint8Array => canonical(toCanonical(head))
 

@@ -65,6 +65,7 @@ async function follower() {
     preference: 'normal',
     executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },
     calls: { markRetry: () => void rig.lost++ },
+    restorer: {},
     snapshots: { room: { use: 0, onWritten: () => {} } },
     leadership: { bondStarted: () => {} },
     contributor: { lost: () => {} },

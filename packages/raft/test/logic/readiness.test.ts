@@ -36,6 +36,7 @@ function stateOf({ leader, term, start, last, applied, peers, refused }) {
     leading: leader === 'me' ? { start } : undefined,
     log: { configuration: { voters: [] }, lastIndex: last, termAt: (index) => (index >= start ? term : term - 1) },
     peers: new Map(Object.entries(peers)),
+    bootstrap: {},
     refused: new Set(refused),
     options: { quorum: 1, timing: { electionTimeout: TIMEOUT } },
   }

@@ -1,5 +1,4 @@
 /** Encodes and decodes the backup file. docs/protocol/backup.md describes the format. */
-import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
 import { constants, createGzip, gunzip, type ZlibOptions } from 'node:zlib'
@@ -13,20 +12,16 @@ import {
   type WholeKind,
 } from '@mosaik/collections/internal'
 import { decodeCanonical, isUniqueId } from '@mosaik/core'
+import { BACKUP_LINE_BYTES, beginsAsBackup, damagedBackup, frameBackup, parseBackup } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
+import type { GroupStateCopy } from '@mosaik/raft'
 import type { CollectionState } from '../../monitor/index.ts'
 import { hasAdapter } from '../collections/kinds.ts'
 import { refuseRedisFile } from '../files/redis-files.ts'
 
-/** The latest format. A file that needs nothing of it has format 1, so that older releases can read it. */
-const FORMAT = 2
-const MAGIC = 'mosaik-backup'
-const HASH_BYTES = 32
-/** Maximum number of bytes passed to one `hash.update` call. Node.js accepts less than 2 GiB per call. */
-const MAX_UPDATE = 2 ** 30
 const GZIP = Buffer.of(0x1f, 0x8b)
-/** Number of bytes that contain the first line: in the plain file, and in a compressed one. */
-const [FIRST_LINE_BYTES, START_BYTES] = [32, 4_096]
+/** Number of bytes of a compressed file that contain the first line. */
+const START_BYTES = 4_096
 
 /** The kinds that a backup saves. Locks are left out, because a lock ends with its holder. */
 export type SavedKind = EntryKind | WholeKind
@@ -46,6 +41,12 @@ export interface SavedCollection extends Pick<CollectionState, 'id' | 'name' | '
   readonly extra?: PackedItems
 }
 
+/** A group with a program's own state machine. */
+export interface SavedGroup extends Pick<SavedCollection, 'name' | 'group' | 'version' | 'isStale' | 'entries' | 'items'> {
+  readonly kind: 'group'
+  readonly machine: NonNullable<GroupStateCopy['machine']>
+}
+
 /** A collection that could not be saved or restored. */
 export interface Failure {
   readonly title: string
@@ -56,23 +57,26 @@ export interface Backup {
   /** Time at which the backup started, in ISO 8601. */
   readonly createdAt: string
   readonly collections: readonly SavedCollection[]
+  readonly groups?: readonly SavedGroup[]
   readonly missing: readonly Failure[]
 }
 
-interface Manifest extends Omit<Backup, 'collections'> {
+interface Manifest extends Omit<Backup, 'collections' | 'groups'> {
+  readonly groups?: readonly (Omit<SavedGroup, 'items'> & { readonly bytes: number })[]
   readonly collections: readonly (Omit<SavedCollection, 'items' | 'extra'> & { readonly bytes: number; readonly extraBytes?: number })[]
 }
 
-export function encodeBackup(backup: Backup): AsyncIterable<Uint8Array> {
+export function encodeBackup({ groups = [], ...backup }: Backup): AsyncIterable<Uint8Array> {
   const collections = backup.collections.map(({ items, extra, ...saved }) => ({
     ...saved,
     bytes: items.length,
     ...(extra && { extraBytes: extra.length }),
   }))
-  const format = backup.collections.every(({ kind, extra }) => hasAdapter(kind) && extra === undefined) ? 1 : FORMAT
-  const head = Buffer.from(`${MAGIC} ${format}\n${JSON.stringify({ ...backup, collections } satisfies Manifest)}\n`)
-  const parts = [head, ...backup.collections.flatMap(({ items, extra }) => (extra === undefined ? [items] : [items, extra]))]
-  return Readable.from([...parts, hashOf(parts)]).pipe(createGzip())
+  const listed = groups.map(({ items, ...saved }) => ({ ...saved, bytes: items.length }))
+  const format = groups.length > 0 ? 3 : backup.collections.every(({ kind, extra }) => hasAdapter(kind) && extra === undefined) ? 1 : 2
+  const manifest: Manifest = { ...backup, collections, ...(groups.length > 0 && { groups: listed }) }
+  const data = backup.collections.flatMap(({ items, extra }) => (extra === undefined ? [items] : [items, extra]))
+  return Readable.from(frameBackup(format, manifest, [...data, ...groups.map(({ items }) => items)])).pipe(createGzip())
 }
 
 /** Like `decodeBackup`, but refuses a file of another kind by its start, without reading the rest. */
@@ -87,7 +91,7 @@ export async function readBackup(source: AsyncIterable<Buffer>, file: string): P
       const start = await startOf(Buffer.concat(chunks))
         .then(startOf)
         .catch(() => undefined)
-      if (start !== undefined && start.length >= FIRST_LINE_BYTES) firstLine(start, file)
+      if (start !== undefined && start.length >= BACKUP_LINE_BYTES) checkStart(start, file)
     }
     size += chunk.length
   }
@@ -99,47 +103,28 @@ export async function readBackup(source: AsyncIterable<Buffer>, file: string): P
  * time. Throws `ERR_INVALID_DATUM` for an invalid file; `file` is the name used in the message.
  */
 export async function decodeBackup(stored: Buffer, file: string): Promise<Backup> {
-  const damaged = (why: string): Error =>
-    refused(file, `is truncated or corrupt (${why}); nothing was changed. Use another copy of the backup`)
   const bytes = await decompress(stored)
     .then(decompress)
-    .catch((error: Error) => Promise.reject(damaged(error.message)))
-  const line = firstLine(bytes, file)
-  const body = bytes.subarray(0, -HASH_BYTES)
-  if (!hashOf([body]).equals(bytes.subarray(-HASH_BYTES))) throw damaged('its checksum does not match')
-  try {
-    return parse(body.subarray(line.length))
-  } catch (error) {
-    throw damaged((error as Error).message)
-  }
+    .catch((error: unknown) => Promise.reject(damagedBackup(file, error)))
+  checkStart(bytes, file)
+  return parseBackup(bytes, file, parse)
 }
 
-/** Returns the line that names the format. Throws unless this program reads that format. */
-function firstLine(bytes: Buffer, file: string): string {
-  const [line, format] = new RegExp(`^${MAGIC} (\\d+)\n`).exec(bytes.toString('latin1', 0, FIRST_LINE_BYTES)) ?? []
-  if (line === undefined) {
-    refuseRedisFile(bytes, file)
-    const way = 'to load an exported file or a JSON dump of Redis, use the import action'
-    throw refused(file, bytes.length === 0 ? 'is empty' : `was not written by "mosaik backup"; ${way}`)
-  }
-  if (Number(format) < 1 || Number(format) > FORMAT)
-    throw refused(file, `has backup format ${format}, but this program reads formats 1 and ${FORMAT}; use a newer mosaik`)
-  return line
+/** Throws unless the file begins as a backup whose format this program reads. */
+function checkStart(bytes: Buffer, file: string): void {
+  if (beginsAsBackup(bytes, file)) return
+  refuseRedisFile(bytes, file)
+  const way = 'to load an exported file or a JSON dump of Redis, use the import action'
+  throw new MosaikError('ERR_INVALID_DATUM', `${file} ${bytes.length === 0 ? 'is empty' : `was not written by "mosaik backup"; ${way}`}`)
 }
 
-function refused(file: string, why: string): Error {
-  return new MosaikError('ERR_INVALID_DATUM', `${file} ${why}`)
-}
-
-function parse(body: Buffer): Backup {
-  let at = body.indexOf('\n') + 1
-  const { createdAt, collections: listed, missing } = JSON.parse(body.toString('utf8', 0, at)) as Manifest
-  const take = (bytes: number): Buffer => body.subarray(at, (at += bytes))
+function parse(manifest: unknown, take: (bytes: number) => Buffer): Backup {
+  const { createdAt, collections: listed, groups: own, missing } = manifest as Manifest
   const collections = listed.map(({ bytes, extraBytes, ...saved }) =>
     checked({ ...saved, items: take(bytes), ...(extraBytes !== undefined && { extra: take(extraBytes) }) }),
   )
-  if (at !== body.length) throw new RangeError('the length of the saved data differs from the length that the manifest declares')
-  return { createdAt, collections, missing: [...missing] }
+  const groups = own?.map(({ bytes, ...saved }) => ({ ...saved, items: take(bytes) }))
+  return { createdAt, collections, ...(groups && { groups }), missing: [...missing] }
 }
 
 function checked(saved: SavedCollection): SavedCollection {
@@ -166,10 +151,4 @@ function checked(saved: SavedCollection): SavedCollection {
 
 async function decompress(bytes: Buffer, options: ZlibOptions = {}): Promise<Buffer> {
   return GZIP.equals(bytes.subarray(0, GZIP.length)) ? promisify(gunzip)(bytes, options) : bytes
-}
-
-function hashOf(parts: readonly Uint8Array[]): Buffer {
-  const hash = createHash('sha256')
-  for (const part of parts) for (let at = 0; at < part.length; at += MAX_UPDATE) hash.update(part.subarray(at, at + MAX_UPDATE))
-  return hash.digest()
 }

@@ -2,20 +2,23 @@ import { splitSnapshot } from '@mosaik/collections/internal'
 import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { isCutShort } from '../../monitor/collections.ts'
-import type { CollectionState, Overview } from '../../monitor/index.ts'
+import type { CollectionState, GroupState, Overview } from '../../monitor/index.ts'
 import { quoted } from '../../terminal/text.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
 import { calledIn, isCalled } from '../collections/find.ts'
-import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedKind } from './file.ts'
+import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedGroup, type SavedKind } from './file.ts'
+import { copyGroup } from './groups.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select, withoutSlash } from './selection.ts'
 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
+  /** The texts of the keys of groups with a program's own state machine. Without one, such groups are left out. */
+  readonly groupSecrets?: readonly string[]
   readonly onProgress: (title: string, done: number, total: number) => void
   /**
    * Called after each collection has been copied. If no majority confirmed that the copy is up to date, `staleFrom`
    * names the replica that supplied it. Otherwise `staleFrom` is undefined.
    */
-  readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
+  readonly onCopied: (saved: SavedCollection | SavedGroup, staleFrom: string | undefined) => void
 }
 
 /** Copies the selected collections into memory, one after the other, and each database at one version. Those that cannot be read are listed as missing. */
@@ -31,8 +34,9 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   const candidates = [...reported, ...copies.keys(), ...unreported(overview)]
   const databases = overview.databases.flatMap((each) => [each, ...savedIn(each, overview)])
   const locks = [...overview.collections, ...searched].filter(({ kind }) => kind === 'locks')
+  const own = ownGroups(overview, candidates, options)
   const selected = selectOrExplain(
-    [...candidates, ...databases, ...searched.filter(({ kind }) => isSavedKind(kind))],
+    [...candidates, ...own.keys(), ...databases, ...searched.filter(({ kind }) => isSavedKind(kind))],
     locks,
     options,
     missing,
@@ -73,7 +77,52 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
       missing.push({ title, reason: (error as Error).message })
     }
   }
-  return { createdAt, collections, missing }
+  const groups = await saveGroups(
+    client,
+    [...own].filter(([each]) => selected.has(each)),
+    options,
+    missing,
+  )
+  return { createdAt, collections, ...(groups.length > 0 && { groups }), missing }
+}
+
+/** Returns the groups that hold no collection. Without a key, it returns those that `only` cannot mean otherwise. */
+function ownGroups(
+  overview: Overview,
+  candidates: readonly Candidate[],
+  { groupSecrets = [], only }: SaveOptions,
+): Map<Candidate, GroupState> {
+  const others = [...candidates, ...overview.collections, ...overview.databases]
+  const taken = new Set(others.map(({ group }) => group))
+  const unmatched = only.filter((word) => !others.some((each) => matches(each, word)))
+  const all = overview.groups
+    .filter(({ id, kind }) => !taken.has(id) && kind !== 'locks')
+    .map((state) => [{ name: state.name, kind: 'group', group: state.id }, state] as const)
+  return new Map(all.filter(([each]) => groupSecrets.length > 0 || unmatched.some((word) => matches(each, word))))
+}
+
+/** Copies groups one after the other. Adds those that cannot be read to `missing`. */
+async function saveGroups(
+  client: NetworkClient,
+  groups: readonly (readonly [Candidate, GroupState])[],
+  options: SaveOptions,
+  missing: Failure[],
+): Promise<SavedGroup[]> {
+  const { groupSecrets: secrets = [], stale, signal } = options
+  const all: SavedGroup[] = []
+  for (const [candidate, state] of groups) {
+    const title = collectionTitle(candidate)
+    try {
+      const onProgress = (done: number, total: number): void => options.onProgress(title, done, total)
+      const { saved, staleFrom } = await copyGroup(client, state, { secrets, stale, signal, onProgress })
+      all.push(saved)
+      options.onCopied(saved, staleFrom)
+    } catch (error) {
+      signal.throwIfAborted()
+      missing.push({ title, reason: (error as Error).message })
+    }
+  }
+  return all
 }
 
 /** A name that matches nothing may be that of `locks`, or of a collection in one of the `unreadable` databases. */

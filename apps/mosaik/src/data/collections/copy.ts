@@ -16,6 +16,7 @@ import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mos
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
+import { isWrongKey, withTicketAdvice } from './tickets.ts'
 
 /**
  * Maximum number of replicas that are asked for a copy, one after the other. If all of them fail, the collection counts
@@ -129,17 +130,12 @@ async function fromReplica<T extends { readonly index: number }>(
   options: CopyOptions,
   read: (asking: ReadStateOptions) => Promise<T>,
 ): Promise<T & Origin> {
-  const { hasSecret, validators } = collection.definition
-  if (validators > 0)
-    throw new MosaikError(
-      'ERR_NOT_ALLOWED',
-      `the ${nounOf(collection)} admits only nodes with a ticket, and this program cannot present one`,
-    )
+  const { hasSecret } = collection.definition
   for (const secret of hasSecret ? options.secrets : [undefined]) {
     try {
       return await copyWith(client, collection, secret, options, read)
     } catch (error) {
-      if (!hasSecret || !MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
+      if (!hasSecret || !isWrongKey(error)) throw withTicketAdvice(error)
     }
   }
   const which = options.secrets.length === 0 ? 'a' : 'another'
@@ -197,7 +193,11 @@ function nounOf({ kind }: CollectionState): string {
 }
 
 /** Tries up to `TRIES` replicas in order and returns the first result. If all fail, throws the first error. */
-async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal, read: (replica: ReplicaState) => Promise<T>): Promise<T> {
+export async function firstOf<Replica, T>(
+  replicas: readonly Replica[],
+  signal: AbortSignal,
+  read: (replica: Replica) => Promise<T>,
+): Promise<T> {
   const errors: unknown[] = []
   for (const replica of replicas.slice(0, TRIES)) {
     try {

@@ -33,10 +33,8 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 /** Returns `found`. Throws `ERR_INVALID_OPTION` if this program cannot become a member with `secret`. */
 export function accessible(found: CollectionState, secret: string | undefined): CollectionState {
   const { name = '', kind } = found
-  const { hasSecret, validators } = found.definition
+  const { hasSecret } = found.definition
   const title = `${kind} ${quoted(name)}`
-  if (validators > 0)
-    throw invalidOption(`members of the ${title} need a ticket, which this program cannot present; use a program of your own`)
   if (hasSecret && secret === undefined) throw invalidOption(`the ${title} has a secret; give it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw invalidOption(`the ${title} has no secret; leave out --collection-secret`)
   return found
@@ -142,9 +140,11 @@ export function definitionFor(
   secret: string | undefined,
   name: string | undefined,
   types?: object,
+  validators?: Pick<CollectionOptions, 'requireTicket'>,
 ): Definition<unknown, Collection<unknown>> {
   const options = {
     ...definition.options,
+    ...(database === undefined && validators),
     ...(name === undefined && { version: undefined }),
     ...(secret !== undefined && database === undefined && { secret }),
     // A topic with entries has its limits. One node's definition must not replace those that another has set.

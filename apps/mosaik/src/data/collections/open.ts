@@ -6,6 +6,7 @@ import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { definitionFor, isCalled, nameOrIdOf } from './find.ts'
 import { roleIn } from './role.ts'
+import { otherGroup, validatorsOf } from './tickets.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
@@ -37,9 +38,9 @@ export async function openFound(client: NetworkClient, found: CollectionState, a
   const { secret, copy = true, types, signal } = access
   const { database, name = '' } = found
   // A report cuts a long name short. The id then stands for it.
-  const definition = definitionFor(found, secret, isCalled(found, name) ? name : undefined, types)
+  const definition = definitionFor(found, secret, isCalled(found, name) ? name : undefined, types, validatorsOf(client, found))
   if (database === undefined) return openCollection(client, definition, access)
-  const home = await useDatabase(client, { ...database, group: found.group }, secret, signal)
+  const home = await useDatabase(client, found, secret, signal)
   const handle = copy ? home.writer(definition) : (home.writer(definition, { copy }) as Collection<unknown>)
   await untilLoaded(client, home, signal).catch(async (error: unknown) => {
     await handle.close()
@@ -49,21 +50,23 @@ export async function openFound(client: NetworkClient, found: CollectionState, a
   return handle
 }
 
-/** Opens a database in the role that `roleIn` chooses. It closes with the network. */
+/** Opens a database, or that of a collection, in the role that `roleIn` chooses. It closes with the network. */
 export async function useDatabase(
   client: NetworkClient,
-  { id, name, group }: Pick<CollectionState, 'id' | 'name' | 'group'>,
+  found: CollectionState,
   secret: string | undefined,
   signal: AbortSignal,
 ): Promise<Database> {
+  const { group, definition } = found
   const role = await roleIn(client, group, signal)
-  const database = client.network.database(nameOrIdOf({ id, name }), {
+  const database = client.network.database(nameOrIdOf(found.database ?? found), {
     ...role,
+    ...validatorsOf(client, found),
     ...(secret !== undefined && { secret }),
   })
   if (database.group.id !== group) {
     await database.close()
-    throw new MosaikError('ERR_NOT_ALLOWED', 'the database has another secret; give it with --collection-secret')
+    throw otherGroup('database', definition)
   }
   return database
 }
@@ -86,10 +89,10 @@ export async function joinCollection<Handle extends Collection<unknown>>(
 ): Promise<Handle> {
   const handle = network.collections.writer(definition, { preference: 'observer' })
   const { collections } = monitor.overview.value
-  const hasSecret = collections.some(({ id, definition: reported }) => id === handle.id && reported.hasSecret)
-  if (!hasSecret || collections.some(({ group }) => group === handle.group.id)) return handle
+  const guarded = collections.find(({ id, definition: { hasSecret, validators } }) => id === handle.id && (hasSecret || validators > 0))
+  if (guarded === undefined || collections.some(({ group }) => group === handle.group.id)) return handle
   await handle.close()
-  throw new MosaikError('ERR_NOT_ALLOWED', 'the collection has another secret; give the secret of its definition with --collection-secret')
+  throw otherGroup('collection', guarded.definition)
 }
 
 /**

@@ -3,7 +3,7 @@ import { hashOf, Unchunker } from '../../wire/chunks.ts'
 import { ChunkedState, rootOf } from './chunked-state.ts'
 
 /** Number of items that one `step` passes to the receiver. */
-const ITEMS_PER_STEP = 256
+export const ITEMS_PER_STEP = 256
 
 /**
  * Builds a complete replicated state (client sessions and state machine) from snapshot items, without touching the

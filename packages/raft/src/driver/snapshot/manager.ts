@@ -212,6 +212,18 @@ export class SnapshotManager {
     }
   }
 
+  /** Stores and serves the snapshot with which a new group begins. Rejects with the store's error. */
+  saveFirst(meta: SnapshotMeta, state: ChunkedState): Promise<void> {
+    const snapshot = { state, annex: this.#context.applier.annex(), stateBytes: this.#noteSnapshot() }
+    this.#offer(meta, snapshot)
+    return this.saver.saveFetched(this.#unsaved(meta, snapshot))
+  }
+
+  /** Aborts at the next `reset` or `close`. */
+  get signal(): AbortSignal {
+    return this.#aborter.signal
+  }
+
   /** Fetches and installs a snapshot whose root hash a majority has confirmed. Cancels any fetch in progress. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void {
     const onFetched = (installer: SnapshotInstaller): Promise<void> => this.#install(meta, installer, listener)

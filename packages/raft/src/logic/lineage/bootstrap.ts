@@ -2,6 +2,7 @@ import { deriveId, type PeerId } from '@mosaik/core'
 import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
 import { type Configuration, withVoter } from '../configuration.ts'
+import { startLogAfter } from '../follower.ts'
 import { sendHello } from '../hello.ts'
 import { candidateOf, ownCandidate } from '../membership/candidates.ts'
 import { type VoterCandidate, chooseVoters } from '../membership/voter-selection.ts'
@@ -10,6 +11,7 @@ import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { startReplication } from '../replication.ts'
 import { setLeader, setRole } from '../role.ts'
+import type { SnapshotMeta } from '../snapshot-meta.ts'
 import { committedCursor, type State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
@@ -66,7 +68,8 @@ export function awaitsContact(s: State): boolean {
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
   if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer' || options.existing === true) return true
-  const { granted } = bootstrap
+  const { granted, restoring } = bootstrap
+  if (restoring !== undefined) return true
   if (granted === undefined) return false
   if (s.now - granted.at < GRANT_TIMEOUT * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
   bootstrap.granted = undefined
@@ -80,12 +83,14 @@ export function canBootstrap(peer: Peer): boolean {
 
 /**
  * The facts that decide which member bootstraps the group. They are compared in this order:
- * 1. A member with its log on disk wins.
- * 2. The member that is more willing to lead (lower `delayFactor`) wins.
- * 3. The lower peer id wins.
+ * 1. A member with a backup wins.
+ * 2. A member with its log on disk wins.
+ * 3. The member that is more willing to lead (lower `delayFactor`) wins.
+ * 4. The lower peer id wins.
  */
 interface FounderRank {
   readonly peerId: PeerId
+  readonly hasBackup: boolean
   readonly durable: boolean
   readonly delayFactor: number
 }
@@ -93,17 +98,24 @@ interface FounderRank {
 function rankOf({ id, introduction }: Peer): FounderRank {
   return {
     peerId: id.peerId,
+    hasBackup: introduction?.hasBackup === true,
     durable: introduction?.durable === true,
     delayFactor: electionDelayFactor(introduction?.preference ?? 'normal'),
   }
 }
 
 function ownRank({ options }: State): FounderRank {
-  return { peerId: options.me.peerId, durable: options.durable, delayFactor: electionDelayFactor(options.preference) }
+  return {
+    peerId: options.me.peerId,
+    hasBackup: options.hasBackup === true,
+    durable: options.durable,
+    delayFactor: electionDelayFactor(options.preference),
+  }
 }
 
-/** Whether `a` wins by rule 1 or 2 of {@link FounderRank}. It then goes first, even if `b` has asked before it. */
+/** Whether `a` wins by rules 1 to 3 of {@link FounderRank}. It then goes first, even if `b` has asked before it. */
 function outranks(a: FounderRank, b: FounderRank): boolean {
+  if (a.hasBackup !== b.hasBackup) return a.hasBackup
   return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
 }
 
@@ -160,7 +172,8 @@ export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): v
  */
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
-  if (s.options.existing === true) return false
+  if (s.options.existing === true || s.bootstrap.restoring !== undefined) return false
+  if (ownRank(s).hasBackup && !rankOf(peer).hasBackup) return false
   const { granted, ask } = s.bootstrap
   const rival = granted === undefined ? undefined : s.peers.get(granted.peerId)
   if (rival !== undefined && rival !== peer && !precedes(rankOf(peer), rankOf(rival))) return false
@@ -198,8 +211,24 @@ function concludeBootstrap(s: State, isLate: boolean): void {
     s.bootstrap.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
+  if (s.options.hasBackup === true) {
+    s.bootstrap.restoring = { id: ask.lineageToBe, grants }
+    return s.out.emit({ type: 'need-backup' })
+  }
   const granters = grants.map((peerId) => s.peers.get(peerId) as Peer)
   createLineage(s, { id: ask.lineageToBe }, granters)
+}
+
+/** Creates a lineage whose log begins after a backup, so that no member can take part without that state. */
+export function onBackupInstalled(s: State, snapshot: SnapshotMeta): void {
+  const { restoring } = s.bootstrap
+  if (restoring === undefined || s.closing !== undefined) return
+  s.bootstrap.restoring = undefined
+  s.bootstrap.restoredIndex = snapshot.index
+  s.term = snapshot.term
+  startLogAfter(s, snapshot)
+  const granters = restoring.grants.flatMap((peerId) => s.peers.get(peerId) ?? []).filter(canBootstrap)
+  createLineage(s, { id: restoring.id, shared: snapshot.index }, granters)
 }
 
 /**

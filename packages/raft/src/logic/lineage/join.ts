@@ -7,6 +7,7 @@ import { initialMergeState, initialRecoveryState } from './state.ts'
 
 /** Makes a member without a log join `lineage` as a learner. */
 export function adoptLineage(s: State, lineage: Lineage): void {
+  if (s.bootstrap.restoring !== undefined) return // its machine is no longer empty
   s.lineage = bareLineage(lineage)
   s.merge = initialMergeState()
   s.bootstrap.ask = undefined

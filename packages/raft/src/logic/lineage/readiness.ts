@@ -144,8 +144,8 @@ function mayJoin(s: State, peer: Peer): boolean {
   return isOfOtherLineage(s, peer) && !peer.isLeaving
 }
 
-function isFounder({ wasReady, founderTerm }: Readiness, { leading }: State): boolean {
-  return !wasReady && leading !== undefined && (leading.start === 1 || founderTerm !== undefined)
+function isFounder({ wasReady, founderTerm }: Readiness, { leading, bootstrap }: State): boolean {
+  return !wasReady && leading !== undefined && (leading.start === 1 + (bootstrap.restoredIndex ?? 0) || founderTerm !== undefined)
 }
 
 function unbondedMembers(s: State, { unbonded }: Surroundings): PeerId[] {

@@ -13,6 +13,10 @@ export interface BootstrapState {
   /** The peer whose bootstrap request this member has granted. */
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   retryAt: number
+  /** The lineage that this member will create once its backup is stored, and the peers that have consented. */
+  restoring?: { readonly id: LineageId; readonly grants: readonly PeerId[] } | undefined
+  /** Index of the backup from which this member has founded the group. */
+  restoredIndex?: number
   /**
    * Whether a peer has declined this member's request to create the group's first lineage (a bootstrap request).
    *

@@ -1,0 +1,52 @@
+import { storeIdOf } from '@mosaik/collections/internal'
+import { validateTickets } from '@mosaik/core'
+import { type DatabaseOptions, MosaikError } from '@mosaik/node'
+import type { NetworkClient } from '../../connect.ts'
+import type { CollectionState } from '../../monitor/index.ts'
+import { plural } from '../../terminal/units.ts'
+
+const GIVE_TICKET = 'give --setup a module whose start(network) adds a valid ticket'
+
+/**
+ * Returns the option `requireTicket` with which this program opens a collection or its database. The validators are part
+ * of the group's id, and this node checks the members with them. Throws `ERR_NOT_ALLOWED`.
+ */
+export function validatorsOf({ setup, network }: NetworkClient, found: CollectionState): Pick<DatabaseOptions, 'requireTicket'> {
+  const { validators, options } = found.definition
+  if (validators === 0) return {}
+  const { id, name: reported } = found.database ?? found
+  const version = found.database === undefined ? options.version : undefined
+  const name = [reported ?? [], setup?.names ?? []].flat().find((each) => storeIdOf(each, version) === id) ?? id
+  const requireTicket = [setup?.module.options?.(name)?.requireTicket ?? []].flat()
+  if (requireTicket.length !== validators) {
+    const way = `give --setup a module whose options(${JSON.stringify(name)}) returns the same requireTicket, and whose start(network) adds a ticket`
+    const ifUnnamed = name === id ? '. Its nodes withhold its name, so give that with --database or --only' : ''
+    throw new MosaikError('ERR_NOT_ALLOWED', `the ${found.kind} has ${plural(validators, 'ticket validator')}; ${way}${ifUnnamed}`)
+  }
+  const { endpoint, me } = network.discovery
+  try {
+    validateTickets(requireTicket, me.tickets, { peerId: endpoint.id, networkId: endpoint.networkId, now: endpoint.clock.now() })
+  } catch (cause) {
+    throw new MosaikError('ERR_NOT_ALLOWED', `this program would be refused: ${(cause as Error).message}; ${GIVE_TICKET}`, { cause })
+  }
+  return { requireTicket }
+}
+
+/** Returns the error for a group id that differs from that of the running `noun`. */
+export function otherGroup(noun: string, { hasSecret, validators }: CollectionState['definition']): MosaikError {
+  const causes = [
+    ...(hasSecret || validators === 0 ? ['another secret; give it with --collection-secret'] : []),
+    ...(validators > 0 ? ['other ticket validators; give those of --setup the same id, or the same options if they have none'] : []),
+  ]
+  return new MosaikError('ERR_NOT_ALLOWED', `the ${noun} has ${causes.join('. Or it has ')}`)
+}
+
+/** Whether a member has refused a request for its key. It checks the key before the tickets. */
+export function isWrongKey(error: unknown): boolean {
+  return MosaikError.is(error, 'ERR_NOT_ALLOWED') && error.value === 'InvalidProof'
+}
+
+export function withTicketAdvice(cause: unknown): unknown {
+  if (!MosaikError.is(cause, 'ERR_NOT_ALLOWED') || isWrongKey(cause)) return cause
+  return new MosaikError('ERR_NOT_ALLOWED', `${cause.message}; ${GIVE_TICKET}`, { cause })
+}

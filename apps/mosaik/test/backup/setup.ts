@@ -1,0 +1,16 @@
+/** A module for `--setup`. */
+import type { TicketValidator } from '@mosaik/core'
+import { issueJwt, jwtValidator } from '@mosaik/core/jwt'
+import type { DatabaseOptions, Network } from '@mosaik/node'
+
+const key = { alg: 'HS256', key: new Uint8Array(32).fill(7) } as const
+
+export const requireTicket: TicketValidator = jwtValidator({ id: 'staff', keys: [key] })
+
+export function options(name: string): DatabaseOptions | undefined {
+  return ['shop', 'orders'].includes(name) ? { requireTicket } : undefined
+}
+
+export function start({ discovery, local }: Network): void {
+  discovery.addTicket(issueJwt({ key, peer: local.id, expiresIn: '1h' }))
+}

@@ -1,0 +1,117 @@
+/** Encodes and decodes the backup of a group that has a program's own state machine. See docs/protocol/backup.md. */
+import { gunzipSync } from 'node:zlib'
+import { deriveId, type GroupId, isBytes, MosaikError, shortId } from '@mosaik/core'
+import { beginsAsBackup, damagedBackup, frameBackup, parseBackup } from '@mosaik/core/internal'
+import type { MemberEnvironment } from './driver/context.ts'
+import type { MachineHost } from './driver/machine-host.ts'
+import type { Index, LineageId } from './logic/types.ts'
+import type { SnapshotSource } from './types.ts'
+import { count, uniqueIdShape } from './wire/shape.ts'
+import { decodePiece, encodePieces, type MachineFacts, machineShape, type StateHead } from './wire/state-copy.ts'
+
+/** The first format that can hold groups. */
+const FORMAT = 3
+const FILE = 'the backup in the option restore'
+
+/** The state from which a new group starts. */
+export interface InitialState {
+  /** Id of the ancestor that all lineages share which start from this state. */
+  readonly origin: LineageId
+  readonly index: Index
+  readonly rulesVersion: number
+  /** See `GroupStateCopy.items`. */
+  readonly items: Uint8Array
+}
+
+interface ListedGroup {
+  readonly name?: string | undefined
+  readonly group: GroupId
+  readonly machine: MachineFacts
+  readonly version: Pick<StateHead, 'lineage' | 'index'>
+  readonly bytes: number
+}
+
+interface Manifest {
+  readonly collections: readonly { readonly bytes: number; readonly extraBytes?: number }[]
+  readonly groups?: readonly ListedGroup[]
+}
+
+/** Returns an uncompressed backup file. It encodes one piece of the state per event-loop iteration. */
+export async function encodeGroupBackup(
+  { clock, background, groupId, label }: MemberEnvironment,
+  { lineage, index, count: entries, machine }: StateHead,
+  source: SnapshotSource,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  // oxlint-disable-next-line no-restricted-globals -- only formats the clock's time
+  const createdAt = new Date(clock.now()).toISOString()
+  const data: Uint8Array[] = []
+  for (const piece of encodePieces(source.items())) {
+    data.push(decodePiece(piece).bytes)
+    await background.next()
+    signal.throwIfAborted()
+  }
+  const bytes = data.reduce((sum, { length }) => sum + length, 0)
+  const saved = { name: label.name, kind: 'group', group: groupId, machine, version: { lineage, index }, isStale: false, entries, bytes }
+  return Buffer.concat(frameBackup(FORMAT, { createdAt, collections: [], groups: [saved], missing: [] }, data))
+}
+
+/** Finds a group's state in the option `restore`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
+export function initialStateOf(file: Uint8Array, host: MachineHost, groupId: GroupId, name: string | undefined): InitialState {
+  if (!isBytes(file)) throw refused(`restore has the type ${typeof file}; give the contents of a backup, as in await readFile(path)`)
+  if (host.merging !== undefined) throw refused('restore is not for collections; use "mosaik restore"')
+  const all = groupsIn(file)
+  const fitting = all.filter(({ machine }) => machine.name === host.name)
+  if (fitting.length === 0) {
+    const found = all.length === 0 ? 'collections, which "mosaik restore" loads' : all.map(({ machine }) => `'${machine.name}'`).join(', ')
+    throw refused(`${FILE} has no state machine '${host.name}', only ${found}; give a backup of this machine`)
+  }
+  const choices = [fitting, fitting.filter((each) => each.group === groupId), fitting.filter((each) => each.name === name)]
+  const [saved] = choices.find(({ length }) => length === 1) ?? []
+  if (saved === undefined) {
+    const found = fitting.map((each) => `${each.name ?? 'unnamed'} (${shortId(each.group)})`).join(', ')
+    throw refused(
+      `${FILE} has several groups of the state machine '${host.name}': ${found}; give the name of one, or save it alone with --only`,
+    )
+  }
+  const { group, machine, version, items } = saved
+  const { rulesVersion } = machine
+  if (rulesVersion > host.rulesVersion)
+    throw refused(
+      `${FILE} has rulesVersion ${rulesVersion}, but the state machine '${host.name}' has ${host.rulesVersion}; run a later release`,
+    )
+  if (machine.isKeyed !== host.isKeyed)
+    throw refused(
+      `${FILE} needs a state machine with ${machine.isKeyed ? 'receiver()' : 'install()'}; run the release that it was saved from`,
+    )
+  return { origin: deriveId(group, `backup ${version.lineage} ${version.index}`), index: Math.max(1, version.index), rulesVersion, items }
+}
+
+function groupsIn(file: Uint8Array): readonly (ListedGroup & { readonly items: Uint8Array })[] {
+  const bytes = decompress(decompress(Buffer.from(file))) // copied, since the caller may reuse its buffer
+  if (!beginsAsBackup(bytes, FILE)) {
+    const why = bytes.length === 0 ? 'is empty' : 'was not written by group.backup() or "mosaik backup"'
+    throw new MosaikError('ERR_INVALID_DATUM', `${FILE} ${why}; give another file`)
+  }
+  return parseBackup(bytes, FILE, (manifest, take) => {
+    const { collections, groups = [] } = manifest as Manifest
+    for (const each of collections) take(each.bytes + (each.extraBytes ?? 0))
+    return groups.map((each) => {
+      uniqueIdShape(each.group, 'group')
+      count(each.version.index, 'index')
+      return { ...each, machine: machineShape(each.machine, 'machine'), items: take(each.bytes) }
+    })
+  })
+}
+
+function decompress(bytes: Buffer): Buffer {
+  try {
+    return bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes
+  } catch (cause) {
+    throw damagedBackup(FILE, cause)
+  }
+}
+
+function refused(message: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', message)
+}

@@ -1,0 +1,93 @@
+import type { InitialState } from '../../backup.ts'
+import { NO_VOTERS } from '../../logic/configuration.ts'
+import type { LineageId } from '../../logic/types.ts'
+import { unpooledCopy } from '../../wire/bytes.ts'
+import { readRecords, recordSize } from '../../wire/chunks.ts'
+import type { Applier } from '../applier.ts'
+import type { DriverContext, Incarnation } from '../context.ts'
+import { discardStore, encodeStoredState, restoreFrom } from '../store.ts'
+import { chunkState } from './chunked-state.ts'
+import { ITEMS_PER_STEP } from './installer.ts'
+import type { SnapshotManager } from './manager.ts'
+
+const IGNORED =
+  'the option restore is ignored, because the group already exists and did not start from that backup. Remove the option; or, to restore, start all members with another key or with empty stores'
+
+interface RestorerContext extends DriverContext {
+  readonly applier: Applier
+  readonly snapshots: SnapshotManager
+}
+
+/** Makes a backup the first snapshot of a group that this member founds. The other members fetch that snapshot as usual. */
+export class BackupRestorer {
+  /** See `InitialState.origin`. */
+  origin: LineageId | undefined
+  readonly #context: RestorerContext
+  #initial: InitialState | undefined
+
+  constructor(context: RestorerContext) {
+    this.#context = context
+  }
+
+  /** Sets the backup, before the member's first incarnation starts. */
+  give(initial: InitialState | undefined): void {
+    this.#initial = initial
+    this.origin = initial?.origin
+  }
+
+  get hasBackup(): boolean {
+    return this.#initial !== undefined
+  }
+
+  /** Like `restoreFrom`, but first discards the snapshot of a founder that stopped before it had created its lineage. */
+  async readStore(): ReturnType<typeof restoreFrom> {
+    const { store, background } = this.#context.env
+    const stored = await restoreFrom(store, () => background.next())
+    if (stored?.restored.snapshot?.configuration.voters.length !== 0 || stored.restored.hardState.lineage !== undefined) return stored
+    await discardStore(store, this.#context.newIncarnationId())
+    return restoreFrom(store)
+  }
+
+  /** Installs and stores the backup, and then lets the core create the lineage. */
+  install(incarnation: Incarnation): void {
+    const { signal } = this.#context.snapshots
+    this.#install(this.#initial as InitialState, incarnation, signal).catch((error: unknown) => {
+      if (!signal.aborted) this.#context.fail(error as Error)
+    })
+  }
+
+  /** Frees the backup. Called while the member has the group's current state. */
+  onReady(): void {
+    if (this.#initial === undefined) return
+    this.#initial = undefined
+    const { state, env } = this.#context
+    if (state?.log.binding.line[0]?.id !== this.origin) env.logger.warn(IGNORED)
+  }
+
+  async #install({ origin, index, rulesVersion, items }: InitialState, incarnation: Incarnation, signal: AbortSignal): Promise<void> {
+    const { env, view, applier, snapshots } = this.#context
+    const { background, host, settings, logger } = env
+    const receiver = host.receiver()
+    for (let at = 0; at < items.length;) {
+      const size = readRecords(items.subarray(at), ITEMS_PER_STEP).reduce((sum, item) => sum + recordSize(item), 0)
+      // A machine may keep an item, and a view would keep the whole backup in memory.
+      receiver.add(readRecords(unpooledCopy(items.subarray(at, (at += size)))))
+      await background.next()
+      signal.throwIfAborted()
+    }
+    applier.startFrom(receiver, rulesVersion)
+    const state = await chunkState(applier.view(), settings.sync.fetchBatchSize, { background, signal })
+    // The backup counts as one command, since a lineage without commands gives way in a merge.
+    const log = { index, term: 1, hash: 0, commands: 1, configuration: NO_VOTERS, configurationIndex: 0 }
+    const snapshot = { ...log, lineage: { id: origin }, root: state.root, meets: [], terms: [{ term: 1, index: 1 }] }
+    await env.store.setHardState(
+      encodeStoredState({ incarnation: incarnation.id, lineage: undefined, term: 0, vote: undefined, commit: 0 }),
+    )
+    signal.throwIfAborted()
+    await snapshots.saveFirst(snapshot, state)
+    signal.throwIfAborted()
+    logger.info('the group starts from a backup, at index %d and with rulesVersion %d', index, rulesVersion)
+    view.position.set({ term: snapshot.term, index })
+    incarnation.runner.submit({ type: 'snapshot-installed', snapshot })
+  }
+}
