@@ -9,7 +9,7 @@ import { createOrderBook } from '../src/market/order-book.ts'
 import type { Fill, TraderInstruction } from '../src/market/types.ts'
 import { runMatcher } from '../src/roles/matcher.ts'
 import { runObserver } from '../src/roles/observer.ts'
-import { CONSENSUS, LastPrices, marketKey, Open, Positions, ReplayRequests } from '../src/roles/protocol.ts'
+import { CONSENSUS, defineViews, marketKey, ReplayRequests } from '../src/roles/protocol.ts'
 import type { AsyncSource } from '../src/roles/read-ahead.ts'
 import type { TraderTotals } from '../src/roles/sender.ts'
 import { fromFile, generated } from '../src/roles/source.ts'
@@ -102,6 +102,7 @@ class Market {
  * replica.
  */
 async function viewsAreRight(market: Market, { collections }: Network): Promise<void> {
+  const { Positions, LastPrices, Open } = defineViews()
   await using positions = collections.reader(Positions)
   await using prices = collections.reader(LastPrices)
   await using open = collections.reader(Open)

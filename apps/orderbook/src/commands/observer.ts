@@ -2,16 +2,17 @@ import { Option, type Output, type ProgramCommand } from '@mosaik/cli'
 import type { Fill } from '../market/types.ts'
 import { runObserver } from '../roles/observer.ts'
 import { pairsFlag, printEvents } from './common.ts'
+import { runAdmitted, type TicketFlags, ticketFlags } from './tickets.ts'
 
-export const observerCommand: ProgramCommand<{ readonly pairs: readonly string[]; readonly fills: boolean }> = {
+export const observerCommand: ProgramCommand<TicketFlags & { readonly pairs: readonly string[]; readonly fills: boolean }> = {
   name: 'observer',
   description: 'Shows all fills, best and last prices, and positions.',
-  flags: [pairsFlag('pairs whose best prices are shown'), new Option('--fills', 'print each fill').default(false)],
+  flags: [pairsFlag('pairs whose best prices are shown'), new Option('--fills', 'print each fill').default(false), ...ticketFlags()],
   defaults: { tags: ['observer'] },
-  main: async ({ connect, signal, output, options }) => {
-    const { network } = await connect()
+  main: async (run) => {
+    const { output, options } = run
     const onFills = options.fills ? printFills(output) : (): void => {}
-    await runObserver({ network, pairs: options.pairs, signal, emit: printEvents(output), onFills })
+    await runAdmitted(run, (node) => runObserver({ ...node, pairs: options.pairs, emit: printEvents(output), onFills }))
   },
 }
 

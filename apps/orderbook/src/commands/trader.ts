@@ -8,8 +8,9 @@ import type { AsyncSource } from '../roles/read-ahead.ts'
 import { checkFile, fromFile, generated, heldAfter } from '../roles/source.ts'
 import { runTrader } from '../roles/trader.ts'
 import { pairsFlag, printEvents } from './common.ts'
+import { runAdmitted, type TicketFlags, ticketFlags } from './tickets.ts'
 
-interface TraderFlags {
+interface TraderFlags extends TicketFlags {
   readonly name: string
   readonly seed: string
   readonly pairs: readonly string[]
@@ -34,17 +35,20 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
       .conflicts('orders'),
     new Option('--orders <file>', 'send the orders in this CSV or JSON file instead of generated ones'),
     new Option('--bad <what>', 'what to do with a line that is not an order').choices(['skip', 'fail']).default('fail'),
+    ...ticketFlags(),
   ],
   defaults: { tags: ['trader'] },
-  main: async ({ connect, signal, output, logger, options }) => {
+  main: async (run) => {
+    const { signal, output, logger, options } = run
     const { rate, orders, bad } = options
     if (orders === undefined) checkGenerated(options)
     else if (bad === 'fail') await checkFile(orders, signal)
-    const { network } = await connect()
-    const source = sourceOf(options, output)
-    const totals = await runTrader({ network, source, signal, emit: printEvents(output), ...(rate !== undefined && { rate }) })
-    if (orders !== undefined && totals.sent + totals.takenBefore === 0) logger.warn(`${orders} has no orders, so nothing was sent`)
-    printEvents(output)('totals', { ...totals })
+    await runAdmitted(run, async (node) => {
+      const source = sourceOf(options, output)
+      const totals = await runTrader({ ...node, source, emit: printEvents(output), ...(rate !== undefined && { rate }) })
+      if (orders !== undefined && totals.sent + totals.takenBefore === 0) logger.warn(`${orders} has no orders, so nothing was sent`)
+      printEvents(output)('totals', { ...totals })
+    })
   },
 }
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { sleep } from '@mosaik/core'
 import type { LogStore, Network } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
-import { CONSENSUS, type Emit, Fills, marketKey, Orders, ReplayRequests, Reports } from './protocol.ts'
+import { type Admission, type Emit, Fills, marketOptions, Orders, ReplayRequests, Reports } from './protocol.ts'
 import { publishFills } from './publish-fills.ts'
 import { type Matchers, takeOrders } from './take-orders.ts'
 import { untilOneEnds } from './until-one-ends.ts'
@@ -11,6 +11,7 @@ import { openViews, updateViews, type Views } from './views.ts'
 
 export interface MatcherOptions {
   readonly network: Network
+  readonly admission?: Admission
   /** Stops the matcher when it aborts. */
   readonly signal: AbortSignal
   /**
@@ -18,6 +19,8 @@ export interface MatcherOptions {
    * only with the same node key. Default: in memory.
    */
   readonly storage?: LogStore
+  /** A backup from which the market starts, unless it exists. */
+  readonly restore?: Uint8Array | undefined
   /**
    * Whether to verify the whole order book whenever it is idle. This is meant for demos and tests: the check takes
    * O(state) and can block for seconds. Default: false.
@@ -51,11 +54,11 @@ const STATUS_MS = 500
  * Runs until the signal aborts or the group fails on this node, and rejects with that reason.
  */
 export async function runMatcher(options: MatcherOptions): Promise<void> {
-  const { network, signal, storage } = options
+  const { network, signal, storage, admission, restore } = options
   const book = createOrderBook()
   const kept = storage !== undefined && { storage }
-  await using group = network.groups.join({ key: marketKey(), machine: book, name: 'orderbook', consensus: CONSENSUS, ...kept })
-  await using views = openViews(network)
+  await using group = network.groups.join({ ...marketOptions(admission), machine: book, restore, ...kept })
+  await using views = openViews(network, admission)
   const matcher = { ...options, book, group, views }
   await untilOneEnds(
     signal,
@@ -86,13 +89,13 @@ async function leadWheneverElected(matcher: Matcher, signal: AbortSignal): Promi
 }
 
 /** Performs the leader's tasks until this member loses leadership. */
-async function lead({ network, book, group, views, emit }: Matcher, signal: AbortSignal): Promise<void> {
+async function lead({ network, admission, book, group, views, emit }: Matcher, signal: AbortSignal): Promise<void> {
   const { streams } = network
   const { clock } = network.discovery.endpoint
-  await using orders = streams.consume(Orders)
-  await using replayRequests = streams.consume(ReplayRequests)
-  await using reports = streams.produce(Reports, { lagging: 'drop' })
-  await using fills = streams.produce(Fills)
+  await using orders = streams.consume(Orders, admission)
+  await using replayRequests = streams.consume(ReplayRequests, admission)
+  await using reports = streams.produce(Reports, { ...admission, lagging: 'drop' })
+  await using fills = streams.produce(Fills, admission)
   await untilOneEnds(
     signal,
     (over) => group.when.isFollower({ signal: over }),

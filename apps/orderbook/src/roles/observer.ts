@@ -3,13 +3,12 @@ import type { Consumer, Network, Producer } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
 import type { Fill } from '../market/types.ts'
 import {
-  CONSENSUS,
+  type Admission,
+  defineViews,
   type Emit,
   type FillBatch,
   Fills,
-  LastPrices,
-  marketKey,
-  Positions,
+  marketOptions,
   type ReplayRequest,
   ReplayRequests,
 } from './protocol.ts'
@@ -17,6 +16,7 @@ import { untilOneEnds } from './until-one-ends.ts'
 
 export interface ObserverOptions {
   readonly network: Network
+  readonly admission?: Admission
   /** The pairs whose best prices are reported. */
   readonly pairs: readonly string[]
   readonly signal: AbortSignal
@@ -41,21 +41,16 @@ const ASK_MS = 500
  * Runs until the signal aborts or the group fails on this node, and rejects with that reason.
  */
 export async function runObserver(options: ObserverOptions): Promise<void> {
-  const { network, signal } = options
+  const { network, signal, admission } = options
   const { streams, collections } = network
   const { clock } = network.discovery.endpoint
   const book = createOrderBook()
-  await using group = network.groups.join({
-    key: marketKey(),
-    machine: book,
-    name: 'orderbook',
-    consensus: CONSENSUS,
-    preference: 'observer',
-  })
+  await using group = network.groups.join({ ...marketOptions(admission), machine: book, preference: 'observer' })
+  const { LastPrices, Positions } = defineViews(admission)
   await using prices = collections.reader(LastPrices)
   await using positions = collections.reader(Positions)
-  await using fills = streams.consume(Fills)
-  await using replayRequests = streams.produce(ReplayRequests)
+  await using fills = streams.consume(Fills, admission)
+  await using replayRequests = streams.produce(ReplayRequests, admission)
   const log = new FillLog()
   const status = (): Record<string, unknown> => ({
     leader: group.leader,

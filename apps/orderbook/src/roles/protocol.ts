@@ -1,7 +1,17 @@
 import { cbor, MosaikError } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 import { defineCell, defineMap, defineStream, groupKey } from '@mosaik/node'
-import type { CellReader, CellWriter, ConsensusOptions, Definition, GroupKey, MapReader, MapWriter, StreamDef } from '@mosaik/node'
+import type {
+  CellReader,
+  CellWriter,
+  ConsensusOptions,
+  Definition,
+  GroupKey,
+  JoinOptions,
+  MapReader,
+  MapWriter,
+  StreamDef,
+} from '@mosaik/node'
 import { checkMarketName } from '../market/check-instruction.ts'
 import * as z from 'zod/mini'
 import { commandCodec } from '../market/command-codec.ts'
@@ -94,6 +104,13 @@ export function marketKey(): GroupKey {
   return groupKey('mosaik.orderbook')
 }
 
+/** The tickets that a process requires of its peers, in the group, the streams and the views. It is empty in an open market. */
+export type Admission = Pick<JoinOptions, 'requireTicket'>
+
+export function marketOptions(admission: Admission = {}): JoinOptions {
+  return { key: marketKey(), name: 'orderbook', consensus: CONSENSUS, ...admission }
+}
+
 /** The latest trade price of each trading pair, with the number of the trade (fill) that set it. */
 export type Prices = Readonly<Record<string, { readonly price: number; readonly fill: number }>>
 
@@ -111,13 +128,20 @@ const VIEW = { consensus: { preset: 'fast', minMembers: 2 } } as const
 type Owner = readonly [trader: string, pair: string]
 type Held = Omit<Position, 'pair'>
 
-export const Positions: Definition<MapReader<Owner, Held>, MapWriter<Owner, Held>> = defineMap('orderbook.positions', undefined, VIEW)
-export const LastPrices: Definition<CellReader<Prices>, CellWriter<Prices>> = defineCell('orderbook.prices', undefined, VIEW)
-export const Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<string, OpenOrdersView>> = defineMap(
-  'orderbook.open',
-  undefined,
-  VIEW,
-)
+export interface ViewDefinitions {
+  readonly Positions: Definition<MapReader<Owner, Held>, MapWriter<Owner, Held>>
+  readonly LastPrices: Definition<CellReader<Prices>, CellWriter<Prices>>
+  readonly Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<string, OpenOrdersView>>
+}
+
+export function defineViews(admission: Admission = {}): ViewDefinitions {
+  const options = { ...VIEW, ...admission }
+  return {
+    Positions: defineMap('orderbook.positions', undefined, options),
+    LastPrices: defineCell('orderbook.prices', undefined, options),
+    Open: defineMap('orderbook.open', undefined, options),
+  }
+}
 
 /** Reports an event. Event names are stable. */
 export type Emit = (event: string, fields?: Readonly<Record<string, unknown>>) => void

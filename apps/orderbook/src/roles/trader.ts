@@ -2,7 +2,7 @@ import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import type { TraderInstruction } from '../market/types.ts'
 import { Orders, Reports } from './protocol.ts'
-import type { Emit } from './protocol.ts'
+import type { Admission, Emit } from './protocol.ts'
 import type { AsyncSource } from './read-ahead.ts'
 import { OrderSender } from './sender.ts'
 import type { TraderTotals } from './sender.ts'
@@ -10,6 +10,7 @@ import { untilOneEnds } from './until-one-ends.ts'
 
 export interface TraderOptions {
   readonly network: Network
+  readonly admission?: Admission
   /**
    * The instructions to send. The trader reads the source only once, and reads up to 2 048 instructions before it needs
    * them. `generated` and `fromFile` create such sources.
@@ -40,12 +41,12 @@ const STATUS_MS = 500
  * - the signal's reason on abort.
  */
 export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
-  const { network, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options
+  const { network, admission, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options
   const { clock } = network.discovery.endpoint
   const client = network.local.id
   const sender = new OrderSender({ clock, client, source, rate, onSend })
-  await using orders = network.streams.produce(Orders)
-  await using reports = network.streams.consume(Reports, { where: { client } })
+  await using orders = network.streams.produce(Orders, admission)
+  await using reports = network.streams.consume(Reports, { ...admission, where: { client } })
   await untilOneEnds(
     signal,
     (over) => sender.send(orders, over),

@@ -2,15 +2,15 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { Network, WriterOf } from '@mosaik/node'
 import type { OrderBook } from '../market/order-book.ts'
-import { type Emit, LastPrices, Open, Positions, type Prices } from './protocol.ts'
+import { type Admission, defineViews, type Emit, type Prices, type ViewDefinitions } from './protocol.ts'
 
 /**
  * The views: collections that summarize the order book, so that any node can read them without replicating the book.
  */
 export interface Views extends AsyncDisposable {
-  readonly positions: WriterOf<typeof Positions>
-  readonly open: WriterOf<typeof Open>
-  readonly prices: WriterOf<typeof LastPrices>
+  readonly positions: WriterOf<ViewDefinitions['Positions']>
+  readonly open: WriterOf<ViewDefinitions['Open']>
+  readonly prices: WriterOf<ViewDefinitions['LastPrices']>
 }
 
 export interface UpdateViewsOptions {
@@ -34,7 +34,8 @@ const SHOWN = 16
  * Opens the views (collections derived from the order book) as a writer. The matchers are the voters of these
  * collections, so every matcher keeps them open, not just the leader.
  */
-export function openViews({ collections }: Network): Views {
+export function openViews({ collections }: Network, admission?: Admission): Views {
+  const { Positions, Open, LastPrices } = defineViews(admission)
   const [positions, open, prices] = [collections.writer(Positions), collections.writer(Open), collections.writer(LastPrices)]
   return {
     positions,
