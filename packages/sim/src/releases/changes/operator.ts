@@ -125,7 +125,7 @@ class ChangesOperator {
         () => {},
       )
     }
-    await this.#roll(next, this.#some(service.members))
+    await this.#roll(next, run.draw.chance(0.3) ? service.voters : this.#some(service.members))
     await run.pass(run.draw.pick([0, 16_000]))
     if (having(rulesVersion).length > 0) upgrade(having(next.rulesVersion))
     else {
