@@ -2,7 +2,7 @@ import { format } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { beforeAll, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
-import { groupKey } from '../../src/index.ts'
+import { fileLog, groupKey } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
 import { Items } from '../testing/machines.ts'
 
@@ -105,6 +105,22 @@ it.each(MOMENTS)('the restore survives a crash of any member, %i ms after the fo
     await cluster.run(member.group.execute('b'))
     expect((await cluster.converged()).machine.query()).toBe('a1 b1')
   }
+})
+
+it('a founder that has stored the backup, but not its lineage, restarts without that state', async () => {
+  await using cluster = await simGroup(NEW)
+  const disk = cluster.world.disk('founder')
+  const storage = () => fileLog('/log', { disk: disk.mount() })
+  const [hanging, saved] = [storage(), Promise.withResolvers()]
+  const save = hanging.saveSnapshot.bind(hanging)
+  hanging.saveSnapshot = (...args) => new Promise(() => saved.resolve(save(...args)))
+  const founder = await cluster.add({ restore, storage: () => hanging })
+  await cluster.run(saved.promise)
+  expect(founder.group.status().missing).toContain('installing the backup')
+  cluster.crash(founder)
+  disk.killAll()
+  await cluster.restart(founder, { restore: undefined, storage })
+  expect((await cluster.run(founder.group.query())).result).toBe('')
 })
 
 it.each([0, 700])('a keyed machine is restored with its %i items', async (count) => {

@@ -50,6 +50,7 @@ function explainBootstrap(s: State): string {
   const { preference, minMembers, quorum, replicas, existing, timing } = s.options
   if (preference === 'observer') return `waiting for another member to start the group, since an observer cannot; ${connected(s)}`
   if (existing === true) return `waiting for a member of the running group, since the option existing forbids starting one; ${connected(s)}`
+  if (s.bootstrap.restoring !== undefined) return 'this member is installing the backup from which the group starts'
   const here = countMembers(s, canBootstrap)
   // The core's `minMembers` is the largest of three options.
   if (replicas === minMembers && here < replicas)
@@ -58,6 +59,8 @@ function explainBootstrap(s: State): string {
   const absent = minMembers - here
   if (absent > 0)
     return `waiting for ${absent} more ${absent === 1 ? 'member' : 'members'} (${option}: ${minMembers}); do all members use the same group key?`
+  if (s.options.hasBackup === true && s.bootstrap.wasDeclined)
+    return 'waiting for the other members to agree on a start from the backup; stop those before release 0.8 until the group runs'
   const left = s.bootstrap.startedAt + timing.bootstrapDelay - s.now
   const when = left > 0 ? `starts in ${seconds(left)} at the earliest` : 'is starting now'
   return `no existing group was found, so a new one ${when}; ${connected(s)}`
