@@ -4,7 +4,7 @@ import { readText } from '@mosaik/cli/files'
 import { createTicket, MosaikError, sleep } from '@mosaik/core'
 import { JWT_CLASS, type JwtAlgorithm, type JwtKey, jwtValidator } from '@mosaik/core/jwt'
 import type { Network } from '@mosaik/node'
-import type { Admission } from '../roles/protocol.ts'
+import type { MarketAdmission } from '../roles/protocol.ts'
 import { untilOneEnds } from '../roles/until-one-ends.ts'
 import { printEvents } from './common.ts'
 
@@ -24,7 +24,7 @@ export function ticketFlags(): readonly Option[] {
   ]
 }
 
-type Role = (node: { readonly network: Network; readonly admission: Admission; readonly signal: AbortSignal }) => Promise<void>
+type Role = (node: { readonly network: Network; readonly admission: MarketAdmission; readonly signal: AbortSignal }) => Promise<void>
 
 /** Starts a node and runs `role` on it, with tickets if the flags ask for them. */
 export async function runAdmitted(run: Run<TicketFlags>, role: Role, overrides?: Parameters<Run['connect']>[0]): Promise<void> {

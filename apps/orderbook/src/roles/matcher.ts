@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { sleep } from '@mosaik/core'
 import type { LogStore, Network } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
-import { type Admission, type Emit, Fills, marketOptions, Orders, ReplayRequests, Reports } from './protocol.ts'
+import { type MarketAdmission, type Emit, Fills, marketOptions, Orders, ReplayRequests, Reports } from './protocol.ts'
 import { publishFills } from './publish-fills.ts'
 import { type Matchers, takeOrders } from './take-orders.ts'
 import { untilOneEnds } from './until-one-ends.ts'
@@ -11,7 +11,7 @@ import { openViews, updateViews, type Views } from './views.ts'
 
 export interface MatcherOptions {
   readonly network: Network
-  readonly admission?: Admission
+  readonly admission?: MarketAdmission
   /** Stops the matcher when it aborts. */
   readonly signal: AbortSignal
   /**

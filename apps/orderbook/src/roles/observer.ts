@@ -3,7 +3,7 @@ import type { Consumer, Network, Producer } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
 import type { Fill } from '../market/types.ts'
 import {
-  type Admission,
+  type MarketAdmission,
   defineViews,
   type Emit,
   type FillBatch,
@@ -16,7 +16,7 @@ import { untilOneEnds } from './until-one-ends.ts'
 
 export interface ObserverOptions {
   readonly network: Network
-  readonly admission?: Admission
+  readonly admission?: MarketAdmission
   /** The pairs whose best prices are reported. */
   readonly pairs: readonly string[]
   readonly signal: AbortSignal

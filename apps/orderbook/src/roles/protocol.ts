@@ -105,9 +105,9 @@ export function marketKey(): GroupKey {
 }
 
 /** The tickets that a process requires of its peers, in the group, the streams and the views. It is empty in an open market. */
-export type Admission = Pick<JoinOptions, 'requireTicket'>
+export type MarketAdmission = Pick<JoinOptions, 'requireTicket'>
 
-export function marketOptions(admission: Admission = {}): JoinOptions {
+export function marketOptions(admission: MarketAdmission = {}): JoinOptions {
   return { key: marketKey(), name: 'orderbook', consensus: CONSENSUS, ...admission }
 }
 
@@ -134,7 +134,7 @@ export interface ViewDefinitions {
   readonly Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<string, OpenOrdersView>>
 }
 
-export function defineViews(admission: Admission = {}): ViewDefinitions {
+export function defineViews(admission: MarketAdmission = {}): ViewDefinitions {
   const options = { ...VIEW, ...admission }
   return {
     Positions: defineMap('orderbook.positions', undefined, options),

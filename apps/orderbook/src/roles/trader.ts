@@ -2,7 +2,7 @@ import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import type { TraderInstruction } from '../market/types.ts'
 import { Orders, Reports } from './protocol.ts'
-import type { Admission, Emit } from './protocol.ts'
+import type { MarketAdmission, Emit } from './protocol.ts'
 import type { AsyncSource } from './read-ahead.ts'
 import { OrderSender } from './sender.ts'
 import type { TraderTotals } from './sender.ts'
@@ -10,7 +10,7 @@ import { untilOneEnds } from './until-one-ends.ts'
 
 export interface TraderOptions {
   readonly network: Network
-  readonly admission?: Admission
+  readonly admission?: MarketAdmission
   /**
    * The instructions to send. The trader reads the source only once, and reads up to 2 048 instructions before it needs
    * them. `generated` and `fromFile` create such sources.

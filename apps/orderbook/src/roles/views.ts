@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { Network, WriterOf } from '@mosaik/node'
 import type { OrderBook } from '../market/order-book.ts'
-import { type Admission, defineViews, type Emit, type Prices, type ViewDefinitions } from './protocol.ts'
+import { type MarketAdmission, defineViews, type Emit, type Prices, type ViewDefinitions } from './protocol.ts'
 
 /**
  * The views: collections that summarize the order book, so that any node can read them without replicating the book.
@@ -34,7 +34,7 @@ const SHOWN = 16
  * Opens the views (collections derived from the order book) as a writer. The matchers are the voters of these
  * collections, so every matcher keeps them open, not just the leader.
  */
-export function openViews({ collections }: Network, admission?: Admission): Views {
+export function openViews({ collections }: Network, admission?: MarketAdmission): Views {
   const { Positions, Open, LastPrices } = defineViews(admission)
   const [positions, open, prices] = [collections.writer(Positions), collections.writer(Open), collections.writer(LastPrices)]
   return {

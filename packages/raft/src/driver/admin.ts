@@ -202,7 +202,7 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
   const take = async (): Promise<readonly [StateHead, SnapshotSource]> => {
     if (member.isUnloaded)
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
-    const head = headOf(member)
+    const head = stateHeadOf(member)
     const source = question === undefined ? host.source() : await member.leadership.onQuestion?.(question)
     if (source === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'this group answers no questions')
     return [{ ...head, count: source.count }, source]
@@ -220,7 +220,7 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
 }
 
 /** Describes a member's current state, for a copy of it. */
-export function headOf({ view, applier, env: { host } }: GroupMember): Omit<StateHead, 'count'> {
+export function stateHeadOf({ view, applier, env: { host } }: GroupMember): Omit<StateHead, 'count'> {
   const machine = { name: host.name, isKeyed: host.isKeyed, rulesVersion: applier.rulesVersion }
   return { lineage: view.lineage, index: view.position.value.index, ...(host.merging === undefined && { machine }) }
 }

@@ -182,7 +182,7 @@ export class Unchunker {
     const body = chunk.subarray(HEAD_BYTES)
     if (head !== section) return { section, items: this.#append(section, body) }
     if (this.#record !== undefined) throw malformed('chunk: a new snapshot item starts before the previous, split item is complete')
-    const items = readRecords(body)
+    const items = readItemRecords(body)
     this.starts.push({ section, key: copyOf(items[0]), offset: 0 })
     return { section, items }
   }
@@ -206,7 +206,7 @@ export class Unchunker {
     this.#filled += piece.length
     if (this.#filled < record.length) return []
     this.#record = undefined
-    const items = readRecords(record)
+    const items = readItemRecords(record)
     // Fill in the missing keys in `starts`, which records for each chunk the key of the item at which it begins. This
     // item was too large for one chunk, and its key became known only now that its last part has arrived. Go backwards
     // over all chunks that hold a part of it, until the one with its first part (offset 0).
@@ -254,7 +254,7 @@ export function writeRecord(bytes: Buffer, at: number, [key, value]: SnapshotIte
 }
 
 /** Reads the first `limit` items that `writeRecord` has written. Throws `ERR_PROTOCOL`. */
-export function readRecords(bytes: Uint8Array, limit: number = Infinity): SnapshotItem[] {
+export function readItemRecords(bytes: Uint8Array, limit: number = Infinity): SnapshotItem[] {
   const view = viewOf(bytes)
   const items: SnapshotItem[] = []
   for (let at = 0; at < bytes.length && items.length < limit;) {

@@ -2,7 +2,7 @@ import type { InitialState } from '../../backup.ts'
 import { NO_VOTERS } from '../../logic/configuration.ts'
 import type { LineageId } from '../../logic/types.ts'
 import { unpooledCopy } from '../../wire/bytes.ts'
-import { readRecords, recordSize } from '../../wire/chunks.ts'
+import { readItemRecords, recordSize } from '../../wire/chunks.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext, Incarnation } from '../context.ts'
 import { discardStore, encodeStoredState, restoreFrom } from '../store.ts'
@@ -69,9 +69,9 @@ export class BackupRestorer {
     const { background, host, settings, logger } = env
     const receiver = host.receiver()
     for (let at = 0; at < items.length;) {
-      const size = readRecords(items.subarray(at), ITEMS_PER_STEP).reduce((sum, item) => sum + recordSize(item), 0)
+      const size = readItemRecords(items.subarray(at), ITEMS_PER_STEP).reduce((sum, item) => sum + recordSize(item), 0)
       // A machine may keep an item, and a view would keep the whole backup in memory.
-      receiver.add(readRecords(unpooledCopy(items.subarray(at, (at += size)))))
+      receiver.add(readItemRecords(unpooledCopy(items.subarray(at, (at += size)))))
       await background.next()
       signal.throwIfAborted()
     }
