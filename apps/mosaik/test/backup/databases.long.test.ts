@@ -204,7 +204,12 @@ it('a failure to open one collection leaves the database open for the others', (
     using client = withMonitor(page)
     const { signal } = new AbortController()
     const join = async () => {
-      const opened = await useDatabase(client, { id: uniqueId('shop'), name: 'shop', group: db.group.id }, undefined, signal)
+      const opened = await useDatabase(
+        client,
+        { id: uniqueId('shop'), name: 'shop', group: db.group.id, definition: { validators: 0 } },
+        undefined,
+        signal,
+      )
       return await untilLoaded(client, opened, signal).then(() => opened)
     }
     const orders = (await join()).reader(Orders)

@@ -60,7 +60,7 @@ it('a fetch resumes when a source dies, and when the leader changes', SLOW, asyn
   await world.filled(5, 60_000)
   const node = await late(world, 400_000)
   let items = 0
-  node.shelf.onItem = () => items++
+  node.shelf.onItem = () => node.shelf.size === 0 && items++ // afterwards, the member reads the items to check their bytes
   await world.until(() => items > 10_000, 'it has begun')
   world.crash(world.nodes.find((each) => each !== world.leader && each !== node)!)
   await world.until(() => items > 25_000, 'it goes on')
@@ -94,7 +94,7 @@ it('an abandoned fetch resumes when the same snapshot is offered again', SLOW, a
   const node = await world.node({}, { logger: loggerOf(warnings) })
   for (const { endpoint } of others) world.sim.shapePath(endpoint, node.endpoint, { bandwidth: 400_000 })
   let items = 0
-  node.shelf.onItem = () => items++
+  node.shelf.onItem = () => node.shelf.size === 0 && items++
   await world.until(() => items > 10_000, 'it has begun')
   const fails = (): never => {
     throw new Error('not now')
