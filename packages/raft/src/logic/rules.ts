@@ -64,7 +64,7 @@ export function rulesObstacle(s: Readonly<State>, version: number): RulesObstacl
   const absent = missingVoters(s)[0] ?? peers.values().find((peer) => peer.isLeaving && isVoterPeer(s, peer))?.id
   if (absent !== undefined) return { why: 'absent', peerId: absent.peerId }
   for (const [peerId, { rulesVersion }] of s.departed) if (rulesVersion < version && !peers.has(peerId)) return { why: 'departed', peerId }
-  const hasFounded = leading?.start === 1
+  const hasFounded = leading?.start === 1 + (s.bootstrap.restoredIndex ?? 0)
   return leading === undefined || hasFounded || s.uptime >= options.timing.memberGrace ? undefined : { why: 'new-leader' }
 }
 

@@ -31,7 +31,7 @@ describe('the explanation of an unavailable group', () => {
     await using world = new GroupWorld('founding')
     const first = await world.node({ consensus: { preset: 'fast', minMembers: 3 } })
     const other = first.groups.join({ key: groupKey('other') })
-    expect(other.status()).toEqual({ members: [], missing: 'the group has not started on this node' })
+    expect(other.status()).toEqual({ members: [], rulesVersion: 0, missing: 'the group has not started on this node' })
     await world.run(world.pass(100))
     expect(missing(first)).toBe('waiting for 2 more members (minMembers: 3); do all members use the same group key?')
     const alone = await world.node()
