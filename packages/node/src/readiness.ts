@@ -9,7 +9,7 @@ type Described = Omit<ReturnType<NonNullable<Network['collections']['describeDat
 /**
  * Returns two functions that say why a node is not ready. `awaited` is for `ready()`, and always counts streams that are
  * connecting. `reasons` is for probes, and counts them only until the node has once been ready, so that a new peer or
- * producer takes no node out of service.
+ * producer takes no node out of service. The same holds for the copies that a client has yet to receive.
  */
 export function createReadiness(
   layers: Pick<Network, 'discovery' | 'streams' | 'groups' | 'collections'>,
@@ -18,7 +18,7 @@ export function createReadiness(
   let wasReady = false
   const list = (withStreams: boolean): readonly string[] => {
     if (isStopping()) return ['the node is stopping']
-    const reasons = unreadyReasons(layers)
+    const reasons = unreadyReasons(layers, withStreams)
     if (reasons.length > 0 || !withStreams) return reasons
     const connecting = layers.streams.unready?.() ?? []
     wasReady ||= connecting.length === 0
@@ -27,11 +27,17 @@ export function createReadiness(
   return { reasons: () => list(!wasReady), awaited: () => list(true) }
 }
 
-function unreadyReasons({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
+function unreadyReasons(
+  { discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>,
+  withCopies: boolean,
+): readonly string[] {
   const unready = groups.unready()
   const behind = (noun: string, all: readonly Described[] = []): string[] =>
     all
-      .filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
+      .filter(
+        ({ isOnline, group, client }) =>
+          (!isOnline || (withCopies && client?.missing !== undefined)) && !unready.some(({ id }) => id === group),
+      )
       .map(({ name, options, client }) => {
         const title = options.secret === undefined ? `${noun} ${name}` : `a ${noun}`
         return client?.missing === undefined ? `${title} is catching up` : `${title}: ${client.missing}`

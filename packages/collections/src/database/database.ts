@@ -98,7 +98,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
   get isOnline(): boolean {
     const { isOnline, log } = this.#replica
-    return isOnline && (log.client === undefined || log.missing === undefined)
+    return isOnline && log.client?.isReady !== false
   }
   get options(): DatabaseOptions {
     return this.#options
@@ -135,7 +135,12 @@ export class NodeDatabase extends OpenHandles implements Database {
     warnUnknownOptions(replica.logger, waitNames, options)
     const missing = (): string => `waited for the database ${this.name}; ${replica.log.missing ?? 'it is catching up'}`
     await explained(
-      replica.until(() => this.isOnline || replica.log.client?.error !== undefined, options),
+      replica.until(
+        () =>
+          (this.isOnline && (replica.log.client === undefined || replica.log.missing === undefined)) ||
+          replica.log.client?.error !== undefined,
+        options,
+      ),
       options?.signal,
       missing,
     )

@@ -322,8 +322,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     if (list.length > 0) return this.send<R>(method, [list], list, options)
     options?.signal?.throwIfAborted()
     this.#assertOpen()
-    const { part, log } = this.#context.replica
-    if (part?.isOnline === false) await log.read(options) // the result may depend on the copy
+    const { replica } = this.#context
+    if (replica.part?.isOnline === false) await replica.read(options) // the result may depend on the copy
     return { version: this.version, result: nothing() }
   }
 
@@ -346,7 +346,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       offline: (wait) => this.until('the collection to be offline', () => !replica.isOnline, wait),
       current: async (options) => {
         this.#assertOpen()
-        await replica.log.read(check.options('options', options))
+        await replica.read(check.options('options', options))
         this.#assertOpen()
       },
       updated: (wait) => {

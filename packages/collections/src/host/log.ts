@@ -22,6 +22,8 @@ export interface LocalPart {
   readonly dropped: Error | undefined
   /** Throws `ERR_OFFLINE` while the copy has not arrived, and `ERR_FULL` if it was dropped. */
   assertCopy(): void
+  /** See `Replica.arrival`. */
+  arrival(): () => boolean
   /** Whether the state is current for this key. */
   holds(key: string): boolean
   /** Makes the state hold a key, from before the next strong read until the returned function is called. */
@@ -45,6 +47,12 @@ export interface ClientSide {
   readonly isFull: boolean
   /** An estimate of the replicated time, ms. */
   readonly now: number
+  /** Whether the collections that the client has opened at its start have arrived, and no copy is dropped. */
+  readonly isReady: boolean
+  /** Returns a function that says whether the copies that are open now have arrived. */
+  arrival(): () => boolean
+  /** Asks the replica to send changes without a delay, because a transaction waits for its turn. */
+  hurry(): void
   open(slot: object, wantsCopy: boolean): LocalPart
   release(slot: object): void
   /** Resolves with the replica's `list()`, after a strong read. */
@@ -89,8 +97,11 @@ export interface CollectionLog {
 
   /** Appends a command, which is applied exactly once and in the order of the calls. Rejects like `Group.execute`. */
   execute(command: CollectionCommand, options?: CallOptions): Execution
-  /** A strong read: resolves when the state machine includes every write that was acknowledged before the call. */
-  read(options?: CallOptions): Promise<unknown>
+  /**
+   * A strong read: resolves when the state machine includes every write that was acknowledged before the call. A client also waits
+   * until `hasArrived` says that it holds the collections that the caller will read.
+   */
+  read(options?: CallOptions, hasArrived?: () => boolean): Promise<unknown>
   /**
    * Calls `send` once: before the next command, read or `gather`, and at the latest when the calls of this event-loop iteration
    * leave. A caller can thus collect writes into one command, without a delay and without changing their order.

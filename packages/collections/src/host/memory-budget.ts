@@ -117,11 +117,15 @@ export class MemoryBudget {
   }
 
   /** Names the limit that the node would exceed with the present `state` of a client's database and `arriving` bytes, if any. */
-  exceededBy(state: { readonly memory: { readonly bytes: number; readonly heapBytes: number } }, arriving: number): string | undefined {
+  exceededBy(
+    state: { readonly memory: { readonly bytes: number; readonly heapBytes: number } },
+    arriving: number,
+    inHeap: number = 0,
+  ): string | undefined {
     const counted = this.#holders.entries().find(([{ root }]) => root.machine.state === state)?.[1] ?? { total: 0, heap: 0 }
     const { total, heap } = this.#limits
     if (this.#used.total - counted.total + state.memory.bytes + arriving >= total) return `memoryLimit (${mib(total)})`
-    return this.#used.heap - counted.heap + state.memory.heapBytes >= heap ? `their share of the heap (${mib(heap)})` : undefined
+    return this.#used.heap - counted.heap + state.memory.heapBytes + inHeap >= heap ? `their share of the heap (${mib(heap)})` : undefined
   }
 
   /** Returns how many bytes a collection of `log` may spend on data that it can drop early, such as completed jobs. */

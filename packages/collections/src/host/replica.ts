@@ -23,6 +23,7 @@ import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
 /** A timeout that never passes in practice, for a command that only its signal should cancel, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
 const MISMATCH = 'its database has it with another kind or capacity, so this node cannot use it; give all programs the same definition'
+const ALWAYS = (): boolean => true
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 /** The collection or database that a replica stands for. */
@@ -291,16 +292,36 @@ export class Replica<State> {
     return retryTransient(this.clock, attempt, signal, this.host.signal)
   }
 
+  /**
+   * Called when a job, an entry or a lock has arrived. The result says whether the program may get it, which on a client needs the
+   * copies that are open now. After it has returned false, this replica wakes when that may have changed.
+   */
+  arrival(): () => boolean {
+    return this.part?.arrival() ?? ALWAYS
+  }
+
+  /** A strong read of this collection. */
+  read(options?: CallOptions): Promise<unknown> {
+    const { part } = this
+    return this.log.read(options, part && (() => part.isOnline || this.#ended !== undefined))
+  }
+
+  /** Like `CollectionLog.compare`, for this collection. */
+  compare(version: Version): 'reached' | 'ahead' | 'never' {
+    const order = this.log.compare(version)
+    return order === 'reached' && this.part?.isOnline === false ? 'ahead' : order
+  }
+
   /** Resolves when the replica includes every write that was acknowledged before this call. Rejects like `retry`. */
   async confirmCurrent(signal: AbortSignal): Promise<void> {
-    await this.retry(() => this.log.read({ signal }), signal)
+    await this.retry(() => this.read({ signal }), signal)
   }
 
   /** Resolves when the replica includes `version`. Rejects with `ERR_SUPERSEDED` if it never will. */
   async reaches(version: Version, wait?: WaitOptions): Promise<void> {
     const { log } = this
     for (;;) {
-      await log.wakeups.until(() => log.compare(version) !== 'ahead', wait)
+      await log.wakeups.until(() => this.compare(version) !== 'ahead', wait)
       if (log.compare(version) === 'reached') return
       // The log may just have moved to a child lineage. The event that names the parent arrives slightly later.
       await sleep(this.clock, 0, wait)

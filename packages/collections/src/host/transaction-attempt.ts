@@ -26,6 +26,8 @@ export interface Drafts {
   ofMap<K, V>(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
   /** Adds a command of another kind than a Map. With `isFirst`, it precedes the others. Throws `ERR_INVALID_DATUM`. */
   add(replica: Replica<unknown>, command: CollectionCommand, isFirst?: boolean): void
+  /** Makes a client follow a key until the transaction ends. */
+  follow(replica: Replica<unknown>, key: string): void
 }
 
 /** One run of a transaction's body against this node's replicas. It changes nothing. */
@@ -37,7 +39,7 @@ export class Attempt<R> implements Drafts {
   readonly #endedAt: number | undefined
   readonly #followed: FollowedKeys | undefined
   readonly #uncommitted: Uncommitted | undefined
-  /** Whether the body has read a key that this client lacks, so that its outcome means nothing. */
+  /** Whether the body has read a key that this client lacks, so that its outcome means nothing. Only its reads are kept. */
   readonly isStopped: boolean
   /** Whether the body has also read through a handle. Such a read cannot see uncommitted values, so the run is never part of a chain. */
   hasReadHandles = false
@@ -47,6 +49,7 @@ export class Attempt<R> implements Drafts {
   constructor(body: (drafts: Drafts) => R, followed?: FollowedKeys, uncommitted?: Uncommitted) {
     this.#uncommitted = uncommitted
     this.#followed = followed
+    followed?.beginRun()
     try {
       this.#outcome = { result: body(this) }
     } catch (error) {
@@ -54,6 +57,7 @@ export class Attempt<R> implements Drafts {
     }
     this.#isOver = true
     this.isStopped = followed?.isLacking === true
+    if (this.isStopped) this.#discardWrites()
     this.#endedAt = this.#parts[0]?.replica.clock.monotonic()
     if ('result' in this.#outcome && isPromise(this.#outcome.result)) {
       this.#outcome.result.then(undefined, () => {}) // the body fails when it uses `tx` again, but the caller already has an error
@@ -63,7 +67,6 @@ export class Attempt<R> implements Drafts {
 
   /** False if the body has thrown or was stopped. */
   get hasWrites(): boolean {
-    if (this.isStopped) return false
     return (
       'result' in this.#outcome && (this.#parts.length > 0 || this.maps.some(({ writes, increments }) => writes.size + increments.size > 0))
     )
@@ -118,6 +121,15 @@ export class Attempt<R> implements Drafts {
     }
     if (isFirst) this.#parts.unshift(part)
     else this.#parts.push(part)
+  }
+
+  follow({ part }: Replica<unknown>, key: string): void {
+    if (part !== undefined) this.#followed?.follow(part, key)
+  }
+
+  #discardWrites(): void {
+    this.#parts.length = 0
+    for (const { writes, increments } of this.maps) for (const each of [writes, increments]) each.clear()
   }
 
   /** Passes all commands to `commit`. */

@@ -68,14 +68,19 @@ export class Transactions {
     this.#pending++
     try {
       for (let attempt = this.#attempt(call, progress); ;) {
-        while (attempt.isStopped) attempt = await this.#attemptWithKeys(call, progress)
+        while (attempt.isStopped) attempt = await this.#attemptWithKeys(call, attempt, progress)
         if (attempt.hasWrites) {
           const next = await this.#write(call, attempt, progress)
           if ('version' in next) return next
           attempt = next
         }
         if (!progress.isConfirmed && !attempt.isStopped) {
-          await this.#replica.log.read(this.#limits(call, progress))
+          const { log } = this.#replica
+          // A transaction that uses no Map is a strong read of the whole database.
+          await log.read(
+            this.#limits(call, progress),
+            attempt.maps.length === 0 ? log.client?.arrival() : () => attempt.maps.every(({ replica }) => replica.part?.isOnline !== false),
+          )
           progress.isConfirmed = true
           if (!attempt.isValid) attempt = this.#attempt(call, progress)
         }
@@ -90,15 +95,27 @@ export class Transactions {
   }
 
   /** Runs the body again when the keys for which it was stopped have arrived. */
-  async #attemptWithKeys<R>(call: TransactionCall<R>, progress: Progress): Promise<Attempt<R>> {
+  async #attemptWithKeys<R>(call: TransactionCall<R>, stopped: Attempt<R>, progress: Progress): Promise<Attempt<R>> {
     const waiting = new AbortController()
     const { isConfirmed } = progress
+    const followed = progress.followed as FollowedKeys
+    const { depth } = followed
     try {
-      await this.#wait({ ms: Infinity, event: (progress.followed as FollowedKeys).arrival(waiting.signal) }, call, progress)
+      await this.#wait({ ms: Infinity, event: followed.arrival(waiting.signal) }, call, progress)
     } finally {
       waiting.abort(ENDED)
     }
     progress.isConfirmed = isConfirmed
+    const next = this.#attempt(call, progress)
+    if (!next.isStopped || followed.depth > depth) return next
+    if (stopped.isValid) {
+      followed.strayed()
+      return next
+    }
+    // The key depends on a value that others change within a round trip. The outdated reads conflict, which gets this node a turn.
+    await this.#commit(call, stopped, progress)
+    for (let delay; (delay = this.#delay(stopped, progress.arrival)) !== undefined;) await this.#wait(delay, call, progress)
+    if (progress.conflicts > FREE_RETRIES) await this.#wait({ ms: PAUSE_MS }, call, progress)
     return this.#attempt(call, progress)
   }
 
@@ -137,16 +154,20 @@ export class Transactions {
       progress.arrival = this.#replica.log.applied
       for (;;) {
         if (!attempt.isValid || (progress.hasWaited && attempt.isOutdatedAt(this.#now()))) attempt = this.#attempt(call, progress)
-        if (!attempt.hasWrites) return attempt
+        if (!attempt.hasWrites && !attempt.isStopped) return attempt
         const delay = this.#delay(attempt, progress.arrival)
         if (delay !== undefined) {
           await this.#wait(delay, call, progress)
           continue
         }
+        if (attempt.isStopped) {
+          attempt = await this.#attemptWithKeys(call, attempt, progress)
+          continue
+        }
         const { version, result: isCommitted } = await this.#commit(call, attempt, progress, hot)
         if (isCommitted) return { version, result: attempt.result() }
         attempt = this.#attempt(call, progress)
-        if (!attempt.hasWrites) return attempt
+        if (!attempt.hasWrites && !attempt.isStopped) return attempt
         this.#assertTimeLeft(progress)
         // This run may read other keys and other Maps.
         for (const { contention, reads } of attempt.maps) {
@@ -185,10 +206,14 @@ export class Transactions {
     return undefined
   }
 
-  #delay<R>({ maps }: Attempt<R>, arrival: number): Delay | undefined {
+  #delay<R>({ maps, isStopped }: Attempt<R>, arrival: number): Delay | undefined {
     for (const draft of maps) {
-      const delay = draft.contention.fairQueues.delay(this.#node, arrival, draft, this.#now())
-      if (delay !== undefined) return delay
+      // A stopped run may yet write any key that it has read.
+      const keys = isStopped ? { reads: draft.reads, writes: draft.reads, increments: draft.increments } : draft
+      const delay = draft.contention.fairQueues.delay(this.#node, arrival, keys, this.#now())
+      if (delay === undefined) continue
+      this.#replica.log.client?.hurry()
+      return delay
     }
     return undefined
   }
@@ -221,7 +246,6 @@ export class Transactions {
     if (outcome.result) return outcome
     for (const { contention, reads } of attempt.maps) if (reads.size > 0) contention.conflicts.add()
     // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.
-    if (progress.followed !== undefined) progress.followed.rounds = 0
     Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: outcome.version.index })
     return outcome
   }

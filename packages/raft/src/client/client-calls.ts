@@ -2,14 +2,17 @@ import { AbortTracker, type Clock, createFifo, MosaikError, type Prng } from '@m
 import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/call.ts'
 import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
 import { SequenceMap } from '../logic/sequence-map.ts'
-import { type Lane, type Outcome, type Request, type SentCall, WINDOW } from './wire.ts'
+import { AbandonedCalls } from './abandoned-calls.ts'
+import { fitsWindow, type Lane, type Outcome, type Request, type SentCall, URGENT_LANE, WINDOW } from './wire.ts'
 
 /** Time after which a client tries to open a session under another name, ms. It doubles with each attempt. */
 const REOPEN_MS = { min: 250, max: 4_000 }
 
 /** What a client decides about a command when it is about to send it. */
 export interface CallTerms {
-  /** Whether the command, and all later ones, must wait. */
+  /** The parts of the state that the command uses. Commands that share one keep their order. */
+  readonly parts: readonly string[]
+  /** Whether the command must wait. It is asked again after `unblock`, and at each tick. */
   mustWait(): boolean
   /** Whether the replica may refuse the command for lack of room. */
   readonly needsRoom: boolean
@@ -33,6 +36,8 @@ interface CallsContext {
   /** Schedules a call of `requests`. */
   wake(): void
   missing(): string
+  /** Returns an encoded command that changes nothing. */
+  noop(): Uint8Array
 }
 
 /**
@@ -40,6 +45,8 @@ interface CallsContext {
  * under the same numbers, so that each is applied once.
  */
 export class ClientCalls {
+  /** The urgent lane leaves this empty, since no read depends on its calls. */
+  readonly abandoned: AbandonedCalls = new AbandonedCalls()
   readonly #context: CallsContext
   readonly #lane: Lane
   readonly #aborts: AbortTracker<AnyCall>
@@ -50,6 +57,8 @@ export class ClientCalls {
   /** The size of each call that was sent on this link and has no outcome yet, even if its caller has given up. */
   readonly #inFlight = new Map<number, number>()
   #inFlightBytes = 0
+  /** The `parts` of the calls that must wait. Those calls are pending, but not in `#waiting`. */
+  readonly #blocked = new Set<string>()
   #session: string | undefined
   #next = 1
   /** Each name is proposed only once, so that no late copy can open a session again after it has expired. */
@@ -89,15 +98,16 @@ export class ClientCalls {
   /** Returns what this lane has to send now. */
   requests(): Request[] {
     while (this.#waiting.first?.isOver === true) this.#waiting.shift()
-    if (this.#waiting.length === 0) return []
-    if (this.#session === undefined) return this.#open()
-    const calls: SentCall[] = []
+    if (this.#session === undefined) return this.#waiting.length === 0 ? [] : this.#open()
+    const lowWater = this.#numbered.firstKey ?? this.#next
+    const calls: SentCall[] = this.abandoned.startFence(this.#next, lowWater) ? [[this.#next++, false, this.#context.noop()]] : []
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const bytes = call.payload.length + WINDOW.callBytes
-      if (!call.isOver && ((this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > WINDOW.bytes) || call.terms?.mustWait() === true))
-        break
+      if (!call.isOver && call.signal?.aborted === true && call.number === 0) this.#reject(call, call.signal.reason)
+      const isDue = !call.isOver && !this.#block(call)
+      if (isDue && (!fitsWindow(this.#inFlightBytes, bytes) || (call.number === 0 && this.abandoned.mayFollow(lowWater)))) break
       this.#waiting.shift()
-      if (call.isOver) continue
+      if (!isDue) continue
       if (call.number === 0) this.#numbered.set((call.number = this.#next++), call)
       // An earlier copy may still be applied, so the replica must not report a refusal.
       calls.push([call.number, !call.isDoubtful && call.terms?.needsRoom !== false, call.payload])
@@ -105,22 +115,32 @@ export class ClientCalls {
       this.#inFlight.set(call.number, bytes)
       this.#inFlightBytes += bytes
     }
-    return calls.length === 0 ? [] : [['calls', this.#lane, this.#session, this.#numbered.firstKey as number, calls]]
+    return calls.length === 0 ? [] : [['calls', this.#lane, this.#session, lowWater, calls]]
   }
 
   receive(outcome: Exclude<Outcome, { 0: 'answer' }>): void {
+    const wasUnsettled = !this.abandoned.isEmpty
     if (outcome[0] === 'opened') this.#session ??= outcome[2]
     else if (outcome[0] === 'expired') this.#onExpired(outcome[2])
     else if (outcome[0] === 'reply' || outcome[0] === 'refused') {
       const call = this.#numbered.get(outcome[2])
       this.#inFlightBytes -= this.#inFlight.get(outcome[2]) ?? 0
       this.#inFlight.delete(outcome[2])
+      this.abandoned.decided(outcome[2])
+      if (call !== undefined) call.sent = false // it has an outcome, so its rejection abandons nothing
       if (call !== undefined && outcome[0] === 'refused')
         this.#reject(call, new MosaikError(outcome[3][0] as `ERR_${string}`, outcome[3][1], { commands: call.commands }))
       else if (call?.signal?.aborted === true) this.#reject(call, call.signal.reason)
       else if (call !== undefined && outcome[0] === 'reply') this.#end(call).resolve({ index: outcome[3], replies: [outcome[4]] })
     }
-    if (this.#waiting.length > 0) this.#context.wake()
+    if (this.#waiting.length > 0 || wasUnsettled) this.#context.wake()
+  }
+
+  /** Asks the calls that had to wait again. */
+  unblock(): void {
+    if (this.#blocked.size === 0) return
+    this.#refill()
+    this.#context.wake()
   }
 
   /** An opening may have been lost with the former leader. */
@@ -130,6 +150,7 @@ export class ClientCalls {
 
   linkEnded(): void {
     for (const call of this.#numbered.values()) call.isDoubtful = true
+    this.abandoned.linkEnded()
     this.#sendAgain()
   }
 
@@ -144,7 +165,7 @@ export class ClientCalls {
         : `the group is unavailable, so nothing was sent: ${why}`
       this.#reject(call, new MosaikError(sent ? 'ERR_UNKNOWN' : 'ERR_OFFLINE', message, { commands }))
     }
-    if (this.#waiting.length > 2 * this.#pending.size) this.#refill((call) => !this.#inFlight.has(call.number))
+    if (this.#waiting.length > 2 * this.#pending.size || this.#blocked.size > 0) this.#refill()
     if (this.#waiting.length > 0) this.#context.wake()
   }
 
@@ -173,6 +194,7 @@ export class ClientCalls {
       else Object.assign(call, { number: 0, sent: false })
     }
     this.#numbered.clear()
+    this.abandoned.clear()
     this.#session = undefined
     this.#sendAgain()
   }
@@ -181,12 +203,21 @@ export class ClientCalls {
     this.#inFlight.clear()
     this.#inFlightBytes = 0
     this.leaderChanged()
-    this.#refill(() => true)
+    this.#refill()
   }
 
-  #refill(isWaiting: (call: AnyCall) => boolean): void {
+  #refill(): void {
     this.#waiting = createFifo()
-    for (const call of this.#pending) if (isWaiting(call)) this.#waiting.push(call)
+    this.#blocked.clear()
+    for (const call of this.#numbered.values()) if (!this.#inFlight.has(call.number)) this.#waiting.push(call)
+    for (const call of this.#pending) if (call.number === 0) this.#waiting.push(call)
+  }
+
+  /** Returns whether a call must wait. If so, the later calls that share a part with it will wait too. */
+  #block({ number, terms }: AnyCall): boolean {
+    if (number > 0 || terms === undefined || !(terms.mustWait() || terms.parts.some((part) => this.#blocked.has(part)))) return false
+    for (const part of terms.parts) this.#blocked.add(part)
+    return true
   }
 
   #end(call: AnyCall): AnyCall {
@@ -197,6 +228,7 @@ export class ClientCalls {
   }
 
   #reject(call: AnyCall, error: unknown): void {
+    if (call.sent && this.#lane !== URGENT_LANE) this.abandoned.add(call.number, this.#inFlight.has(call.number))
     this.#end(call).reject(call.signal?.aborted === true ? call.signal.reason : error)
   }
 }

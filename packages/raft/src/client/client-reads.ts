@@ -1,6 +1,7 @@
-import { AbortTracker, type CanonicalValue, type Clock, MosaikError, type Waiter } from '@mosaik/core'
+import { AbortTracker, canonicalPooled, type CanonicalValue, type Clock, MAX_MESSAGE_BYTES, MosaikError, type Waiter } from '@mosaik/core'
 import type { CallLimits } from '../driver/calls/call.ts'
-import type { Outcome, Request } from './wire.ts'
+import type { AbandonedCalls } from './abandoned-calls.ts'
+import { fitsWindow, type Outcome, type Request, WINDOW } from './wire.ts'
 
 const MAX_READS = 65_536
 
@@ -9,6 +10,9 @@ interface Read extends Waiter<Read>, PromiseWithResolvers<CanonicalValue> {
   readonly question: CanonicalValue
   readonly signal: AbortSignal | undefined
   readonly deadline: number
+  readonly bytes: number
+  /** Number up to which the abandoned calls must be settled before this read is sent. */
+  readonly after: number
 }
 
 /** The strong reads of a client. They are safe to repeat, so each new link gets all of them again. */
@@ -17,11 +21,20 @@ export class ClientReads {
   readonly #aborts: AbortTracker<Read>
   readonly #reads = new Map<number, Read>()
   #unsent = new Set<Read>()
+  readonly #abandoned: AbandonedCalls
+  /** The size of each read that was sent on this link and has no answer yet, even if its caller has given up. */
+  readonly #inFlight = new Map<number, number>()
+  #inFlightBytes = 0
   #next = 1
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, abandoned: AbandonedCalls) {
+    this.#abandoned = abandoned
     this.#clock = clock
     this.#aborts = new AbortTracker(clock, (read, reason) => this.#end(read).reject(reason))
+  }
+
+  get hasUnsent(): boolean {
+    return this.#unsent.size > 0
   }
 
   ask(question: CanonicalValue, { timeout, signal }: CallLimits): Promise<CanonicalValue> {
@@ -31,8 +44,14 @@ export class ClientReads {
         'ERR_OFFLINE',
         `${MAX_READS} strong queries to this group are already pending; await some of them before making more`,
       )
-    const deadline = this.#clock.monotonic() + timeout
-    const read: Read = { ...Promise.withResolvers(), id: this.#next++, question, signal, deadline, earlier: undefined, later: undefined }
+    const { length } = canonicalPooled(question)
+    if (length > MAX_MESSAGE_BYTES)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `the keys of the read have ${length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; fetch fewer keys in one call`,
+      )
+    const terms = { signal, deadline: this.#clock.monotonic() + timeout, bytes: length + WINDOW.callBytes, after: this.#abandoned.highest }
+    const read: Read = { ...Promise.withResolvers(), id: this.#next++, question, ...terms, earlier: undefined, later: undefined }
     this.#reads.set(read.id, read)
     this.#unsent.add(read)
     if (signal !== undefined) this.#aborts.add(signal, read)
@@ -41,13 +60,22 @@ export class ClientReads {
 
   requests(): Request[] {
     if (this.#unsent.size === 0) return []
-    const unsent = this.#unsent
-    this.#unsent = new Set()
-    return Array.from(unsent, ({ id, question }) => ['ask', id, question])
+    const { settledUpTo } = this.#abandoned
+    const requests: Request[] = []
+    for (const read of this.#unsent) {
+      if (read.after > settledUpTo || !fitsWindow(this.#inFlightBytes, read.bytes)) break
+      this.#unsent.delete(read)
+      this.#inFlight.set(read.id, read.bytes)
+      this.#inFlightBytes += read.bytes
+      requests.push(['ask', read.id, read.question])
+    }
+    return requests
   }
 
   receive([, , id, answer, failure]: Outcome & { 0: 'answer' }): void {
     const read = this.#reads.get(id)
+    this.#inFlightBytes -= this.#inFlight.get(id) ?? 0
+    this.#inFlight.delete(id)
     if (read === undefined) return
     this.#end(read)
     if (read.signal?.aborted === true) read.reject(read.signal.reason)
@@ -56,6 +84,8 @@ export class ClientReads {
   }
 
   linkEnded(): void {
+    this.#inFlight.clear()
+    this.#inFlightBytes = 0
     this.#unsent = new Set(this.#reads.values())
   }
 

@@ -1,6 +1,7 @@
 import { type CanonicalValue, check, type CloseReason, CloseReasons, closedError, createClosing, explained } from '@mosaik/core'
 import { type GroupId, type Logger, MosaikError, type PeerId, warnUnknownOptions, type WaitOptions } from '@mosaik/core'
 import { Alarm } from '@mosaik/core/internal'
+import type { PeerEntry } from '@mosaik/discovery'
 import type { CallLimits, CallMethod } from '../driver/calls/call.ts'
 import type { MachineHost } from '../driver/machine-host.ts'
 import { sameMembers } from '../driver/status/members.ts'
@@ -13,23 +14,30 @@ import { steerGroup } from '../steer.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, JoinOptions } from '../types.ts'
 import { type CallTerms, ClientCalls } from './client-calls.ts'
 import { ClientReads } from './client-reads.ts'
+import { Freshness } from './freshness.ts'
 import { ReplicaChoice } from './replica-choice.ts'
 import { type LinkTarget, ReplicaLink } from './replica-link.ts'
 import type { FeedSink } from './types.ts'
-import { FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, type Request, URGENT_LANE } from './wire.ts'
+import { FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, REVISION, URGENT_LANE } from './wire.ts'
 
 const TICK_MS = 250
-/** Ticks of silence after which a client leaves its replica. Each further failure in a row doubles them, for slow links. */
-const SILENT_TICKS = { min: 6, max: 48 }
+/** Silence after which a client leaves its replica, ms. Each further failure in a row doubles it, for slow links. */
+const SILENT_MS = { min: 1_500, max: 12_000 }
+/** Ticks that a client first waits, so that one that was blocked reads what has arrived before it blames its replica. */
+const GRACE_TICKS = 2
 /** Ticks for which a client stays with a replica that has no leader. A lease must outlast them and the replica's election timeout. */
 const LEADERLESS_TICKS = { min: 4, max: 12 }
-/** Time without a leader after which a client accepts a replica of another lineage, ms. */
-const LINEAGE_MS = 30_000
+/** Ticks between two pings, and between two calls of `ReplicaChoice.review`. */
+const [PING_TICKS, REVIEW_TICKS] = [4, 20]
+/** Time without a leader after which a client accepts another lineage: if the members of its own are gone, and in any case, ms. */
+const LINEAGE_MS = { gone: 2_000, always: 30_000 }
+/** Time without a leader for which a client looks for a member that can continue its feed, ms. */
+const SEARCH_MS = 1_000
 /** Time without a leader after which a client warns, ms. */
 const WARN_MS = 10_000
 const CLOSE_MS = 500
 const TIMEOUT = { default: 15_000 }
-const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to a follower' }
+const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to another replica' }
 
 /**
  * What the result of `createGroups` has besides `Groups`.
@@ -67,12 +75,22 @@ export class GroupClient {
   readonly #reads: ClientReads
   readonly #alarm: Alarm
   readonly #method: CallMethod<{ index: Index; reply: unknown }>
+  readonly #freshness: Freshness
   #link: ReplicaLink | undefined
+  /** The member for which the client has ended its link. */
+  #target: PeerEntry | undefined
   /** The last status that any link has brought after its feed had begun, and the last one of this link. */
   #known: ReplicaStatus | undefined
   #status: ReplicaStatus | undefined
   #lastReplica: PeerId | undefined
+  /** Whether the last replica that served the client has timed out, as it does in a partition. */
+  #mayBeCutOff = false
   #hasGreeted = false
+  /** Whether this link has brought a control message, which shows that the replica takes urgent calls. */
+  #hasHeardControl = false
+  /** A monotonic time before the replica sent this link's last frame. For a replica without pings, it is the frame's arrival. */
+  #frameTime = 0
+  #ticks = 0
   /** The position of this link's last frame. */
   #position: Cursor = { term: 0, index: 0 }
   /** Whether the sink has received frames that `view.position` does not include yet. */
@@ -94,9 +112,10 @@ export class GroupClient {
     const waiting = { view: this.view, logger: init.logger, ended: () => this.ended, missing: () => this.missing() }
     this.when = conditionsOf(waiting, this.#ending.signal)
     this.#choice = new ReplicaChoice(init.peers.discovery, init.group)
-    const context = { clock, prng, wake: () => this.wake(), missing: () => this.missing() }
+    this.#freshness = new Freshness(clock)
+    const context = { clock, prng, noop: () => this.#encode(init.sink.noop), wake: () => this.wake(), missing: () => this.missing() }
     this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT_LANE)]
-    this.#reads = new ClientReads(clock)
+    this.#reads = new ClientReads(clock, this.#lanes[0].abandoned)
     this.#method = {
       kind: 'execute',
       resultOf: ({ index, replies }) => ({ index, reply: init.host.openReply(init.host.decodeReply(replies[0] as Uint8Array)) }),
@@ -134,6 +153,10 @@ export class GroupClient {
   get ended(): Error | undefined {
     return this.#ending.signal.reason as Error | undefined
   }
+  /** Why the state may be outdated although a leader is known. */
+  get whyStale(): string | undefined {
+    return this.#freshness.whyStale
+  }
   get #isFed(): boolean {
     return (this.#status?.lineage ?? null) !== null
   }
@@ -141,7 +164,7 @@ export class GroupClient {
   missing(): string {
     if (this.#status?.missing) return `its replica ${this.#link?.peerId} cannot complete calls: ${this.#status.missing}`
     if (!this.#isFed) return this.#choice.missing
-    return this.#init.sink.isCurrent ? `the leader ${this.leader} is known` : 'it is receiving its copies again'
+    return this.#init.sink.isCurrent ? (this.whyStale ?? `the leader ${this.leader} is known`) : 'it is receiving its copies again'
   }
 
   status(): GroupStatus {
@@ -158,7 +181,7 @@ export class GroupClient {
     try {
       const { host } = this.#init
       const limits = this.#check(options)
-      const payload = Buffer.from(host.encodeCommands([command])[0] as Uint8Array)
+      const payload = this.#encode(command)
       return this.#lanes[host.isUrgent(command) ? URGENT_LANE : 0].call(this.#method, command, payload, limits, terms)
     } catch (error) {
       return Promise.reject(error as Error)
@@ -187,6 +210,11 @@ export class GroupClient {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
     this.#init.peers.clock.turn(() => this.#flush())
+  }
+
+  /** Called when `CallTerms.mustWait` may have become false. */
+  unblock(): void {
+    this.#lanes[0].unblock()
   }
 
   /** See `GroupLeadership.beforeFlush`. */
@@ -223,39 +251,50 @@ export class GroupClient {
     return { timeout: check.duration<number>('timeout', options?.timeout, TIMEOUT), signal: options?.signal }
   }
 
+  #encode(command: unknown): Uint8Array {
+    return Buffer.from(this.#init.host.encodeCommands([command])[0] as Uint8Array)
+  }
+
   #flush(): void {
     this.#beforeFlush?.()
     this.#beforeFlush = undefined
     this.#isFlushDue = false
-    const notices = this.#hasGreeted ? this.#init.sink.notices().map((notice): Request => ['tell', notice]) : []
-    const calls = this.#status?.leader && this.#isFed ? [this.#lanes[1], this.#reads, this.#lanes[0]] : []
-    this.#link?.send([...notices, ...calls.flatMap((each) => each.requests())])
+    const link = this.#link
+    if (link === undefined || !this.#hasGreeted) return
+    // Each of these has a limit of its own, so they do not share a message.
+    for (const notice of this.#init.sink.notices()) link.send([['tell', notice]])
+    const isServed = this.#isFed && this.#status?.leader !== null
+    if (this.#isFed ? isServed : this.#hasHeardControl) link.send(this.#lanes[URGENT_LANE].requests(), true)
+    if (isServed) for (const calls of [this.#reads, this.#lanes[0]]) link.send(calls.requests())
   }
 
   async #stayConnected(): Promise<void> {
     const { sink } = this.#init
     const { signal } = this.#ending
     for (let leader: PeerId | undefined; !signal.aborted;) {
-      const entry = await this.#choice.next(sink.prefersFollower, leader, signal)
+      const target = this.#target
+      this.#target = undefined
+      const entry = target ?? (await this.#choice.next(sink.prefersFollower, leader, signal))
       signal.throwIfAborted()
       const link: ReplicaLink = new ReplicaLink(this.#init, entry, {
         welcomed: (named) => {
           leader = named
-          if (this.#shouldAvoid(link, named)) link.end(Moved)
+          if (target === undefined && this.#shouldAvoid(link, named)) link.end(Moved)
           else this.#greet(link)
         },
         received: (frame) => this.#receive(frame),
+        receivedControl: (outcomes) => this.#receiveControl(outcomes),
       })
       this.#link = link
       this.#leaderlessTicks = 0
       const reason = await link.ended
       const hasServed = this.leader !== undefined
       leader = this.leader ?? leader
-      if (reason === Moved) this.#choice.leftLeader(link.peerId)
+      if (reason === Moved && link.peerId === leader) this.#choice.leftLeader(link.peerId)
+      if (link.peerId === this.#lastReplica && this.#isFed) this.#mayBeCutOff = reason.code === CloseReasons.Timeout.code
       if (hasServed && reason.code === CloseReasons.Timeout.code) this.#choice.forgetRoundTrips()
       // After a merge or a snapshot, the same member is as good as before.
-      if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code))
-        this.#choice.failed(link.peerId, reason.detail ?? reason.name, reason.name === 'NotAllowed')
+      if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code)) this.#choice.linkFailed(link.peerId, reason)
       this.#failures = hasServed ? 0 : this.#failures + 1
       this.#init.logger.debug('the link to the replica %s has ended: %s %s', link.peerId, reason.name, reason.detail ?? '')
       if (!signal.aborted) this.#onLinkEnded()
@@ -266,30 +305,68 @@ export class GroupClient {
     return peerId === leader && this.#init.sink.prefersFollower && this.#choice.hasAlternativeTo(leader)
   }
 
+  #moveTo(target: PeerEntry): void {
+    this.#target = target
+    this.#link?.end(Moved)
+  }
+
+  async #review(link: ReplicaLink, leader: PeerId): Promise<void> {
+    const members = this.view.members.value.map(({ peerId }) => peerId)
+    const best = await this.#choice.review(members, this.#init.sink.prefersFollower, leader)
+    if (best !== undefined && best.peerId !== link.peerId && link === this.#link && this.#isAtRest) this.#moveTo(best)
+  }
+
+  /** Whether a move would lose nothing that is on its way. */
+  get #isAtRest(): boolean {
+    return !this.#isAhead && !this.#init.sink.isLoading && this.whyStale === undefined
+  }
+
+  #ping(link: ReplicaLink): void {
+    if (link.hasControl) link.send([['ping', Math.floor(this.#init.peers.clock.monotonic())]], true)
+  }
+
   #greet(link: ReplicaLink): void {
     const { view } = this
     const { sink } = this.#init
-    const mayLeave = link.peerId === this.#lastReplica || view.leaderless >= LINEAGE_MS
+    const areGone = view.members.value.every(({ peerId }) => this.#choice.isGone(peerId, this.#mayBeCutOff))
+    const mayLeave = link.peerId === this.#lastReplica || view.leaderless >= (areGone ? LINEAGE_MS.gone : LINEAGE_MS.always)
     const index = this.#isAhead ? null : view.position.value.index
-    link.send([['hello', MAX_LEVEL, view.lineage ?? null, index, mayLeave, sink.hello()]])
+    this.#ping(link)
+    link.send([['hello', MAX_LEVEL, view.lineage ?? null, index, mayLeave, sink.hello(), REVISION]])
     this.#hasGreeted = true
   }
 
   #onLinkEnded(): void {
     this.#link = this.#status = undefined
-    this.#hasGreeted = false
+    this.#hasGreeted = this.#hasHeardControl = false
+    this.#freshness.currentAsOf(Infinity)
     this.#held = []
     for (const calls of [...this.#lanes, this.#reads]) calls.linkEnded()
     this.#setLeader(undefined)
     this.#init.sink.settled()
   }
 
-  #receive([index, term, status, changes, outcomes]: ReplicaFrame): void {
-    const { sink } = this.#init
+  #receiveControl(outcomes: readonly Outcome[]): void {
+    if (!this.#hasHeardControl) this.wake()
+    this.#hasHeardControl = true
+    for (const outcome of outcomes) if (outcome[0] !== 'answer') this.#lanes[URGENT_LANE].receive(outcome)
+  }
+
+  /** Returns another member to try, if the first frame of a link shows that its replica has not recorded what the client has missed. */
+  #betterSource({ lineage }: ReplicaStatus, changes: CanonicalValue): PeerEntry | undefined {
+    const mayContinue = lineage === this.view.lineage && !this.#isAhead && this.view.leaderless < SEARCH_MS
+    return mayContinue && this.#init.sink.wouldReload(changes) ? this.#choice.insteadOf(this.#link?.peerId as PeerId) : undefined
+  }
+
+  #receive([index, term, status, changes, outcomes, pingedAt]: ReplicaFrame): void {
+    const { sink, peers } = this.#init
+    const better = this.#isFed || status === null ? undefined : this.#betterSource(status, changes)
+    if (better !== undefined) return this.#moveTo(better)
     if (status !== null) this.#status = status
     if (!this.#isFed) return
     this.feedLineage = this.#status?.lineage as LineageId
     this.#position = { term, index }
+    this.#frameTime = pingedAt ?? peers.clock.monotonic()
     if (status !== null) this.wake()
     this.#isAhead = true
     sink.receive(changes)
@@ -305,6 +382,8 @@ export class GroupClient {
     const { sink } = this.#init
     if (this.ended !== undefined) return
     if (sink.isCurrent && this.#isFed) {
+      if (this.#held.length > 0 && this.#reads.hasUnsent) this.wake()
+      this.#freshness.currentAsOf(this.#frameTime)
       this.#advance(this.#status as ReplicaStatus, this.#position)
       for (const outcome of this.#held.splice(0)) {
         if (outcome[0] === 'answer') this.#reads.receive(outcome)
@@ -349,6 +428,11 @@ export class GroupClient {
     const now = this.#init.peers.clock.monotonic()
     const link = this.#link
     this.#alarm.ringBy(now + TICK_MS)
+    const wasStale = this.whyStale !== undefined
+    if (wasStale) this.#init.sink.settled() // the sink must see a sleep before this tick ends it
+    this.#freshness.tick()
+    if (wasStale || this.whyStale !== undefined) this.#init.sink.settled()
+    if (link !== undefined && (++this.#ticks % PING_TICKS === 0 || wasStale)) this.#ping(link)
     for (const calls of this.#lanes) calls.tick(now)
     this.#reads.tick(now, () => this.missing())
     this.#flush()
@@ -359,10 +443,12 @@ export class GroupClient {
     if (link === undefined) return
     // `ReplicaChoice` continues a slow dial in the background.
     const doublings = this.#init.peers.endpoint.connections.value.has(link.peerId) ? Math.max(0, this.#failures - 2) : 0
-    const limit = ({ min, max }: typeof SILENT_TICKS): number => Math.min(max, min * 2 ** doublings)
+    const limit = ({ min, max }: typeof SILENT_MS): number => Math.min(max, min * 2 ** doublings)
     this.#leaderlessTicks = this.#status?.leader === null ? this.#leaderlessTicks + 1 : 0
-    if (++link.silentTicks > limit(SILENT_TICKS)) link.end({ ...CloseReasons.Timeout, detail: 'it does not respond' })
+    if (++link.silentTicks > GRACE_TICKS && now - link.heardAt > limit(SILENT_MS))
+      link.end({ ...CloseReasons.Timeout, detail: 'it does not respond' })
     else if (this.#leaderlessTicks > limit(LEADERLESS_TICKS)) link.end({ ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' })
     else if (this.#shouldAvoid(link, this.leader)) link.end(Moved)
+    else if (this.#ticks % REVIEW_TICKS === 0 && this.leader !== undefined && this.#isAtRest) void this.#review(link, this.leader)
   }
 }

@@ -1,8 +1,9 @@
-import { abortable, deadline, type GroupId, type PeerId, sleep } from '@mosaik/core'
+import { abortable, type CloseReason, deadline, type GroupId, type PeerId, sleep, uniqueId } from '@mosaik/core'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
+import { OTHER_LINEAGE } from './wire.ts'
 
-/** A member that is at most this much further away than the nearest one is as good as that one, ms. */
-const NEAR_MS = 5
+/** A member that is at most this much further away than the nearest one is as good as that one, ms. Without copies, each read travels. */
+const NEAR_MS = { spread: 5, other: 1 }
 /** Time for which a client waits for further round trips once it has measured one, ms. */
 const STRAGGLER_MS = 20
 /** Time for which a client waits for the first round trip after a member has failed it, ms. */
@@ -13,7 +14,7 @@ const MAX_MEASURED = 8
 const AVOID_MS = 30_000
 /** The pause before a client returns to a member that has failed it, ms. It doubles with each failure in a row. */
 const PAUSE_MS = { min: 100, max: 2_000 }
-/** The longest pause after tickets were refused, ms. A changed policy must take effect within a second. */
+/** The longest pause after a refusal, ms. A changed policy must take effect within a second. */
 const REFUSED_PAUSE_MS = 750
 /** Time after which a waiting client dials again, ms. */
 const REDIAL_MS = 1_000
@@ -35,6 +36,11 @@ export class ReplicaChoice {
   /** The members that are being dialled. */
   readonly #dialled = new Set<PeerId>()
   readonly #failures = new Map<PeerId, Failure>()
+  /** The members whose links have ended since one last served the client. */
+  readonly #tried = new Set<PeerId>()
+  /** The candidates of the last choice or review, and whether that review has found a new one. */
+  #considered = new Set<PeerId>()
+  #hasNewcomer = false
 
   constructor(discovery: Discovery, group: GroupId) {
     this.#discovery = discovery
@@ -49,7 +55,7 @@ export class ReplicaChoice {
     return failed.length === 0 ? 'it is connecting to a replica' : `no replica serves this client (${failed.slice(0, 3).join('; ')})`
   }
 
-  /** Resolves with the member to try next. With `isSpread`, it is a random near one other than `leader`, and else the nearest. */
+  /** Resolves with the member to try next. It is a near one, and with `isSpread` preferably not `leader`. */
   async next(isSpread: boolean, leader: PeerId | undefined, signal: AbortSignal): Promise<PeerEntry> {
     for (;;) {
       const entry = (await this.#nextHealthy(isSpread, leader, signal)) ?? (await this.#nextFailed(signal))
@@ -58,17 +64,45 @@ export class ReplicaChoice {
   }
 
   async #nextHealthy(isSpread: boolean, leader: PeerId | undefined, signal: AbortSignal): Promise<PeerEntry | undefined> {
-    const { catalog, endpoint } = this.#discovery
+    const { catalog } = this.#discovery
     await catalog.until(() => this.#members().length > 0, { signal })
     const members = this.#members()
-    for (const known of [this.#trips, this.#failures, this.#leftAsLeader])
+    for (const known of [this.#trips, this.#failures, this.#leftAsLeader, this.#tried])
       for (const peerId of known.keys()) if (!members.some((each) => each.peerId === peerId)) known.delete(peerId)
     await this.#measure(members, signal)
     const healthy = this.#healthy(members)
-    if (healthy.length === 0) return undefined
-    const followers = this.#near(healthy).filter(({ peerId }) => peerId !== leader)
-    if (isSpread && followers.length > 0) return followers[endpoint.prng.uint32() % followers.length]
-    return healthy.reduce((a, b) => (this.#tripOf(b) < this.#tripOf(a) ? b : a))
+    this.#considered = new Set(healthy.flatMap(({ peerId }) => (isSpread && peerId === leader ? [] : peerId)))
+    return this.#best(healthy, isSpread, leader)
+  }
+
+  /** Each client ranks the members in a fixed order of its own. So clients spread evenly, and a new member takes only its share. */
+  #best(members: readonly PeerEntry[], isSpread: boolean, leader: PeerId | undefined): PeerEntry | undefined {
+    const rankOf = ({ peerId }: PeerEntry): string =>
+      `${Number(isSpread && peerId === leader)} ${uniqueId(`${this.#discovery.endpoint.id} ${peerId}`)}`
+    return this.#near(members, isSpread).sort((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1))[0]
+  }
+
+  /**
+   * Called every few seconds while the client is served. If one of `members` had become a candidate by the previous call, as it does
+   * after a restart, this resolves with the member that suits the client now.
+   */
+  async review(members: readonly PeerId[], isSpread: boolean, leader: PeerId): Promise<PeerEntry | undefined> {
+    const healthy = this.#healthy(this.#members()).filter(({ peerId }) => members.includes(peerId))
+    const candidates = new Set(healthy.flatMap(({ peerId }) => (isSpread && peerId === leader ? [] : peerId)))
+    const wasDue = this.#hasNewcomer
+    this.#hasNewcomer = !candidates.isSubsetOf(this.#considered)
+    this.#considered = candidates
+    if (!wasDue || this.#hasNewcomer) return undefined
+    await Promise.all(healthy.slice(0, MAX_MEASURED).map((each) => this.#ping(each)))
+    return this.#best(
+      healthy.filter((each) => this.#tripOf(each) < Infinity),
+      isSpread,
+      leader,
+    )
+  }
+
+  async #ping({ peerId }: PeerEntry): Promise<void> {
+    this.#trips.set(peerId, await this.#discovery.measureRtt(peerId, { once: true }).catch(() => undefined))
   }
 
   /**
@@ -108,14 +142,40 @@ export class ReplicaChoice {
   hasAlternativeTo(leader: PeerId): boolean {
     const since = this.#discovery.endpoint.clock.monotonic() - AVOID_MS
     const mayFollow = ({ peerId }: PeerEntry): boolean => peerId !== leader && (this.#leftAsLeader.get(peerId) ?? -Infinity) < since
-    return this.#near(this.#healthy(this.#members())).some(mayFollow)
+    return this.#near(this.#healthy(this.#members()), true).some(mayFollow)
   }
 
   leftLeader(peerId: PeerId): void {
     this.#leftAsLeader.set(peerId, this.#discovery.endpoint.clock.monotonic())
   }
 
-  failed(peerId: PeerId, why: string, isRefusal = false): void {
+  linkFailed(peerId: PeerId, { name, detail = name }: CloseReason): void {
+    this.#tried.add(peerId)
+    this.#failed(peerId, detail, name === 'NotAllowed' || detail === OTHER_LINEAGE)
+  }
+
+  /** Returns a connected member that the client has yet to try in place of `peerId`, if there is one. */
+  insteadOf(peerId: PeerId): PeerEntry | undefined {
+    const connections = this.#discovery.endpoint.connections.value
+    this.#tried.add(peerId)
+    return this.#members().find((each) => connections.has(each.peerId) && !this.#tried.has(each.peerId))
+  }
+
+  /**
+   * Whether a member of the client's lineage is known to be gone from it: it has left, it is in another lineage, or another member
+   * has its address. A missing connection also counts, unless a partition may be the cause.
+   */
+  isGone(peerId: PeerId, mayBeCutOff: boolean): boolean {
+    const members = this.#members()
+    const connections = this.#discovery.endpoint.connections.value
+    const entry = members.find((each) => each.peerId === peerId)
+    if (entry === undefined || this.#failures.get(peerId)?.why === OTHER_LINEAGE) return true
+    const places = placesOf(entry)
+    const isHeir = (other: PeerEntry): boolean => other.startedAt > entry.startedAt && places.size > 0 && places.isSubsetOf(placesOf(other))
+    return members.some(isHeir) || (!mayBeCutOff && !connections.has(peerId))
+  }
+
+  #failed(peerId: PeerId, why: string, isRefusal = false): void {
     const pause = Math.min(isRefusal ? REFUSED_PAUSE_MS : PAUSE_MS.max, 2 * (this.#failures.get(peerId)?.pause ?? PAUSE_MS.min / 2))
     this.#failures.set(peerId, { at: this.#discovery.endpoint.clock.monotonic(), pause, why })
   }
@@ -127,6 +187,7 @@ export class ReplicaChoice {
 
   served(peerId: PeerId): void {
     this.#failures.delete(peerId)
+    this.#tried.clear()
   }
 
   #members(): PeerEntry[] {
@@ -136,14 +197,14 @@ export class ReplicaChoice {
   #healthy(members: readonly PeerEntry[]): PeerEntry[] {
     const since = this.#discovery.endpoint.clock.monotonic() - AVOID_MS
     return members.filter(({ peerId, unreachableSince }) => {
-      if (unreachableSince !== undefined && !this.#failures.has(peerId)) this.failed(peerId, 'it is unreachable')
+      if (unreachableSince !== undefined && !this.#failures.has(peerId)) this.#failed(peerId, 'it is unreachable')
       return unreachableSince === undefined && (this.#failures.get(peerId)?.at ?? -Infinity) < since
     })
   }
 
-  #near(members: readonly PeerEntry[]): PeerEntry[] {
+  #near(members: readonly PeerEntry[], isSpread: boolean): PeerEntry[] {
     const nearest = Math.min(...members.map((each) => this.#tripOf(each)))
-    return members.filter((each) => this.#tripOf(each) <= nearest + NEAR_MS)
+    return members.filter((each) => this.#tripOf(each) <= nearest + (isSpread ? NEAR_MS.spread : NEAR_MS.other))
   }
 
   #tripOf({ peerId }: PeerEntry): number {
@@ -155,12 +216,15 @@ export class ReplicaChoice {
     const healthy = this.#healthy(members)
     const unknown = healthy.filter((each) => this.#tripOf(each) === Infinity).slice(0, MAX_MEASURED)
     if (members.length === 1 || unknown.length === 0) return
-    const measurements = unknown.map(async ({ peerId }) => {
-      this.#trips.set(peerId, await this.#discovery.measureRtt(peerId, { once: true }).catch(() => undefined))
-    })
+    const measurements = unknown.map((each) => this.#ping(each))
     if (unknown.length < healthy.length) return
     const { clock } = this.#discovery.endpoint
     await abortable(Promise.race(this.#failures.size === 0 ? measurements : [...measurements, sleep(clock, REMEASURE_MS)]), signal)
     await Promise.race([Promise.all(measurements), sleep(clock, STRAGGLER_MS)])
   }
+}
+
+/** Returns a member's addresses without its id. An address at a relay is left out, since many nodes share it. */
+function placesOf({ addresses, peerId }: PeerEntry): Set<string> {
+  return new Set(addresses.flatMap((address) => (address.includes('/p2p-circuit') ? [] : address.replace(peerId, ''))))
 }

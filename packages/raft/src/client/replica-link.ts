@@ -6,7 +6,8 @@ import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { type GroupKey, secretOf } from '../group-key.ts'
 import { bytes } from '../wire/shape.ts'
 import { encodeSteerRequest, steerProof } from '../wire/steering.ts'
-import { CLIENT_LINK, CLIENT_PROTOCOL, type ReplicaFrame, joinPieces, type Request, sendInPieces, type Welcome } from './wire.ts'
+import { CLIENT_LINK, joinPieces, PieceSender } from './pieces.ts'
+import { CLIENT_PROTOCOL, type Outcome, type ReplicaFrame, type Request, type Welcome } from './wire.ts'
 
 export interface LinkTarget {
   readonly peers: PeerContext
@@ -19,6 +20,8 @@ export interface LinkListener {
   /** Called when the member has proved that it has the group's key. */
   welcomed(leader: PeerId | undefined): void
   received(frame: ReplicaFrame): void
+  /** Called with the outcomes of urgent calls, which overtake the frames. */
+  receivedControl(outcomes: readonly Outcome[]): void
 }
 
 /** One attempt of a client to be served by one member. */
@@ -26,22 +29,27 @@ export class ReplicaLink {
   readonly peerId: PeerId
   /** Resolves with the reason when the attempt has ended. */
   readonly ended: Promise<CloseReason>
-  /** Number of the client's ticks since bytes last arrived. Counting ticks keeps a blocked client from blaming its replica. */
+  /** The monotonic time at which bytes last arrived, and the number of the client's ticks since. */
+  heardAt: number
   silentTicks = 0
+  /** Whether the replica knows control messages and pings. */
+  hasControl = false
   readonly #ending = new AbortController()
   #link: Link | undefined
+  #sender: PieceSender | undefined
 
   constructor(target: LinkTarget, entry: PeerEntry, listener: LinkListener) {
     const { signal } = this.#ending
     this.peerId = entry.peerId
+    this.heardAt = target.peers.clock.monotonic()
     this.ended = new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason as CloseReason), { once: true }))
     this.#open(target, entry, listener).catch((error: unknown) =>
       this.end({ ...CloseReasons.UnexpectedClose, detail: explain(target, entry, error as Error) }),
     )
   }
 
-  send(requests: readonly Request[]): void {
-    if (this.#link !== undefined && requests.length > 0) sendInPieces(this.#link, requests)
+  send(requests: readonly Request[], isControl: boolean = false): void {
+    if (requests.length > 0) this.#sender?.send(requests, isControl && this.hasControl)
   }
 
   end(reason: CloseReason): void {
@@ -52,6 +60,7 @@ export class ReplicaLink {
   /** Like `end`, but what has been sent is delivered first. */
   async close(timeoutMs: number): Promise<void> {
     this.#ending.abort(CloseReasons.Success)
+    this.#sender?.flush(true)
     await this.#link?.close(CloseReasons.Success, timeoutMs)
   }
 
@@ -69,18 +78,24 @@ export class ReplicaLink {
     const parties = { networkId: endpoint.networkId, caller: endpoint.id, member: this.peerId }
     const instruction = { group, action: 'use', to: undefined } as const
     link.send(encodeSteerRequest({ ...instruction, proof: steerProof(secretOf(key), instruction, parties) }))
+    this.#sender = new PieceSender(link)
     let isWelcome = false
-    const join = joinPieces<ReplicaFrame | Welcome>(Infinity, (message) => {
-      if (isWelcome) return listener.received(message as ReplicaFrame)
-      const [proof, leader] = message as Welcome
+    const join = joinPieces<unknown>(Infinity, (message, isControl) => {
+      if (isWelcome) return isControl ? listener.receivedControl(message as Outcome[]) : listener.received(message as ReplicaFrame)
+      const [proof, leader, revision = 0] = message as Welcome
       const expected = steerProof(secretOf(key), { ...instruction, action: 'serve' }, parties)
       if (!isSameProof(bytes(proof, 'proof'), expected)) return this.end(GroupCloseReasons.InvalidProof)
       isWelcome = true
+      this.hasControl = revision > 0
       listener.welcomed(leader ?? undefined)
     })
-    this.silentTicks = 0
-    link.onMessage((piece) => {
+    const heard = (): void => {
+      this.heardAt = clock.monotonic()
       this.silentTicks = 0
+    }
+    heard()
+    link.onMessage((piece) => {
+      heard()
       if (!signal.aborted) join(piece)
     })
   }

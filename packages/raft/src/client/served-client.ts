@@ -6,18 +6,10 @@ import type { GroupMember } from '../driver/member.ts'
 import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'
 import { bytes, count, malformed, oneOf, text } from '../wire/shape.ts'
+import { joinPieces, PieceSender } from './pieces.ts'
 import type { FeedClient, FeedSource, FeedSubscription } from './types.ts'
-import {
-  BEAT_MS,
-  type ReplicaError,
-  FeedEnded,
-  joinPieces,
-  type Lane,
-  MAX_REQUEST_BYTES,
-  type Outcome,
-  type ReplicaStatus,
-} from './wire.ts'
-import { type Request, sendInPieces, URGENT_LANE } from './wire.ts'
+import { BEAT_MS, type ReplicaError, FeedEnded, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from './wire.ts'
+import { OTHER_LINEAGE, type Request, REVISION, URGENT_LANE } from './wire.ts'
 
 /** Time for which a frame that answers no call waits for more changes, ms. */
 const GATHER_MS = 10
@@ -36,6 +28,7 @@ const laneShape = oneOf<Lane>(0, 1)
 export class ServedClient implements CallingClient, FeedClient {
   readonly peerId: PeerId
   readonly #link: Link
+  readonly #sender: PieceSender
   readonly #member: GroupMember
   readonly #source: FeedSource
   readonly #ending = new AbortController()
@@ -55,8 +48,11 @@ export class ServedClient implements CallingClient, FeedClient {
   /** The last frame's index, and the status as of the last frame. */
   #sent = { index: 0, key: [] as readonly unknown[] }
   #largestFrame = 0
+  /** Whether the client knows control messages. */
+  #hasControl = false
+  #pingedAt: number | null = null
 
-  constructor(link: Link, member: GroupMember, source: FeedSource) {
+  constructor(link: Link, member: GroupMember, source: FeedSource, proof: Uint8Array) {
     const { env, view, calls } = member
     this.peerId = link.peerId
     this.#link = link
@@ -66,13 +62,14 @@ export class ServedClient implements CallingClient, FeedClient {
     calls.forwarded.clients.add(this)
     const stop = view.leader.listen(() => this.wake(true))
     void link.closed.then((reason) => (stop(), this.end(reason)))
-    link.onReady = () => this.wake(true)
+    this.#sender = new PieceSender(link, () => this.wake(true))
+    this.#sender.send([proof, view.leader.value ?? null, REVISION])
     link.onMessage(joinPieces<readonly Request[]>(MAX_REQUEST_BYTES, (requests) => requests.forEach((each) => this.#handle(each))))
     this.#alarm.ringBy(env.clock.monotonic() + BEAT_MS)
   }
 
   get progress(): CallingClient['progress'] {
-    return { index: this.#sent.index, queuedBytes: this.#link.queuedBytes }
+    return { index: this.#sent.index, queuedBytes: this.#sender.queuedBytes }
   }
 
   wake(isAwaited: boolean): void {
@@ -128,6 +125,7 @@ export class ServedClient implements CallingClient, FeedClient {
     if (this.#ending.signal.aborted) return
     if (this.#due.length + this.#reading > MAX_REQUESTS) throw malformed(`request: ${MAX_REQUESTS} are already pending`)
     if (request[0] === 'hello') return this.#greet(request)
+    if (request[0] === 'ping') return void (this.#pingedAt = count(request[1], 'time'))
     if (request[0] === 'tell') return this.#enqueue(() => this.#subscription?.notice(request[1]))
     if (this.#subscription === undefined) throw malformed('request: the feed has not begun')
     const { forwarded } = this.#member.calls
@@ -145,19 +143,21 @@ export class ServedClient implements CallingClient, FeedClient {
     }
   }
 
-  #greet([, level, lineage, index, mayLeave, feed]: Request & { 0: 'hello' }): void {
+  #greet([, level, lineage, index, mayLeave, feed, revision = 0]: Request & { 0: 'hello' }): void {
     if (this.#phase !== 'new') throw malformed('request: a second hello')
     this.#phase = 'greeted'
+    this.#hasControl = count(revision, 'revision') > 0
     const subscribe = (): void => {
       const { view, gate } = this.#member
       if (count(level, 'level') < gate.level) return this.drop('the group has commands that this client does not know; upgrade it')
       const isSame = lineage === view.lineage
-      if (!isSame && lineage !== null && !mayLeave) return this.drop("it is in another Raft log (lineage) than this client's data")
+      if (!isSame && lineage !== null && !mayLeave) return this.drop(OTHER_LINEAGE)
       this.#lineage = view.lineage
       const { parent, fork } = this.#member.state?.lineage ?? {}
       const shared = isSame ? view.position.value.index : parent === lineage ? (fork?.index ?? -1) : -1
       const from = index !== null && count(index, 'index') <= shared ? index : undefined
       this.#subscription = this.#source.subscribe(this, feed, from)
+      if (isSame && this.#hasControl) this.#sender.send([], true) // renewals need not wait for the first frame, which may be large
     }
     // Notices refer to the hello, so they wait behind it. The strong read keeps the client from going back in time.
     this.#due.push(subscribe)
@@ -211,7 +211,7 @@ export class ServedClient implements CallingClient, FeedClient {
   }
 
   get #hasRoom(): boolean {
-    return this.#link.queuedBytes < ROOM_BYTES && this.#source.isSettled
+    return this.#sender.queuedBytes < ROOM_BYTES && this.#source.isSettled
   }
 
   #flush(isBeat: boolean): void {
@@ -230,15 +230,19 @@ export class ServedClient implements CallingClient, FeedClient {
   }
 
   #send(isBeat: boolean): void {
-    const link = this.#link
-    if (link.queuedBytes < ROOM_BYTES) this.#largestFrame = 0
-    else if (link.queuedBytes > MAX_BEHIND_BYTES + this.#largestFrame) return this.drop('the client does not keep up with the changes')
+    const sender = this.#sender
+    if (sender.queuedBytes < ROOM_BYTES) this.#largestFrame = 0
+    else if (sender.queuedBytes > MAX_BEHIND_BYTES + this.#largestFrame) return this.drop('the client does not keep up with the changes')
+    if (this.#hasControl && this.#outcomes.some(isUrgent)) {
+      sender.send(this.#outcomes.filter(isUrgent), true)
+      this.#outcomes = this.#outcomes.filter((outcome) => !isUrgent(outcome))
+    }
     const changes = this.#subscription?.take(this.#hasRoom)
     const [status, outcomes] = [this.#changedStatus(), [...this.#released.splice(0), ...this.#takeOutcomes()]]
     if (!isBeat && changes === undefined && status === null && outcomes.length === 0) return
     const { index, term } = this.#member.view.position.value
     this.#sent.index = index
-    this.#largestFrame = Math.max(this.#largestFrame, sendInPieces(link, [index, term, status, changes ?? null, outcomes]))
+    this.#largestFrame = Math.max(this.#largestFrame, sender.send([index, term, status, changes ?? null, outcomes, this.#pingedAt]))
   }
 
   #takeOutcomes(): readonly Outcome[] {
@@ -255,8 +259,8 @@ export class ServedClient implements CallingClient, FeedClient {
       })
     }
     if (this.#held === undefined) return all
-    this.#held = this.#held.concat(all.filter(([, lane]) => lane !== URGENT_LANE))
-    return all.filter(([, lane]) => lane === URGENT_LANE)
+    this.#held = this.#held.concat(all.filter((outcome) => !isUrgent(outcome)))
+    return all.filter(isUrgent)
   }
 
   #changedStatus(): ReplicaStatus | null {
@@ -285,6 +289,10 @@ const APPLIED_ELSEWHERE: ReplicaError = [
   'ERR_SUPERSEDED',
   'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat the command',
 ]
+
+function isUrgent([, lane]: Outcome): boolean {
+  return lane === URGENT_LANE
+}
 
 function failureOf(error: unknown): ReplicaError {
   return [MosaikError.is(error) ? error.code : 'ERR_PROTOCOL', String((error as Error).message).toWellFormed()]

@@ -54,12 +54,18 @@ export interface FeedSink {
   readonly prefersFollower: boolean
   /** Whether the state includes all changes that have arrived. Until then, replies wait. */
   readonly isCurrent: boolean
+  /** Whether a snapshot is on its way, which a new link would have to send from its start. */
+  readonly isLoading: boolean
+  /** A command that changes nothing. */
+  readonly noop: unknown
   /** Returns the argument of `FeedSource.subscribe`. Called for each new link. */
   hello(): CanonicalValue
   /** Returns what the source must be told since the hello or the last call. The notices go ahead of all calls. */
   notices(): readonly CanonicalValue[]
+  /** Whether the first changes of a link would make the client load state again that it already holds. */
+  wouldReload(changes: CanonicalValue): boolean
   /** Applies a frame's result of `FeedSubscription.take`, which is null if it had no changes. */
   receive(changes: CanonicalValue): void
-  /** Called after each frame, and when the link has ended. */
+  /** Called after each frame, when the link has ended, and when `GroupClient.whyStale` may have changed. */
   settled(): void
 }

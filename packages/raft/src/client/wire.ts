@@ -1,7 +1,6 @@
-import { canonical, type CanonicalValue, type CloseReason, decodeCanonical, type Link, MAX_MESSAGE_BYTES, type PeerId } from '@mosaik/core'
+import { type CanonicalValue, type CloseReason, MAX_MESSAGE_BYTES, type PeerId } from '@mosaik/core'
 import type { Index, LineageId, Term } from '../logic/types.ts'
 import type { Member } from '../types.ts'
-import { malformed } from '../wire/shape.ts'
 
 /**
  * The protocol between a client and its replica. docs/protocol/clients.md describes it.
@@ -9,28 +8,47 @@ import { malformed } from '../wire/shape.ts'
  * @internal
  */
 export const CLIENT_PROTOCOL = '/mosaik/client/1.0'
-/** A message travels in pieces of this size, so that a client sees progress on a narrow link. */
-const PIECE_BYTES = 64 * 1024
-export const CLIENT_LINK = { maxMessageBytes: (PIECE_BYTES + 1) as number } as const
+/**
+ * Each side names its revision of the protocol, and sends only what the other knows. Release 0.7 names none. Revision 1 has control
+ * messages and pings.
+ */
+export const REVISION = 1
 /** Longest time between two frames of a replica, ms. */
 export const BEAT_MS = 500
-/** The size of a client's commands without a reply beyond which it sends no more. Each counts as its length plus `callBytes`. */
+/** The size of a client's unanswered commands, or reads, beyond which it sends no more. Each counts as its length plus `callBytes`. */
 export const WINDOW = { bytes: (2 * 1024 * 1024) as number, callBytes: 512 } as const
+
+/** Whether a request of `bytes` may follow those in flight. One that is larger than the window travels alone. */
+export function fitsWindow(inFlightBytes: number, bytes: number): boolean {
+  return inFlightBytes === 0 || inFlightBytes + bytes <= WINDOW.bytes
+}
+
 /** Maximum size of a client's message. It may hold a window of commands, and one of the largest size. */
 export const MAX_REQUEST_BYTES: number = 2 * MAX_MESSAGE_BYTES
 
 /** The replica has replaced its state, or cannot continue the feed for another reason. It still serves. */
 export const FeedEnded: CloseReason = Object.freeze({ code: 30_205, name: 'FeedEnded' })
+/** The detail of `FeedEnded` with which a replica refuses a hello. Clients compare it. */
+export const OTHER_LINEAGE = "it is in another Raft log (lineage) than this client's data"
 
 /** The ordinary calls of a client have one session, and its urgent calls another. */
 export type Lane = 0 | 1
 export const URGENT_LANE: Lane = 1
 
 /** The replica's response to the client's proof. */
-export type Welcome = readonly [proof: Uint8Array, leader: PeerId | null]
+export type Welcome = readonly [proof: Uint8Array, leader: PeerId | null, revision?: number]
 
 export type Request =
-  | readonly [type: 'hello', level: number, lineage: LineageId | null, index: Index | null, mayLeave: boolean, feed: CanonicalValue]
+  | readonly [
+      type: 'hello',
+      level: number,
+      lineage: LineageId | null,
+      index: Index | null,
+      mayLeave: boolean,
+      feed: CanonicalValue,
+      revision?: number,
+    ]
+  | readonly [type: 'ping', time: number]
   | readonly [type: 'open', lane: Lane, session: string]
   | readonly [type: 'calls', lane: Lane, session: string, lowWater: number, calls: readonly SentCall[]]
   | readonly [type: 'ask', id: number, question: CanonicalValue]
@@ -67,25 +85,6 @@ export type ReplicaFrame = readonly [
   status: ReplicaStatus | null,
   changes: CanonicalValue,
   outcomes: readonly Outcome[],
+  /** The time in the last ping that the replica had received. */
+  pingedAt?: number | null,
 ]
-
-/** Sends a message of any size. The first byte of each piece says whether another follows. Returns the message's size. */
-export function sendInPieces(link: Link, message: ReplicaFrame | Welcome | readonly Request[]): number {
-  const bytes = canonical(message as CanonicalValue)
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-    const piece = Buffer.allocUnsafe(1 + Math.min(PIECE_BYTES, bytes.length - at))
-    piece[0] = Number(at + PIECE_BYTES < bytes.length)
-    piece.set(bytes.subarray(at, at + PIECE_BYTES), 1)
-    link.send(piece)
-  }
-  return bytes.length
-}
-
-/** Returns a function that takes the pieces of `sendInPieces`, and passes each complete message to `handle`. */
-export function joinPieces<T>(maxBytes: number, handle: (message: T) => void): (piece: Uint8Array) => void {
-  const pieces: Uint8Array[] = []
-  return (piece) => {
-    if (pieces.push(piece.subarray(1)) * PIECE_BYTES > maxBytes) throw malformed(`message: it has more than ${maxBytes} bytes`)
-    if (piece[0] === 0) handle(decodeCanonical(Buffer.concat(pieces.splice(0))) as T)
-  }
-}

@@ -14,8 +14,9 @@ import {
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
+import { CLIENT_LINK } from '../client/pieces.ts'
 import { ServedClient } from '../client/served-client.ts'
-import { CLIENT_LINK, CLIENT_PROTOCOL, sendInPieces } from '../client/wire.ts'
+import { CLIENT_PROTOCOL } from '../client/wire.ts'
 import { secretOf } from '../group-key.ts'
 import type { SnapshotSource } from '../types.ts'
 import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
@@ -113,8 +114,7 @@ export class AdminServer {
       return because(CloseReasons.TooManyRequests, `it already serves ${MAX_CLIENTS} clients; add replicas, or run fewer clients`)
     const { key, networkId, me } = member.env
     const proof = steerProof(secretOf(key), { ...request, action: 'serve' }, { networkId, caller: link.peerId, member: me })
-    sendInPieces(link, [proof, member.view.leader.value ?? null])
-    const client = new ServedClient(link, member, feeds)
+    const client = new ServedClient(link, member, feeds, proof)
     this.#watchTickets(link, member, (reason) => client.end(reason))
     return undefined
   }

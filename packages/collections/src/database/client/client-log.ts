@@ -34,15 +34,22 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   readonly #lineages = new LineageGraph()
   /** What the last wakeup has shown. */
   #shown: readonly unknown[] = []
-  /** Set from the moment at which the replica has lost its leader, until a strong read has succeeded. */
+  /** Set from the moment at which the replica has lost its leader or the state has become stale, until a strong read has succeeded. */
   #catchingUp: AbortController | undefined
+  #whyStale: string | undefined
+  #wasComplete = false
+  /** Number of times that a collection has arrived or was closed. */
+  #arrivals = 0
 
   constructor(init: ClientLogInit) {
     super()
     const { endpoint, machine, memory, isPublic } = init
     const logger = replicaLoggerOf(endpoint)
+    const ending = new AbortController()
     this.#init = init
     this.#holdings = new ClientHoldings(endpoint, machine.state, memory, {
+      ended: ending.signal,
+      arrived: () => void this.#arrivals++,
       ask: (question, options) => this.#ask(question as CanonicalValue, options),
       wake: () => this.#client.wake(),
       changed: () => endpoint.clock.turn(() => this.#client.settle()),
@@ -53,7 +60,12 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
     const client = (this.#client = init.use(this.#holdings))
     this.id = client.id
     this.view = viewOf(client)
-    client.view.position.until(() => false).catch((error: unknown) => this.wakeups.close(error as Error))
+    client.view.position
+      .until(() => false)
+      .catch((error: unknown) => {
+        ending.abort()
+        this.wakeups.close(error as Error)
+      })
   }
 
   get lineage(): LineageId | undefined {
@@ -79,10 +91,13 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   }
   /** On a new link, the replica makes the strong read, and the client names no leader until its copies have followed. */
   get isCaughtUp(): boolean {
-    return this.isOnline && this.#catchingUp === undefined
+    return this.isOnline && this.#catchingUp === undefined && this.#client.whyStale === undefined
+  }
+  get isReady(): boolean {
+    return this.#wasComplete && this.#holdings.dropped === undefined
   }
   get missing(): string | undefined {
-    return this.isOnline ? this.#holdings.missing(this.#init.isPublic) : this.#client.missing()
+    return this.isOnline ? (this.#client.whyStale ?? this.#holdings.missing(this.#init.isPublic)) : this.#client.missing()
   }
   get replica(): PeerId | undefined {
     return this.#client.replica
@@ -106,6 +121,14 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
     return this.#holdings.open(slot, wantsCopy)
   }
 
+  arrival(): () => boolean {
+    return this.#holdings.arrival()
+  }
+
+  hurry(): void {
+    if (this.isOnline) this.#holdings.hurry()
+  }
+
   release(slot: Slot): void {
     if (this.#client.ended === undefined) this.#holdings.close(slot)
   }
@@ -119,26 +142,26 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   }
 
   compare(version: Version): 'reached' | 'ahead' | 'never' {
-    const order = this.#lineages.compare(version, { lineage: this.lineage, index: this.applied })
-    return order === 'reached' && this.#holdings.isLoading ? 'ahead' : order
+    return this.#lineages.compare(version, { lineage: this.lineage, index: this.applied })
   }
 
   execute(command: DatabaseCommand, options?: CallOptions): Execution {
     this.sendGathered()
-    const slots = (transactionParts(command) ?? [command]).map(({ to }) => to)
-    const mustWait = (): boolean => slots.some((slot) => slot !== undefined && this.#holdings.partOf(slot)?.isOnline === false)
+    const slots = (transactionParts(command) ?? [command]).flatMap(({ to }) => to ?? [])
+    const parts = command.to === undefined && command.method === 'drop' ? (command.args as string[]) : slots.map(({ identity }) => identity)
+    const mustWait = (): boolean => slots.some((slot) => this.#holdings.partOf(slot)?.isOnline === false)
     const needsRoom = !this.#init.memory.jobCredit.hasPaid(command.args)
-    return this.#client.execute(command, options, { mustWait, needsRoom }) as Execution
+    return this.#client.execute(command, options, { parts, mustWait, needsRoom }) as Execution
   }
 
-  async read(options?: CallOptions): Promise<void> {
+  async read(options?: CallOptions, hasArrived?: () => boolean): Promise<void> {
     const { clock } = this.#init.endpoint
     const began = clock.monotonic()
     await this.#ask(null, options)
-    if (!this.#holdings.isLoading) return
+    if (hasArrived === undefined || hasArrived()) return
     const left = began + check.duration('timeout', options?.timeout, { default: 15_000 }) - clock.monotonic()
     const late = (): Error => new MosaikError('ERR_OFFLINE', `the query timed out: ${this.missing ?? 'a copy has not arrived yet'}`)
-    const arrival = (signal: AbortSignal): Promise<unknown> => this.wakeups.until(() => !this.#holdings.isLoading, { signal })
+    const arrival = (signal: AbortSignal): Promise<unknown> => this.wakeups.until(hasArrived, { signal })
     await deadline(clock, Math.max(0, left), arrival, late, options?.signal && { signal: options.signal })
   }
 
@@ -172,13 +195,18 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   #settled(): void {
     const { lineage, applied, leader, term } = this
     if (leader === undefined && this.#shown[2] !== undefined && this.replica !== undefined) this.#catchUp()
-    const shown = [lineage, applied, leader, term, this.#holdings.isLoading, this.isCaughtUp]
+    const { whyStale } = this.#client
+    if (whyStale !== undefined && whyStale !== this.#whyStale) this.#catchUp()
+    this.#whyStale = whyStale
+    this.#wasComplete ||= this.missing === undefined
+    if (this.#arrivals !== this.#shown[4]) this.#client.unblock()
+    const shown = [lineage, applied, leader, term, this.#arrivals, this.isCaughtUp]
     if (lineage !== undefined && lineage !== this.#shown[0])
       this.#lineages.entered(lineage, this.#client.origin.parent, this.#client.origin.fork)
     if (this.#init.machine.state.touched.size === 0 && shown.every((each, i) => each === this.#shown[i])) return
     this.#shown = shown
     this.wakeups.set(this.wakeups.value + 1)
-    this.#client.wake() // a write may have waited for its collection
+    this.#client.wake() // the replica may have to be told of keys that are no longer followed
   }
 }
 

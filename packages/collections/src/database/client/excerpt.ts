@@ -1,10 +1,13 @@
-import type { PeerId } from '@mosaik/core'
+import { MosaikError, type PeerId } from '@mosaik/core'
 import type { ApplyContext } from '@mosaik/raft'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import type { ExcerptWriter } from '../../kinds/remote.ts'
 import type { ExcerptRecord, Notice } from '../feed/records.ts'
 import type { Slot } from '../machine/slots.ts'
 import type { DatabaseState } from '../machine/state.ts'
+
+/** Length of the keys at which a notice is split, and the maximum length of one key. A message has room for both. */
+const [NOTICE_LENGTH, MAX_KEY_LENGTH] = [256 * 1024, 8 * 1024 * 1024]
 
 /** The users of one key. `number` is that of the notice with which the client has begun to follow it. */
 interface Use {
@@ -34,6 +37,11 @@ export class UsedKeys {
 
   /** Counts a user of a key, and returns the function that ends this use. */
   use(key: string, role: 'followers' | 'keepers'): () => void {
+    if (key.length > MAX_KEY_LENGTH)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `the key has a length of ${key.length}, and a client follows at most ${MAX_KEY_LENGTH}; use a shorter key`,
+      )
     const use = this.#uses.get(key) ?? { followers: 0, keepers: 0, number: Infinity }
     this.#uses.set(key, use)
     if (++use[role] === 1 && role === 'followers') this.#change(key, use, true)
@@ -93,15 +101,24 @@ export class Excerpt {
     this.#state.changed(this.slot)
   }
 
-  /** Returns the notice that subscribes to this excerpt on a link. */
-  subscription(): Notice {
+  /** Returns the notices that subscribe to this excerpt on a link. */
+  subscription(): [Notice, ...Notice[]] {
     const [keys, , number] = this.#keys.take(true)
-    return ['excerpt', this.id, this.slot.address, keys, number]
+    const [first = [], ...others] = inBatches(keys)
+    return [['excerpt', this.id, this.slot.address, first, others.length === 0 ? number : 0], ...this.#follow(others, 0, number)]
   }
 
-  /** Returns the notice about the keys that have been followed or released since the last one. */
+  /** Returns the notices about the keys that have been followed or released since the last ones. */
   changes(): Notice[] {
-    return this.#keys.hasChanges ? [['follow', this.id, ...this.#keys.take(false)]] : []
+    if (!this.#keys.hasChanges) return []
+    const [keys, unfollowed, number] = this.#keys.take(false)
+    const releases = inBatches(unfollowed).map((batch): Notice => ['follow', this.id, [], batch, number])
+    return [...releases, ...this.#follow(inBatches(keys), number - 1, number)]
+  }
+
+  /** Only the last notice has the new number, since the client holds the keys only when all have arrived. */
+  #follow(batches: readonly string[][], before: number, number: number): Notice[] {
+    return batches.map((batch, i) => ['follow', this.id, batch, [], i === batches.length - 1 ? number : before])
   }
 
   receive(record: ExcerptRecord): void {
@@ -122,4 +139,9 @@ export class Excerpt {
     }
     state.changed(slot)
   }
+}
+
+function inBatches(keys: readonly string[]): string[][] {
+  let length = 0
+  return [...Map.groupBy(keys, (key) => Math.floor((length += key.length + 1) / NOTICE_LENGTH)).values()]
 }

@@ -4,10 +4,21 @@ import type { CallOptions, FeedSink } from '@mosaik/raft'
 import type { LocalPart } from '../../host/log.ts'
 import type { MemoryBudget } from '../../host/memory-budget.ts'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
-import type { CopyRecord, FeedRecord, FeedHello, Notice, Question, Shared } from '../feed/records.ts'
+import type { CollectionInfo } from '../../types/database.ts'
+import {
+  type CopyRecord,
+  type ExcerptRecord,
+  type FeedRecord,
+  type FeedHello,
+  HURRY_MS,
+  type Notice,
+  type Question,
+  type Shared,
+} from '../feed/records.ts'
 import type { Slot } from '../machine/slots.ts'
 import type { DatabaseState } from '../machine/state.ts'
 import { adoptShared, applyRecord, Copy, replaceLeases } from './copy.ts'
+import { DroppedCopies } from './dropped-copies.ts'
 import { Excerpt, UsedKeys } from './excerpt.ts'
 
 /** Time for which a long command runs before it yields to the event loop, ms, and the number of its steps likewise. */
@@ -15,11 +26,14 @@ const SLICE = { ms: 4, steps: 8 }
 
 /** What `ClientHoldings` needs from `ClientLog`. */
 export interface HoldingsLink {
+  readonly ended: AbortSignal
   ask(question: Question, options: CallOptions | undefined): Promise<CanonicalValue>
   /** Has `notices` called soon. */
   wake(): void
   /** Called when the state has changed outside a frame. */
   changed(): void
+  /** Called when a collection has arrived, so that its writes can be sent. */
+  arrived(): void
   settled(): void
   warn(text: string): void
   fail(error: Error): void
@@ -31,18 +45,20 @@ class HeldSlot implements LocalPart {
   readonly keys = new UsedKeys()
   copy: Copy | undefined
   excerpt: Excerpt | undefined
-  /** Set once the copy has been dropped for lack of memory. */
+  /** Set from the moment at which the copy is dropped for lack of memory until it has arrived again. */
   tooLarge: string | undefined
+  readonly arrival: LocalPart['arrival']
   readonly #link: HoldingsLink
 
-  constructor(slot: Slot, link: HoldingsLink) {
+  constructor(slot: Slot, link: HoldingsLink, arrival: LocalPart['arrival']) {
+    this.arrival = arrival
     this.slot = slot
     this.#link = link
     this.keys.onUnused = (key) => this.excerpt?.forget(key)
   }
 
   get isOnline(): boolean {
-    return this.copy === undefined ? (this.excerpt?.isOnline ?? true) : this.copy.isReadable
+    return this.copy === undefined || this.tooLarge !== undefined ? (this.excerpt?.isOnline ?? true) : this.copy.isReadable
   }
   get hasCopy(): boolean {
     return this.copy?.isReadable === true
@@ -72,8 +88,14 @@ class HeldSlot implements LocalPart {
   }
 }
 
-/** The copies and excerpts that a client holds of one database. It applies the feed to them. */
+/**
+ * The copies and excerpts that a client holds of one database. It applies the feed to them, and decides the order in which the
+ * program sees things:
+ * - While copies are loaded again, nothing else advances: neither the excerpts nor, through `isCurrent`, the replies.
+ * - A copy that loads for the first time holds up only those who ask `arrival`.
+ */
 export class ClientHoldings implements FeedSink {
+  readonly noop: unknown = { method: '~renew', args: [[]] }
   readonly #state: DatabaseState
   readonly #memory: MemoryBudget
   readonly #link: HoldingsLink
@@ -88,6 +110,12 @@ export class ClientHoldings implements FeedSink {
   readonly #copies = new Map<string, Copy>()
   readonly #byId = new Map<number, Copy | Excerpt>()
   readonly #loading = new Set<Copy>()
+  readonly #dropped: DroppedCopies
+  /** Set while copies are loaded again: the records of the excerpts that wait for them, and their size. */
+  #deferred: { readonly records: ExcerptRecord[]; bytes: number } | undefined
+  /** The collections that hold back a job, an entry or a lock. */
+  readonly #withholding = new Set<Slot>()
+  #hurriedAt = -Infinity
   #lastId = 0
   #notices: Notice[] = []
   /** The records that wait behind a long command. Null marks the end of a frame. */
@@ -103,6 +131,15 @@ export class ClientHoldings implements FeedSink {
     this.#link = link
     this.#clock = clock
     this.#me = id
+    this.#dropped = new DroppedCopies(clock, link.ended, {
+      list: async (names) => (await link.ask([null, names], undefined)) as unknown as CollectionInfo[],
+      offer: (identity, bytes, heapBytes) => {
+        if (this.#copies.has(identity) || this.#loading.values().some((copy) => this.#dropped.has(copy.identity))) return
+        if (memory.exceededBy(state, bytes, heapBytes) !== undefined) return
+        const copy = this.#startCopy(identity)
+        for (const held of this.#byIdentity.get(identity) ?? []) held.copy = copy
+      },
+    })
   }
 
   get prefersFollower(): boolean {
@@ -110,7 +147,7 @@ export class ClientHoldings implements FeedSink {
   }
 
   get isCurrent(): boolean {
-    return this.#long === undefined && !this.#loading.values().some(({ isReadable }) => isReadable)
+    return this.#long === undefined && this.#deferred === undefined
   }
 
   get isLoading(): boolean {
@@ -124,6 +161,7 @@ export class ClientHoldings implements FeedSink {
 
   /** The error of a copy that was dropped for lack of memory, if any. */
   get dropped(): Error | undefined {
+    if (this.#dropped.isEmpty) return undefined
     const why = this.#slots.values().find(({ tooLarge }) => tooLarge !== undefined)?.tooLarge
     return why === undefined ? undefined : new MosaikError('ERR_FULL', why)
   }
@@ -134,6 +172,24 @@ export class ClientHoldings implements FeedSink {
     if (held === undefined) return undefined
     if (!isNamed) return held.tooLarge === undefined ? 'a collection has not arrived yet' : 'a copy does not fit into memoryLimit'
     return held.tooLarge ?? `the collection ${held.slot.name} has not arrived yet`
+  }
+
+  /** Returns a function that says whether the copies that are open now can be read. If not, `waiter` is woken after the next frame. */
+  arrival(waiter?: Slot): () => boolean {
+    const lastId = this.#lastId
+    return () => {
+      const mustWait = this.#long !== undefined || this.#loading.values().some(({ id, isReadable }) => id <= lastId && !isReadable)
+      if (mustWait && waiter !== undefined) this.#withholding.add(waiter)
+      return !mustWait
+    }
+  }
+
+  /** See `ClientSide.hurry`. Excerpts never wait for more changes. */
+  hurry(): void {
+    const now = this.#clock.monotonic()
+    if (this.#copies.size === 0 || now < this.#hurriedAt + HURRY_MS.gap) return
+    this.#hurriedAt = now
+    this.#tell(['hurry', 0])
   }
 
   partOf(slot: Slot): LocalPart | undefined {
@@ -151,7 +207,7 @@ export class ClientHoldings implements FeedSink {
   }
 
   #add(slot: Slot): HeldSlot {
-    const held = new HeldSlot(slot, this.#link)
+    const held = new HeldSlot(slot, this.#link, () => this.arrival(slot))
     this.#slots.set(slot, held)
     this.#byIdentity.set(slot.identity, [...(this.#byIdentity.get(slot.identity) ?? []), held])
     held.keys.onChanged = (isAwaited) => {
@@ -166,7 +222,7 @@ export class ClientHoldings implements FeedSink {
     const { copy, excerpt } = held
     const others = this.#byIdentity.get(slot.identity)?.filter((other) => other !== held) ?? []
     if (others.length > 0) this.#byIdentity.set(slot.identity, others)
-    else this.#byIdentity.delete(slot.identity)
+    else for (const each of [this.#byIdentity, this.#dropped]) each.delete(slot.identity)
     this.#slots.delete(slot)
     this.#unready.delete(held)
     this.#untold.delete(held)
@@ -175,6 +231,7 @@ export class ClientHoldings implements FeedSink {
     if (copy !== undefined && !others.some((other) => other.copy === copy)) this.#end(copy)
     // A closed handle still shows the final state, so the slot keeps it until it is opened again or freed.
     if (!this.#copies.has(slot.identity)) this.#state.release(slot.identity)
+    this.#link.arrived()
     this.#link.changed()
   }
 
@@ -184,15 +241,22 @@ export class ClientHoldings implements FeedSink {
     const copies = [...this.#copies.values()]
     const noticesOf = (list: readonly Copy[]): (Notice & { 0: 'copy' })[] => list.map(({ id, identity }) => ['copy', id, identity])
     const excerpts = [...this.#slots.values()].flatMap(({ excerpt }) => (excerpt === undefined ? [] : [excerpt.subscription()]))
-    this.#notices = []
+    this.#notices = excerpts.flatMap((notices) => notices.slice(1))
+    this.#hurriedAt = -Infinity
     const loading = noticesOf(copies.filter(({ isReadable }) => !isReadable))
-    return [noticesOf(copies.filter(({ isReadable }) => isReadable)), [...loading, ...excerpts]] satisfies FeedHello
+    return [noticesOf(copies.filter(({ isReadable }) => isReadable)), [...loading, ...excerpts.map(([first]) => first)]] satisfies FeedHello
   }
 
   notices(): readonly CanonicalValue[] {
     const changes = [...this.#untold].flatMap(({ excerpt }) => excerpt?.changes() ?? [])
     this.#untold.clear()
     return [...this.#notices.splice(0), ...changes]
+  }
+
+  wouldReload(changes: CanonicalValue): boolean {
+    const [first] = (changes ?? []) as readonly Uint8Array[]
+    const record = first && (decodeCanonical(first) as unknown as FeedRecord)
+    return record?.[0] === 'resumed' && !record[1] && this.#copies.values().some(({ isReadable }) => isReadable)
   }
 
   receive(changes: CanonicalValue): void {
@@ -202,6 +266,7 @@ export class ClientHoldings implements FeedSink {
   }
 
   settled(): void {
+    for (const slot of this.#withholding) if (this.#withholding.delete(slot)) this.#state.touched.add(slot)
     this.#link.settled()
   }
 
@@ -245,6 +310,7 @@ export class ClientHoldings implements FeedSink {
         return this.#applyToCopy(record, bytes)
       case 'resumed':
         for (const copy of record[1] ? [] : this.#copies.values()) this.#loading.add((copy.reload(), copy))
+        this.#deferred = this.#loading.values().some(({ isReadable }) => isReadable) ? { records: [], bytes: 0 } : undefined
         break
       case 'own leases':
         replaceLeases(this.#state, record[1], ({ peer }) => peer === this.#me)
@@ -260,9 +326,19 @@ export class ClientHoldings implements FeedSink {
       case 'reset':
       case 'change':
       case 'state':
-        ;(this.#byId.get(record[1]) as Excerpt | undefined)?.receive(record)
+        if (this.#deferred === undefined) this.#applyToExcerpt(record)
+        else {
+          this.#deferred.records.push(record)
+          this.#deferred.bytes += bytes
+        }
     }
     return undefined
+  }
+
+  #applyToExcerpt(record: ExcerptRecord): void {
+    const excerpt = this.#byId.get(record[1]) as Excerpt | undefined
+    if (excerpt?.isOnline === false && record[0] === 'state') this.#link.arrived()
+    excerpt?.receive(record)
   }
 
   #applyToCopy(record: CopyRecord, bytes: number): Unfinished<unknown> | undefined {
@@ -272,10 +348,13 @@ export class ClientHoldings implements FeedSink {
   }
 
   #endFrame(): void {
-    const outdated = [...this.#loading].filter(({ isReadable }) => isReadable)
-    // The copies are at one version, so those that are loaded again all change in the same step.
-    for (const copy of outdated.every(({ isLoaded }) => isLoaded) ? [...this.#loading] : []) if (copy.isLoaded) this.#commit(copy)
-    if (this.#shared !== undefined) this.#adopt(this.#shared)
+    // The copies and excerpts are at one version, so after a reload they all change in the same step.
+    if (this.#loading.values().every(({ isReadable, isLoaded }) => isLoaded || !isReadable)) {
+      for (const record of this.#deferred?.records ?? []) this.#applyToExcerpt(record)
+      this.#deferred = undefined
+      for (const copy of [...this.#loading]) if (copy.isLoaded) this.#commit(copy)
+      if (this.#shared !== undefined) this.#adopt(this.#shared)
+    }
     this.#keepWithinLimit()
   }
 
@@ -290,23 +369,27 @@ export class ClientHoldings implements FeedSink {
     for (const held of this.#byIdentity.get(copy.identity) ?? []) {
       if (held.excerpt !== undefined) this.#end(held.excerpt)
       if (!held.slot.exists && !copy.isReadable && held.slot.machine.size > 0) held.slot.machine.receiver().commit()
-      Object.assign(held, { copy, excerpt: undefined })
+      Object.assign(held, { copy, excerpt: undefined, tooLarge: undefined })
       this.#state.touched.add(held.slot)
     }
     this.#loading.delete(copy)
+    this.#dropped.delete(copy.identity)
+    this.#link.arrived()
     for (const record of copy.commit()) finished(applyRecord(this.#state, record))
   }
 
   #keepWithinLimit(): void {
-    const arriving = this.#loading.values().reduce((sum, { loadBytes }) => sum + loadBytes, 0)
+    const arriving = this.#loading.values().reduce((sum, { loadBytes }) => sum + loadBytes, this.#deferred?.bytes ?? 0)
     const limit = this.#memory.exceededBy(this.#state, Math.max(0, arriving - this.#bytesOf([...this.#loading])))
     if (limit === undefined || this.#copies.size === 0) return
     const sizeOf = (copy: Copy): number => Math.max(copy.loadBytes, this.#bytesOf([copy]))
     const largest = this.#copies.values().reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
+    const { bytes = 0, heapBytes = 0 } = largest.slot?.machine ?? {}
     this.#end(largest)
     largest.clear()
     for (const held of this.#byIdentity.get(largest.identity) ?? []) {
       this.#unready.add(held)
+      this.#dropped.add(largest.identity, held.slot.name, heapBytes / Math.max(1, bytes))
       held.copy = undefined
       held.tooLarge = `the copy of the collection ${held.slot.name} was dropped, because this client's copies exceed ${limit}; open it with copy: false, or raise the limit`
       if (held.excerpt === undefined && COLLECTION_KINDS[held.slot.kind].remote !== undefined) this.#startExcerpt(held)
@@ -331,7 +414,7 @@ export class ClientHoldings implements FeedSink {
   #startExcerpt(held: HeldSlot): void {
     const excerpt = (held.excerpt = new Excerpt(++this.#lastId, held.slot, this.#state, held.keys, this.#me))
     this.#byId.set(excerpt.id, excerpt)
-    this.#tell(excerpt.subscription())
+    for (const notice of excerpt.subscription()) this.#tell(notice)
   }
 
   #end(subscription: Copy | Excerpt): void {
@@ -343,7 +426,7 @@ export class ClientHoldings implements FeedSink {
       replaceLeases(this.#state, [], ({ peer, owner }) => peer !== this.#me && slots.at(owner as string).identity === subscription.identity)
     }
     // A subscription that the replica has not been told of needs no notice, so they cannot pile up without a link.
-    const untold = this.#notices.findIndex(([, id]) => id === subscription.id)
+    const untold = this.#notices.findIndex(([type, id]) => id === subscription.id && type !== 'follow')
     if (untold >= 0) this.#notices.splice(untold, 1)
     else this.#tell(['end', subscription.id])
   }

@@ -46,9 +46,13 @@ export type Notice =
   | readonly [type: 'excerpt', excerpt: number, address: string, keys: readonly string[], followedUpTo: number]
   | readonly [type: 'follow', excerpt: number, keys: readonly string[], unfollowed: readonly string[], followedUpTo: number]
   | readonly [type: 'end', subscription: number]
+  | readonly [type: 'hurry', none: 0]
+
+/** Time for which a replica sends changes at once after a `hurry`, and the least time between two such notices, ms. */
+export const HURRY_MS = { lasts: 2_500, gap: 500 } as const
 
 /** `complete` has the copies that the client holds, which the feed continues if it can. */
 export type FeedHello = readonly [complete: readonly (Notice & { 0: 'copy' })[], others: readonly Notice[]]
 
-/** A question about one collection, or null for the list of all. With `maxBytes`, it asks for the room of a Map. */
+/** A question about one collection, or null for the list of all, or of those with the names in `question`. With `maxBytes`, it asks for the room of a Map. */
 export type Question = readonly [address: string | null, question: CanonicalValue, maxBytes?: number]

@@ -50,6 +50,8 @@ export class DatabaseFeeds implements FeedSource, StateTap, Feeds {
       for (const slot of this.#changed) this.#reviews.get(slot)?.forEach((review) => review())
       if (this.#changed.size > 0) this.#changed.clear()
     })
+    // A member that has just started must record before it is ready, since the next one to stop may be this one.
+    replica.follow(replica.group.bonds, () => this.#copiers.size > 0 && this.#alarm.ringBy(0))
     listenToNotes(replica, (_, note) => note.type === 'copies' && this.#record(note.identities))
   }
 
@@ -144,8 +146,8 @@ export class DatabaseFeeds implements FeedSource, StateTap, Feeds {
   }
 
   #announce(): void {
-    const { group, peer, clock } = this.#replica
-    const others = group.members.value.flatMap(({ peerId }) => (peerId === peer ? [] : [peerId]))
+    const { group, clock } = this.#replica
+    const others = group.bonds.value.map(({ peerId }) => peerId)
     const all = [...this.#copiers.keys()]
     if (all.length > 0) this.#record(all)
     let bytes = 0

@@ -7,7 +7,7 @@ import type { DatabaseHost } from '../host.ts'
 import { listCollections, type Slot } from '../machine/slots.ts'
 import type { DatabaseState } from '../machine/state.ts'
 import type { Recorded, RecentRecords } from './recent-records.ts'
-import type { FeedRecord, FeedHello, Leases, Notice, Question, Shared } from './records.ts'
+import { type FeedRecord, type FeedHello, HURRY_MS, type Leases, type Notice, type Question, type Shared } from './records.ts'
 
 /** Size of one part of a snapshot. A collection that takes less memory does not wait for its turn. */
 const CHUNK_BYTES = 256 * 1024
@@ -57,6 +57,8 @@ export class ClientSubscription implements FeedSubscription {
   readonly #loading = new Set<Copy>()
   readonly #excerpts = new Map<number, Excerpt>()
   #sentShared: readonly unknown[] = []
+  /** The monotonic time until which the client awaits every change, or 0. */
+  #hurryUntil = 0
 
   constructor(feeds: Feeds, client: FeedClient) {
     this.client = client
@@ -78,12 +80,13 @@ export class ClientSubscription implements FeedSubscription {
 
   push(record: Recorded, isAwaited: boolean): void {
     this.#records.push(record)
-    this.client.wake(isAwaited)
+    this.client.wake(isAwaited || this.#hurryUntil > 0)
   }
 
   notice(given: CanonicalValue): void {
     const notice = given as Notice
     if (notice[0] === 'follow') return this.#excerpts.get(notice[1])?.follow(notice[2], notice[3], notice[4])
+    if (notice[0] === 'hurry') return void (this.#hurryUntil = this.#feeds.host.root.clock.monotonic() + HURRY_MS.lasts)
     this.#end(notice[1])
     if (notice[0] === 'excerpt') this.#excerpts.set(notice[1], this.#track(notice))
     if (notice[0] !== 'copy') return
@@ -95,7 +98,8 @@ export class ClientSubscription implements FeedSubscription {
   answer(given: CanonicalValue): CanonicalValue {
     const [address, question, maxBytes] = given as Question
     const { slots } = this.#state
-    if (address === null) return listCollections(slots).map((info) => ({ ...info, version: info.version ?? null }))
+    const isListed = ({ name }: Slot): boolean => !Array.isArray(question) || question.includes(name)
+    if (address === null) return listCollections(slots, isListed).map((info) => ({ ...info, version: info.version ?? null }))
     const slot = slots.at(address)
     const refusal = slots.mismatchOf(slot)
     if (refusal !== undefined) throw new MosaikError('ERR_MACHINE_MISMATCH', refusal.refused)
@@ -105,6 +109,7 @@ export class ClientSubscription implements FeedSubscription {
 
   take(hasRoom: boolean): CanonicalValue | undefined {
     const { host, isSettled } = this.#feeds
+    if (this.#hurryUntil > 0 && host.root.clock.monotonic() > this.#hurryUntil) this.#hurryUntil = 0
     if (hasRoom && this.#loading.size > 0) this.#sendSnapshots()
     if (isSettled) this.#sendShared()
     const records: Uint8Array[] = []

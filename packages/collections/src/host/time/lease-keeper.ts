@@ -182,8 +182,8 @@ class KeptLease implements Lease {
     const own = this.prepareRenewal()
     if (own === undefined) return
     const renewals = new Map([[this.id, own]])
-    for (const other of [...this.#renewalBatch]) {
-      const confirm = other === this ? undefined : other.prepareRenewal()
+    for (const other of this.#mayShareRenewal ? [...this.#renewalBatch] : []) {
+      const confirm = other === this || !(other as KeptLease).#mayShareRenewal ? undefined : other.prepareRenewal()
       if (confirm !== undefined) renewals.set(other.id, confirm)
     }
     // A failed renewal is repeated by the next `#beat`. A refused one means that the lease is gone, which `#checkListed` detects.
@@ -205,7 +205,16 @@ class KeptLease implements Lease {
     return () => this.#confirm(sent)
   }
 
+  /**
+   * A renewal succeeds if any of its leases exists, and on a client its reply overtakes the news that another has ended. There, the
+   * reply therefore counts only for a lease that was renewed alone, or that has been valid until the reply arrived.
+   */
+  get #mayShareRenewal(): boolean {
+    return this.#isReady || this.#replica.log.client === undefined
+  }
+
   #confirm(sent: Moment): void {
+    if (this.#replica.log.client !== undefined && this.signal.aborted) return
     if (this.#since === undefined || sent.monotonic > this.#since.monotonic) this.#since = sent
     this.#checkListed()
     if (this.signal.aborted) return

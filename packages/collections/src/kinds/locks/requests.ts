@@ -40,6 +40,8 @@ interface OwnRequest {
   readonly lease: Lease
   readonly number: number
   readonly call: Call
+  /** Set when the grant has arrived. See `Replica.arrival`. */
+  mayDeliver?: () => boolean
   lock?: GrantedLock
 }
 
@@ -221,6 +223,7 @@ export class LockRequests {
       return lock.end(() => new MosaikError('ERR_LEASE_LOST', `the lock ${call.name} of ${name} is lost, because ${why}`))
     }
     if (grant === undefined || lock !== undefined) return
+    if (!(request.mayDeliver ??= this.#replica.arrival())()) return void this.#granted.push(listed as LockRequest)
     const source = { replica: this.#replica, lease, number, release: () => this.#release(lease, number) }
     request.lock = new GrantedLock(call, grant.token, source)
     call.resolve(request.lock)

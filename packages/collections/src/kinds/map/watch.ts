@@ -129,7 +129,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   #resume(): void {
     const [since, { replica }] = [this.#since, this.#init]
     if (since === undefined) return
-    const relation = replica.log.compare(since)
+    const relation = replica.compare(since)
     // A replica that has caught up in another lineage will not reach the version, even if it has never heard of that lineage.
     if (relation === 'ahead' && (!replica.isOnline || replica.log.lineage === since.lineage)) return
     this.#since = undefined

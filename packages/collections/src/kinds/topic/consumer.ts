@@ -94,6 +94,17 @@ export function warnBeyondEnd<T>(replica: Replica<TopicState<T>>, position: numb
   )
 }
 
+/** Returns a function that says whether the program may get the entry at a position. Entries that arrive together share one wait. */
+export function entryArrivals<T>(replica: Replica<TopicState<T>>): (position: number) => boolean {
+  let arrived: { readonly end: number; mayDeliver(): boolean } | undefined
+  return (position) => {
+    const { end } = replica.machine.state.log
+    if (position >= end) return false
+    if (arrived === undefined || position >= arrived.end) arrived = { end, mayDeliver: replica.arrival() }
+    return arrived.mayDeliver()
+  }
+}
+
 /** One call of `consume`. It waits until the cursor is free, claims it, and then passes entries to the handler. */
 export class TopicConsumer<T> implements WorkLoop {
   readonly #init: ConsumerInit<T>
@@ -237,6 +248,7 @@ export class TopicConsumer<T> implements WorkLoop {
     const turn: Turn = { lease, lineage, signal, commands: new AbortController(), seeks: -1, position: 0, failures: 0 }
     const isOver = (): boolean => this.#isClosing || replica.log.lineage !== lineage || !this.#isOwner()
     const isMoved = (): boolean => this.#cursor?.seeks !== turn.seeks
+    const hasArrived = entryArrivals(replica)
     const onLost = (): void => (turn.commands.abort(), this.#wake())
     this.#turn = turn
     lease.signal.addEventListener('abort', onLost, { signal: turn.commands.signal })
@@ -250,14 +262,14 @@ export class TopicConsumer<T> implements WorkLoop {
         next = position
         warnBeyondEnd(replica, position, cursor)
       }
-      const { start, end } = this.#state.log
+      const { start } = this.#state.log
       if (next < start) {
         replica.metrics.counter('topic.missed').add(start - next)
         next = start
         turn.failures = 0
       }
-      if (next >= end || replica.isHeld) {
-        await this.#until(() => (next < this.#state.log.end && !replica.isHeld) || isMoved() || isOver())
+      if (!hasArrived(next) || replica.isHeld) {
+        await this.#until(() => (hasArrived(next) && !replica.isHeld) || isMoved() || isOver())
         continue
       }
       this.#isHandling = this.#hasSeenEntries = true

@@ -5,7 +5,7 @@ import { HeldWrites } from '../../host/held-writes.ts'
 import type { Execution } from '../../host/log.ts'
 import type { Replica } from '../../host/replica.ts'
 import type { Drafts } from '../../host/transaction-attempt.ts'
-import { type EntryHandler, TopicConsumer, warnBeyondEnd } from './consumer.ts'
+import { entryArrivals, type EntryHandler, TopicConsumer, warnBeyondEnd } from './consumer.ts'
 import type { GivenRetention } from '../../logic/retention.ts'
 import { isTimedEntry } from './snapshot.ts'
 import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from './state.ts'
@@ -49,6 +49,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
     const { state } = replica
     const signal = given === undefined ? this.closed : AbortSignal.any([given, this.closed])
     const slice = timeSlice(replica.clock)
+    const hasArrived = entryArrivals(replica)
     // The position may come from a node that is ahead of this one. If the wait fails, the loop ends for the same reason.
     if (from !== undefined && from > state.log.end)
       replica.confirmCurrent(signal).then(
@@ -81,6 +82,8 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
           replica.metrics.counter('topic.missed').add(gap)
           missed += gap
           position += gap
+        } else if (position < state.log.end && !hasArrived(position)) {
+          await replica.untilReadable(() => position >= state.log.end || hasArrived(position), { signal })
         } else if (position < state.log.end) {
           yield { position, value: state.valueAt(position), missed, appendedAt: state.log.timeAt(position) }
           position++

@@ -75,6 +75,9 @@ export class WorkQueueReaderHandle<T, R>
 {
   #results: ResultWaiters | undefined
 
+  protected get hasAwaitedResult(): boolean {
+    return this.#results !== undefined
+  }
   get counts(): Readonly<Record<JobState, number>> {
     return this.state.counts
   }
@@ -152,8 +155,14 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     const deadline = clock.monotonic() + timeout
     // The caller may modify `data` while the call waits for room, so a waiting call sends the data as it is now.
     const saved = typeof spec.data === 'object' ? this.#checked(data, () => canonicalPooled(spec.data as CanonicalValue)) : undefined
-    const send = (ms: number, job: JobSpec): Promise<AddReply> =>
-      this.send('add', this.#addArguments(planned, job), data, { timeout: ms, ...(signal !== undefined && { signal }) })
+    const send = (ms: number, job: JobSpec): Promise<AddReply> => {
+      const release = this.#mustFollow(id) ? this.replica.part?.follow(id) : undefined
+      const sent: Promise<AddReply> = this.send('add', this.#addArguments(planned, job), data, {
+        timeout: ms,
+        ...(signal !== undefined && { signal }),
+      })
+      return release === undefined ? sent : sent.finally(release)
+    }
     // A call does not overtake those that wait for room, unless its job is already there.
     let reply = this.#capacityWaiters?.isEmpty === false && machine.state.get(id) === undefined ? undefined : await send(timeout, spec)
     if (reply === undefined || reply.result === FULL) {
@@ -162,6 +171,14 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       reply = await this.#capacityWaiters.join({ id, data, deadline, signal, send: (ms) => send(ms, job) })
     }
     return { version: reply.version, result: reply.result === true, id }
+  }
+
+  /**
+   * Whether a client follows a job while it adds it, so that a `result` call right afterwards misses nothing. The retention could
+   * otherwise remove the job within that call's round trip. Other producers save the traffic.
+   */
+  #mustFollow(id: string): boolean {
+    return this.replica.part?.hasCopy === false && (this.#settings.retention !== null || this.hasAwaitedResult) && id.isWellFormed()
   }
 
   #plan(data: T, options: AddOptions | undefined): PlannedJob {
@@ -189,6 +206,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
         const job = this.#plan(data, options)
         this.beforeWrite()
         drafts.add(this.replica, { method: 'add', args: this.#addArguments(job, job.spec) })
+        if (this.#mustFollow(job.id)) drafts.follow(this.replica, job.id)
         return job.id
       },
     }
@@ -250,7 +268,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     this.closed.throwIfAborted()
     const states = state === undefined ? possible : [check.oneOf('state', state, possible)]
     const { replica } = this
-    await replica.log.read(limits)
+    await replica.read(limits)
     let total: Committed<number> = { version: replica.version, result: 0 }
     const now = replica.part?.hasCopy === false ? undefined : replica.machine.state.queue.index.byOrder.clone()
     let end: number | undefined

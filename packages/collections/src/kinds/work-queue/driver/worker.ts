@@ -44,7 +44,9 @@ export class JobWorker implements WorkLoop {
   /** Ids of the jobs that have changed since the worker last looked at them. */
   readonly #changed = new Set<string>()
   /** The assigned jobs on which the worker has yet to act, by id, in the order of their assignment. */
-  readonly #due = new Map<string, Job>()
+  readonly #due = new Map<string, { readonly job: Job; mayStart(): boolean }>()
+  /** A worker takes no jobs from others while the copies with which it has started are on their way. */
+  readonly #mayRegister: () => boolean
   #isSyncing = false
   #hasLostLease = false
   /** Undefined until the node begins to stop. After that, whether the worker still takes jobs. */
@@ -56,6 +58,7 @@ export class JobWorker implements WorkLoop {
     const { replica } = init
     const { signal } = this.#ending
     this.#init = init
+    this.#mayRegister = replica.arrival()
     this.#queue = replica.machine.state.queue
     this.#runner = new AttemptRunner(init, signal, () => this.#isClosing && this.#leave())
     const onJob: JobListener = (id, before, after) => {
@@ -174,11 +177,11 @@ export class JobWorker implements WorkLoop {
 
   #scheduleSync(): void {
     if (this.#ending.signal.aborted) return
-    if (this.#registration === undefined && !this.#isClosing && this.#init.replica.isOnline) this.#register()
+    if (this.#registration === undefined && !this.#isClosing && this.#init.replica.isOnline && this.#mayRegister()) this.#register()
     if (this.#servesWhileStopping !== undefined && !this.#isClosing) this.#decideWhetherToServe()
     // A replica that is online may have lost its lease by falling behind. It has caught up when the next lease is valid.
     if (!this.#hasLostLease || this.#registration?.lease.isValid === true) this.#registration?.offer(this.#init.concurrency)
-    if (this.#changed.size > 0 && !this.#isSyncing) void this.#sync()
+    if (this.#changed.size + this.#due.size > 0 && !this.#isSyncing) void this.#sync()
   }
 
   /**
@@ -194,9 +197,10 @@ export class JobWorker implements WorkLoop {
       await Promise.resolve()
       if (slice.isOver) await slice.next()
       this.#review()
-      const job = this.#due.get(id)
+      const due = this.#due.get(id)
+      if (due?.mayStart() === false) break
       this.#due.delete(id)
-      if (job !== undefined) this.#act(job)
+      if (due !== undefined) this.#act(due.job)
     }
     this.#isSyncing = false
   }
@@ -215,7 +219,8 @@ export class JobWorker implements WorkLoop {
       if (isOurs && (!isKnown || (known.isOffered && !job.isOffered))) assigned.push(job)
     }
     this.#changed.clear()
-    for (const job of assigned.sort((a, b) => a.serial - b.serial)) this.#due.set(job.id, job)
+    const mayStart = this.#init.replica.arrival()
+    for (const job of assigned.sort((a, b) => a.serial - b.serial)) this.#due.set(job.id, { job, mayStart })
   }
 
   #act(job: Job): void {
