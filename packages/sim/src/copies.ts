@@ -2,15 +2,17 @@ import { createHash } from 'node:crypto'
 import { storedCollection } from '@mosaik/collections/internal'
 import { mapWatch } from '@mosaik/core'
 import type { Collection, Database } from '@mosaik/node'
+import { RELATED_COUNTS, RELATED_RULES } from './related-calls.ts'
 
 /** The invariants of a database's clients, and the guarantee that each one checks. */
 export const COPY_RULES = {
   'copies-are-equal': "a client's copy equals its replica's collection at the same index (docs/consistency.md)",
   'copies-go-forward': "a client's copies never go back within a lineage (docs/consistency.md)",
+  ...RELATED_RULES,
 } as const
 
 /** The situations that the simulations with clients count. */
-export const COPY_COUNTS = ['clients with copies', 'clients without copies', 'copies compared'] as const
+export const COPY_COUNTS = ['clients with copies', 'clients without copies', 'copies compared', ...RELATED_COUNTS] as const
 
 interface CopyRun {
   violate(rule: keyof typeof COPY_RULES, what: string): void

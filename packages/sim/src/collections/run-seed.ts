@@ -22,6 +22,7 @@ export async function runCollectionsSeed(seed: string, options: CollectionsRunOp
     burstCalls: collectionBurstCalls(sim),
     writeFresh: async (client, run, timeout) => {
       sim.orders?.stop()
+      sim.related?.stop()
       if (!run.mayWrite) return
       await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: { timeout, signal: undefined } })
     },

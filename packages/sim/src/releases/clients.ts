@@ -21,6 +21,8 @@ export async function startClient(run: ReleasesRun, copy: boolean): Promise<Serv
   const orders = database.writer(defineMap<string, number>('orders'), { copy }) as MapWriter<string, number>
   const copies = copy ? new CopyOracle(run, name, database) : undefined
   copies?.handles.set('orders', orders)
+  run.related?.watch(database)
+  run.related?.join({ name, db: database, isClient: true, hasCopy: copy, isRunning: () => true })
   run.count(copy ? 'clients with copies' : 'clients without copies')
   return { name, network, orders, copies }
 }

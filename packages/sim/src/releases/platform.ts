@@ -112,6 +112,7 @@ export class PodPlatform {
     const names = hasCoupons ? ['orders', 'coupons'] : ['orders']
     const options = hasScanner ? { retention: { entries: 8, resubmitBytes: 0 } } : {}
     const open = openerOf(network, usesDatabase(run.plan.seed) && 'shop', options)
+    run.related?.watch(network.database('shop'))
     const maps = new Map(names.map((name) => [name, open(defineMap<string, number>(name))]))
     pod.process = { endpoint, network, maps, copy: hasDataDir ? pod.volume : new StateCopy(), isClosing: false, failedProbes: 0 }
     this.networks.push(network)

@@ -3,7 +3,9 @@ import type { SimWorld } from '@mosaik/node/testing'
 import { COPY_COUNTS, COPY_RULES } from '../copies.ts'
 import { createDraw } from '../draw.ts'
 import type { Draw } from '../draw.ts'
+import { usesClients } from '../form.ts'
 import type { RunOptions } from '../outcome.ts'
+import { RelatedCalls } from '../related-calls.ts'
 import { RuledRun } from '../ruled-run.ts'
 import type { ReleasesPlan } from './plan.ts'
 
@@ -45,6 +47,8 @@ export class ReleasesRun extends RuledRun<keyof typeof RULES, (typeof COUNTS)[nu
   readonly world: SimWorld
   readonly draw: Draw
   readonly majority: number
+  /** Set if the seed has clients, which run this program. */
+  readonly related: RelatedCalls | undefined
 
   constructor(plan: ReleasesPlan, options: RunOptions) {
     super({ rules: RULES, counts: COUNTS }, STORY_LINES, options)
@@ -52,5 +56,6 @@ export class ReleasesRun extends RuledRun<keyof typeof RULES, (typeof COUNTS)[nu
     this.world = simWorld({ seed: `releases ${plan.seed}`, latency: { min: 1, max: plan.service.maxLatencyMs }, traceLines: 0 })
     this.draw = createDraw(`releases ${plan.seed} run`)
     this.majority = Math.floor(plan.service.replicas / 2) + 1
+    this.related = usesClients(plan.seed) ? new RelatedCalls(this, this.draw.under('related'), 2_000) : undefined
   }
 }

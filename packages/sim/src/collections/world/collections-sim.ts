@@ -9,6 +9,7 @@ import { consensusOf } from '../../groups/world/consensus.ts'
 import { diskLog, followGroup } from '../../groups/world/lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from '../../groups/world/members-sim.ts'
 import { ORDER_COLLECTIONS, ORDER_RULES, OrderLoad } from '../../orders.ts'
+import { RelatedCalls } from '../../related-calls.ts'
 import type { InvariantSpec } from '../../watched-run.ts'
 import type { SimulatedKind } from '../kinds/kind.ts'
 import { KINDS_BY_NAME } from '../kinds/kinds.ts'
@@ -123,7 +124,10 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
     const options = { consensus: consensusOf(this.plan), storage: this.store, ...(!this.mayWrite && { preference: 'observer' as const }) }
     const database = (this.database = openDatabase(collections, definition.name, options))
     admitNumbered(this.group, this)
-    if (this.plan.index === 0) this.joinOrders(database)
+    if (this.plan.index === 0) {
+      this.joinOrders(database)
+      this.#sim.related?.watch(database)
+    }
     return this.mayWrite ? database.writer(definition) : database.reader(definition)
   }
 
@@ -218,6 +222,10 @@ class ClientRun extends CollectionRun {
     this.group = database.group as MemberRun['group']
     this.handle = database.writer(definition, { copy } as object)
     database.writer(this.spare, { copy } as object)
+    if (this.plan.index === 0) {
+      sim.related?.watch(database)
+      sim.related?.join({ name: this.name, db: database, isClient: true, hasCopy: copy, isRunning: () => this.isOpen })
+    }
     sim.count(copy ? 'clients with copies' : 'clients without copies')
     if (copy)
       this.following.push(this.#followCopies(definition).catch((error: unknown) => void outcomeOfError(sim, this, undefined, error)))
@@ -255,6 +263,8 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly told = { writes: 0, resets: 0 }
   readonly orders: OrderLoad | undefined
   readonly hasClients: boolean
+  /** The program that the clients run in the first database. */
+  readonly related: RelatedCalls | undefined
   /** How often the situations of clients have occurred. */
   readonly counts: Record<string, number> = {}
 
@@ -262,6 +272,7 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
     super(`collections ${plan.seed}`, plan, onLine)
     this.plan = plan
     this.hasClients = usesClients(plan.seed)
+    this.related = this.hasClients ? new RelatedCalls(this, this.draw.under('related'), 1_000) : undefined
     this.orders = usesOrders(plan.seed)
       ? new OrderLoad(this.draw.under('orders'), 400, (rule, what) => this.fail(rule, ORDER_RULES[rule], what))
       : undefined

@@ -3,6 +3,7 @@ import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, MosaikError, networkOn } from '@mosaik/node'
 import { CopyOracle } from '../../copies.ts'
 import { type Opener, openerOf } from '../../form.ts'
+import { RelatedCalls } from '../../related-calls.ts'
 import { ClientServiceOracle } from './client-service.ts'
 import { checkDerivedState } from './derived-state.ts'
 import { CHECK_MS, type MachineClock } from './interruptions.ts'
@@ -14,6 +15,8 @@ import type { CoordinationRun } from './run.ts'
 const NOTICED_MS = 2_500
 /** Time within which a close ends whatever its timeout, since no handler takes this long, in ms. */
 const PROMPT_CLOSE_MS = 60_000
+/** Share of the seeds with clients that run `RelatedCalls`. It doubles a seed's cost, and six worlds share these faults. */
+const RELATED_SHARE = 0.25
 
 /** The clients and the oracle of one kind of collection. */
 export interface KindWorkload<Handle extends Collection<unknown> = Collection<unknown>> {
@@ -41,6 +44,8 @@ export interface KindWorkload<Handle extends Collection<unknown> = Collection<un
 export class CoordinationCluster {
   /** The newest process in each place. The voters come first, then the observers, and then the clients. */
   readonly members: CoordinationMember[] = []
+  /** The program that the clients and the first voter run beside the workload. */
+  readonly related: RelatedCalls | undefined
   readonly #run: CoordinationRun
   readonly #workload: KindWorkload
   readonly #copies = new WeakMap<CoordinationMember, CopyOracle>()
@@ -56,6 +61,8 @@ export class CoordinationCluster {
   constructor(run: CoordinationRun, workload: KindWorkload) {
     this.#run = run
     this.#workload = workload
+    const draw = run.draw.under('related')
+    this.related = run.plan.clients.length > 0 && draw.chance(RELATED_SHARE) ? new RelatedCalls(run, draw, 6_000) : undefined
   }
 
   get running(): CoordinationMember[] {
@@ -104,6 +111,9 @@ export class CoordinationCluster {
     const member = Object.assign(new CoordinationMember(run, name, network, handle), { isClient, hasCopy })
     this.members[place] = member
     member.spawn(() => this.#followEvents(member))
+    this.related?.watch(network.database('shop'))
+    if (isClient || place === 0)
+      this.related?.join({ name, db: network.database('shop'), isClient, hasCopy, isRunning: () => member.isRunning })
     if (copies !== undefined) return this.#startClient(member, copies)
     member.spawn(async () => {
       for await (const { type } of handle.changes()) if (type === 'reset' && member.mergedAt < 0) run.count('snapshots installed')

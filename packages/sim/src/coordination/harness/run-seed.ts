@@ -50,6 +50,7 @@ async function play(run: CoordinationRun, cluster: CoordinationCluster, workload
   }
   await run.pass(leaseMs + 3_000)
   run.isWorking = false
+  cluster.related?.stop()
   run.log('the clients stop')
   for (const member of cluster.members) member.stir()
   const first = cluster.members[0] as CoordinationMember
