@@ -162,6 +162,8 @@ export interface DriverContext {
   missing(): string
   /** Returns a random id for a client session. */
   newId(): string
+  /** Called when the caller of a command gives up after it was sent. */
+  onAbandoned(): void
   /** Returns the id of this member's next incarnation. */
   newIncarnationId(): string
   /** Resumes regular ticks if this member has slowed them down because its group was idle (quiescent). */

@@ -440,6 +440,7 @@ export class PendingProposals {
 
   #abandon(call: AnyCall): void {
     const { number } = call.data
+    if (call.sent && !this.#isUrgent) this.#context.onAbandoned()
     if (!this.#holdsUntilApplied || call.flightBytes === 0) return void this.#forget(number)
     this.#calls.delete(number)
     this.#abandoned.set(number, call)

@@ -1,6 +1,7 @@
 import { AbortTracker, type Clock, explained, MosaikError, type Waiter } from '@mosaik/core'
 import type { DriverContext } from '../context.ts'
 import type { CallLimits } from './call.ts'
+import { ReadFence } from './read-fence.ts'
 
 /** Maximum number of pending strong queries (linearizable reads) on one member. Further queries are refused. */
 const MAX_READS = 65_536
@@ -26,6 +27,8 @@ interface Batch {
   reads: Read[]
   /** Number of `reads` that have not finished. */
   waiting: number
+  /** Number of this member's abandoned calls that must be settled first. */
+  abandoned: number
   /**
    * Whether the batch's ReadIndex request has been submitted to the Raft core. If false, the batch waits for a leader.
    */
@@ -37,6 +40,7 @@ interface Batch {
  * read is retried until its deadline.
  */
 export class PendingReads {
+  readonly fence: ReadFence
   readonly #context: DriverContext
   readonly #clock: Clock
   readonly #batches = new Map<number, Batch>()
@@ -49,6 +53,7 @@ export class PendingReads {
   #hasLeader = false
 
   constructor(context: DriverContext) {
+    this.fence = new ReadFence(context)
     this.#context = context
     this.#clock = context.env.clock
     this.#aborts = new AbortTracker(this.#clock, (read, reason) => this.#fail(read, reason))
@@ -60,7 +65,7 @@ export class PendingReads {
 
   /**
    * Runs `query` as a linearizable read. It waits until this member's state includes every write that was acknowledged
-   * before this call.
+   * before this call, and until the calls that this member has abandoned are settled.
    */
   read<R>(query: () => R, { timeout, signal }: CallLimits): Promise<R> {
     return new Promise<R>((resolve, reject) => {
@@ -85,6 +90,7 @@ export class PendingReads {
       if (signal !== undefined) this.#aborts.add(signal, read)
       batch.reads.push(read)
       batch.waiting++
+      batch.abandoned = this.fence.abandoned
       if (this.#size++ === 0) this.#context.wake()
     })
   }
@@ -99,7 +105,7 @@ export class PendingReads {
   }
 
   #begin(): Batch {
-    const batch: Batch = { id: this.#next++, reads: [], waiting: 0, isAsked: false }
+    const batch: Batch = { id: this.#next++, reads: [], waiting: 0, abandoned: 0, isAsked: false }
     this.#batches.set(batch.id, batch)
     this.#context.env.metrics.reads.begin(batch.id)
     if (!this.#isFlushDue) this.#context.env.afterCalls(this.flush)
@@ -174,7 +180,7 @@ export class PendingReads {
   }
 
   #ask(batch: Batch): void {
-    if (this.#context.isHandingOver) return
+    if (this.#context.isHandingOver || !this.fence.settle(batch.abandoned)) return
     if (this.#open === batch) this.#open = undefined
     batch.isAsked = true
     this.#context.incarnation?.runner.submit({ type: 'read', id: batch.id })
