@@ -73,11 +73,11 @@ class Shop {
     return this.until('the replicas to be ready', () => this.replicas.values().every(({ isReady }) => isReady))
   }
 
-  async startClient(name: string, copy: boolean): Promise<void> {
+  async startClient(name: string, copy: boolean, program = 'client.ts'): Promise<void> {
     const onReport = ({ type }: ClientReport) =>
       Object.assign(client, { lastReport: type, rounds: client.rounds + Number(type === 'done') })
     const env = { ...this.env, MOSAIK_CLIENT: 'true' }
-    const process = new MemberProcess({ name, env, copy }, onReport, join(import.meta.dirname, 'client.ts'))
+    const process = new MemberProcess({ name, env, copy }, onReport, join(import.meta.dirname, program))
     const client: Client = { process, rounds: 0 }
     this.clients.push(client)
     void process.over.then((how) => how !== undefined && (this.#failure ??= `a client has failed:\n${process.recentOutput()}`))
@@ -145,6 +145,42 @@ it(
       for (let round = 1; round <= expected.get(`transactions ${name}`)!; round++) expected.set(`job ${name} ${round}`, 1)
     }
     expect(new Map(counts.entries())).toEqual(expected)
+  },
+  120_000 * TIME_FACTOR,
+)
+
+it(
+  'ten clients keep a copy of 20 MB and their leases through a rolling release, and every handler finds its row',
+  async () => {
+    const shop = new Shop()
+    onTestFinished(() => shop.close())
+    for (const place of PLACES) await shop.startReplica(place)
+    await shop.ready()
+    await using judge = await createNetwork(shop.env.MOSAIK_NETWORK_ID, { env: shop.env, client: true })
+    const [rows, jobs] = [
+      judge.database('shop').writer(defineMap('rows'), { copy: false }),
+      judge.database('shop').reader(defineWorkQueue('jobs')),
+    ]
+    for (let i = 0; i < 20; i++) await rows.extend(Array.from({ length: 1_000 }, (_, j) => [`old ${i} ${j}`, 'x'.repeat(1_000)]))
+    for (let n = 0; n < 10; n++) await shop.startClient(`client-${n}`, true, 'copying-client.ts')
+    for (const { process } of shop.clients) process.say('start')
+    await shop.works()
+    const began = performance.now()
+    // Each replica stops as soon as the one before it is ready.
+    for (const place of PLACES) {
+      await shop.stopReplica(place)
+      await shop.startReplica(place)
+      await shop.ready()
+    }
+    const seconds = Math.round((performance.now() - began) / 1_000)
+    await shop.works()
+    for (const { process } of shop.clients) process.say('stop')
+    await shop.until('the clients to stop', () => shop.clients.every(({ lastReport }) => lastReport === 'stopped'))
+    await jobs.when.current()
+    await shop.until('the last job', () => jobs.counts.waiting + jobs.counts.active === 0)
+    const added = shop.clients.reduce((sum, { rounds }) => sum + rounds, 0)
+    expect(await rows.fetch('found')).toBe(added)
+    console.log(`the release took ${seconds} s, and ${added} handlers found their rows`)
   },
   120_000 * TIME_FACTOR,
 )

@@ -48,6 +48,7 @@ export class HeldWrites {
     const execution = new Promise<R>((resolve) => {
       this.#sends.push(() => resolve(send({ ...options, timeout: Math.max(1, end - clock.monotonic()) })))
     })
+    this.#replica.log.client?.hurry()
     this.#bytes += bytes
     this.#deadline = Math.min(this.#deadline, end - timeout / 2)
     this.#review()

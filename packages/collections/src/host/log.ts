@@ -51,7 +51,7 @@ export interface ClientSide {
   readonly isReady: boolean
   /** Returns a function that says whether the copies that are open now have arrived. */
   arrival(): () => boolean
-  /** Asks the replica to send changes without a delay, because a transaction waits for its turn. */
+  /** Asks the replica to send changes without a delay, because a write waits for its turn. */
   hurry(): void
   open(slot: object, wantsCopy: boolean): LocalPart
   release(slot: object): void

@@ -137,6 +137,15 @@ export class AbortTracker<T extends Waiter<T>> {
     if (listener.pollsLeft === 0) signal.removeEventListener('abort', listener.handle)
   }
 
+  /**
+   * Reports the aborts that the next poll would find.
+   *
+   * @internal
+   */
+  checkNow(): void {
+    for (const listener of this.#polled) if (listener.first !== undefined && listener.signal.aborted) listener.handle()
+  }
+
   #pollLater(listener: Listener<T>): void {
     if (this.#polled.push(listener) === 1) this.#clock.after(POLL_MS, this.#poll)
   }

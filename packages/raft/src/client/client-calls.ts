@@ -103,7 +103,6 @@ export class ClientCalls {
     const calls: SentCall[] = this.abandoned.startFence(this.#next, lowWater) ? [[this.#next++, false, this.#context.noop()]] : []
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const bytes = call.payload.length + WINDOW.callBytes
-      if (!call.isOver && call.signal?.aborted === true && call.number === 0) this.#reject(call, call.signal.reason)
       const isDue = !call.isOver && !this.#block(call)
       if (isDue && (!fitsWindow(this.#inFlightBytes, bytes) || (call.number === 0 && this.abandoned.mayFollow(lowWater)))) break
       this.#waiting.shift()
@@ -134,6 +133,11 @@ export class ClientCalls {
       else if (call !== undefined && outcome[0] === 'reply') this.#end(call).resolve({ index: outcome[3], replies: [outcome[4]] })
     }
     if (this.#waiting.length > 0 || wasUnsettled) this.#context.wake()
+  }
+
+  /** Abandons the calls whose signals have just aborted, so that a read that follows waits for them. */
+  noteAborts(): void {
+    this.#aborts.checkNow()
   }
 
   /** Asks the calls that had to wait again. */

@@ -83,8 +83,8 @@ export class GroupClient {
   #known: ReplicaStatus | undefined
   #status: ReplicaStatus | undefined
   #lastReplica: PeerId | undefined
-  /** Whether the last replica that served the client has timed out, as it does in a partition. */
-  #mayBeCutOff = false
+  /** If the last replica that served the client has timed out: the wall time at which it was last heard. */
+  #silentSince: number | undefined
   #hasGreeted = false
   /** Whether this link has brought a control message, which shows that the replica takes urgent calls. */
   #hasHeardControl = false
@@ -157,6 +157,9 @@ export class GroupClient {
   get whyStale(): string | undefined {
     return this.#freshness.whyStale
   }
+  get #memberIds(): PeerId[] {
+    return this.view.members.value.map(({ peerId }) => peerId)
+  }
   get #isFed(): boolean {
     return (this.#status?.lineage ?? null) !== null
   }
@@ -191,6 +194,7 @@ export class GroupClient {
   /** A strong read. Resolves with the result of `FeedSubscription.answer`, or with null if `question` is null. */
   async ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue> {
     const limits = this.#check(options)
+    this.#lanes[0].noteAborts()
     const answer = this.#reads.ask(question, limits)
     this.wake()
     return await explained(answer, limits.signal, () => `waited for the result of a query; ${this.missing()}`)
@@ -270,6 +274,7 @@ export class GroupClient {
 
   async #stayConnected(): Promise<void> {
     const { sink } = this.#init
+    const { clock } = this.#init.peers
     const { signal } = this.#ending
     for (let leader: PeerId | undefined; !signal.aborted;) {
       const target = this.#target
@@ -291,7 +296,9 @@ export class GroupClient {
       const hasServed = this.leader !== undefined
       leader = this.leader ?? leader
       if (reason === Moved && link.peerId === leader) this.#choice.leftLeader(link.peerId)
-      if (link.peerId === this.#lastReplica && this.#isFed) this.#mayBeCutOff = reason.code === CloseReasons.Timeout.code
+      if (link.peerId === this.#lastReplica && this.#isFed)
+        this.#silentSince =
+          reason.code === CloseReasons.Timeout.code ? Math.floor(clock.now() - clock.monotonic() + link.heardAt) : undefined
       if (hasServed && reason.code === CloseReasons.Timeout.code) this.#choice.forgetRoundTrips()
       // After a merge or a snapshot, the same member is as good as before.
       if (reason !== Moved && !(hasServed && reason.code === FeedEnded.code)) this.#choice.linkFailed(link.peerId, reason)
@@ -311,8 +318,7 @@ export class GroupClient {
   }
 
   async #review(link: ReplicaLink, leader: PeerId): Promise<void> {
-    const members = this.view.members.value.map(({ peerId }) => peerId)
-    const best = await this.#choice.review(members, this.#init.sink.prefersFollower, leader)
+    const best = await this.#choice.review(this.#memberIds, this.#init.sink.prefersFollower, leader)
     if (best !== undefined && best.peerId !== link.peerId && link === this.#link && this.#isAtRest) this.#moveTo(best)
   }
 
@@ -328,7 +334,7 @@ export class GroupClient {
   #greet(link: ReplicaLink): void {
     const { view } = this
     const { sink } = this.#init
-    const areGone = view.members.value.every(({ peerId }) => this.#choice.isGone(peerId, this.#mayBeCutOff))
+    const areGone = this.#choice.areGone(this.#memberIds, this.#silentSince)
     const mayLeave = link.peerId === this.#lastReplica || view.leaderless >= (areGone ? LINEAGE_MS.gone : LINEAGE_MS.always)
     const index = this.#isAhead ? null : view.position.value.index
     this.#ping(link)

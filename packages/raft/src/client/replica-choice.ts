@@ -162,17 +162,17 @@ export class ReplicaChoice {
   }
 
   /**
-   * Whether a member of the client's lineage is known to be gone from it: it has left, it is in another lineage, or another member
-   * has its address. A missing connection also counts, unless a partition may be the cause.
+   * Whether the members of the client's lineage are gone: each has left, is in another lineage, or has no connection. If the last one
+   * has fallen silent, at the wall time `silentSince`, a partition may be the cause. They then count as gone only if as many new
+   * members have started since.
    */
-  isGone(peerId: PeerId, mayBeCutOff: boolean): boolean {
-    const members = this.#members()
+  areGone(known: readonly PeerId[], silentSince: number | undefined): boolean {
     const connections = this.#discovery.endpoint.connections.value
-    const entry = members.find((each) => each.peerId === peerId)
-    if (entry === undefined || this.#failures.get(peerId)?.why === OTHER_LINEAGE) return true
-    const places = placesOf(entry)
-    const isHeir = (other: PeerEntry): boolean => other.startedAt > entry.startedAt && places.size > 0 && places.isSubsetOf(placesOf(other))
-    return members.some(isHeir) || (!mayBeCutOff && !connections.has(peerId))
+    const { own = [], others = [] } = Object.groupBy(this.#members(), ({ peerId }) =>
+      known.includes(peerId) && this.#failures.get(peerId)?.why !== OTHER_LINEAGE ? 'own' : 'others',
+    )
+    if (silentSince === undefined) return !own.some(({ peerId }) => connections.has(peerId))
+    return own.length === 0 || others.filter(({ startedAt }) => startedAt >= silentSince).length >= known.length
   }
 
   #failed(peerId: PeerId, why: string, isRefusal = false): void {
@@ -222,9 +222,4 @@ export class ReplicaChoice {
     await abortable(Promise.race(this.#failures.size === 0 ? measurements : [...measurements, sleep(clock, REMEASURE_MS)]), signal)
     await Promise.race([Promise.all(measurements), sleep(clock, STRAGGLER_MS)])
   }
-}
-
-/** Returns a member's addresses without its id. An address at a relay is left out, since many nodes share it. */
-function placesOf({ addresses, peerId }: PeerEntry): Set<string> {
-  return new Set(addresses.flatMap((address) => (address.includes('/p2p-circuit') ? [] : address.replace(peerId, ''))))
 }

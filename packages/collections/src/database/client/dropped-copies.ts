@@ -3,7 +3,7 @@ import { Alarm } from '@mosaik/core/internal'
 import type { CollectionInfo } from '../../types/database.ts'
 import { identityOf } from '../machine/slots.ts'
 
-/** Time between two checks, ms. It doubles whenever a copy is dropped again before it has arrived. */
+/** Time between two checks, ms. It doubles whenever a copy is dropped again before it has arrived, or just afterwards. */
 const CHECK_MS = { min: 2_000, max: 300_000 }
 /** A copy must fit this many times, so that one at the limit is not loaded and dropped in turns. */
 const MARGIN = 1.1
@@ -22,6 +22,7 @@ export class DroppedCopies {
   readonly #context: DroppedContext
   readonly #alarm: Alarm
   #pause = CHECK_MS.min
+  #returnedAt = -Infinity
 
   constructor(clock: Clock, ended: AbortSignal, context: DroppedContext) {
     this.#clock = clock
@@ -39,14 +40,15 @@ export class DroppedCopies {
 
   /** `heapShare` is the fraction of the copy's bytes that were in the heap. */
   add(identity: string, name: string, heapShare: number): void {
-    this.#pause = this.#dropped.has(identity) ? Math.min(CHECK_MS.max, 2 * this.#pause) : CHECK_MS.min
+    const isRepeated = this.#dropped.has(identity) || this.#clock.monotonic() < this.#returnedAt + CHECK_MS.min
+    this.#pause = isRepeated ? Math.min(CHECK_MS.max, 2 * this.#pause) : CHECK_MS.min
     this.#dropped.set(identity, { name, heapShare })
     this.#alarm.ringBy(this.#clock.monotonic() + this.#pause)
   }
 
   /** Called when a copy has arrived or is no longer wanted. */
   delete(identity: string): void {
-    this.#dropped.delete(identity)
+    if (this.#dropped.delete(identity)) this.#returnedAt = this.#clock.monotonic()
   }
 
   async #check(): Promise<void> {
