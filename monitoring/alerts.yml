@@ -10,8 +10,12 @@ groups:
         expr: topk by (network) (1, max by (network, name) (last_over_time(mosaik_network_info[1h])))
       - record: mosaik:stream:name
         expr: topk by (network, stream) (1, max by (network, stream, name) (last_over_time(mosaik_streams_info[1h])))
+      # A client is not a member of the group, but it names its database even if no replica is scraped.
       - record: mosaik:group:name
-        expr: topk by (network, group) (1, max by (network, group, name, kind) (last_over_time(mosaik_groups_info[1h])))
+        expr: |
+          topk by (network, group) (1, max by (network, group, name, kind) (
+            last_over_time(mosaik_groups_info[1h]) or last_over_time(mosaik_collections_info{kind="database"}[1h])
+          ))
       # The collections of a database share a group. A series without `store` gets the name of its group.
       - record: mosaik:store:name
         expr: |
@@ -80,7 +84,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The collections of {{ $labels.instance }} in the network {{ $labels.name }} are near their memory limit.
-          description: At the limit, writes that add data fail on all replicas. Remove data, or raise the memory and memoryLimit.
+          description: At the limit, writes that add data fail on all replicas, or a client drops a copy. Remove data, or raise the memory and memoryLimit.
 
       - alert: MosaikNodeNotReady
         expr: (mosaik_network_ready == 0) * on (network) group_left (name) mosaik:network:name
@@ -97,6 +101,15 @@ groups:
         annotations:
           summary: '{{ $labels.name }} has no leader on {{ $labels.instance }}, so writes fail there.'
           description: Run `mosaik doctor`. Start or reconnect the missing members; the log of the node names them.
+
+      # The label `replica` changes while a client tries one after another, which must not restart the wait.
+      - alert: MosaikClientOffline
+        expr: (max without (replica) (mosaik_groups_client_online) == 0) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} is offline on the client {{ $labels.instance }}, so calls fail there.'
+          description: Read the cause at the client's /readyz. Check that a majority of the replicas runs, and that the client reaches them.
 
       - alert: MosaikMajorityLost
         expr: mosaik:group:recent_events{event="recovered"}

@@ -2,12 +2,12 @@ import { closedError, type Datum, type Metrics, noMetrics } from '@mosaik/core'
 import { type DefinitionParts, storeIdOf } from '../definition.ts'
 import type { LocalPart } from '../host/log.ts'
 import { Replica } from '../host/replica.ts'
+import { SwitchedMetrics } from '../host/switched-metrics.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'
 import { NEED } from '../kinds/kind.ts'
 import type { CollectionOptions } from '../types/index.ts'
 import type { DatabaseHost } from './host.ts'
 import type { Slot } from './machine/slots.ts'
-import { SwitchedMetrics } from './switched-metrics.ts'
 
 /**
  * Maximum number of a database's queues that have metrics of their own on one node. The same limit applies to its other
@@ -21,8 +21,8 @@ export interface UsedSlot {
   readonly slot: Slot
   readonly replica: Replica<unknown>
   /**
-   * Metrics that can be switched on and off while the replica runs. Set for a kind whose replica may outlive its handles (see
-   * `Kind.need`), which is the WorkQueue. Such a replica cannot be restarted with other metrics, since its `VoterGuard` would
+   * Metrics that can be switched on and off while the replica runs. Set on a member for a kind with duties (see
+   * `Kind.hasDuties`), which is the WorkQueue. Such a replica cannot be restarted with other metrics, since its `VoterGuard` would
    * forget the absent voters.
    */
   readonly queueMetrics: SwitchedMetrics | undefined
@@ -41,7 +41,7 @@ export class SlotReplicas {
    * exists, reads of the others fail.
    */
   readonly #byIdentity = new Map<string, readonly Slot[]>()
-  readonly #measuredQueues = new Set<UsedSlot>()
+  readonly #measuredQueues = new Set<Slot>()
   readonly #measuredOthers = new Set<Slot>()
   /** The log's status at the previous wakeup. A change wakes every replica. */
   #status: readonly unknown[] = []
@@ -58,6 +58,10 @@ export class SlotReplicas {
     host.startDuties = () => root.state.touched.forEach((slot) => this.#review(slot))
     root.onReplaced(() => (this.#status = []))
     root.listen(() => this.#wake())
+    if (host.log.client !== undefined) {
+      const hasCopy = (): boolean => this.#used.values().some(({ replica }) => replica.part?.hasCopy)
+      root.listen(root.metrics.lazily(() => root.metrics.setHasCopy(hasCopy())))
+    }
     root.signal.addEventListener('abort', () => {
       for (const { replica } of this.#used.values()) this.#close(replica)
     })
@@ -74,25 +78,26 @@ export class SlotReplicas {
 
   attach(slot: Slot, parts: DefinitionParts, hasCopy: boolean): UsedSlot {
     const part = this.#host.log.client?.open(slot, hasCopy)
-    const used = this.#used.get(slot) ?? this.#start(slot, part)
+    const used = this.#used.get(slot) ?? this.#start(slot, NEED.handle, part)
     if (used.handles++ > 0) return used
-    this.#measure(used)
+    this.#measure(used, NEED.handle)
+    used.replica.setIsOpen(true)
     used.parts = parts
     slot.types.forEach((type, i) => type.bind(parts.types[i] as Datum<unknown> | undefined))
     return used
   }
 
   release(used: UsedSlot): void {
-    used.handles--
+    if (--used.handles === 0) used.replica.setIsOpen(false)
     this.#review(used.slot)
   }
 
-  #start(slot: Slot, part?: LocalPart): UsedSlot {
+  #start(slot: Slot, need: number, part?: LocalPart): UsedSlot {
     const host = this.#host
     const { name, kind, machine } = slot
-    const { metricName, need, driver } = COLLECTION_KINDS[kind]
-    const queueMetrics = need && new SwitchedMetrics(host.endpoint.metrics)
-    const metrics = queueMetrics ?? (this.#admit(slot, this.#measuredOthers) ? host.endpoint.metrics : UNMEASURED)
+    const { metricName, hasDuties, driver } = COLLECTION_KINDS[kind]
+    const queueMetrics = hasDuties === true && part === undefined ? new SwitchedMetrics(host.endpoint.metrics) : undefined
+    const metrics = queueMetrics ?? (this.#admit(slot, need) ? host.endpoint.metrics : UNMEASURED)
     const id = storeIdOf(name, slot.version)
     const replica = new Replica(host, { id, name, kind, metricName, options: this.#options, machine, slot, part, metrics })
     const used: UsedSlot = { slot, replica, queueMetrics, parts: undefined, handles: 0 }
@@ -103,27 +108,51 @@ export class SlotReplicas {
     return used
   }
 
-  /** Switches on a queue's metrics if fewer than `MAX_MEASURED` queues have them, or in place of those of a queue with a lower `NEED`. */
-  #measure(used: UsedSlot): void {
-    const measured = this.#measuredQueues
-    if (used.queueMetrics === undefined || measured.has(used) || used.replica.signal.aborted) return
-    const spare = measured.size < MAX_MEASURED ? undefined : leastInNeed(measured, needOf(used))
-    if (spare !== undefined) {
-      measured.delete(spare)
-      spare.queueMetrics?.close()
-      if (needOf(spare) === NEED.metrics) this.#end(spare)
-    }
-    if (this.#admit(used, measured)) used.queueMetrics.open()
+  #measure({ slot, replica, queueMetrics }: UsedSlot, need: number): void {
+    if (queueMetrics !== undefined && !replica.signal.aborted && this.#admit(slot, need)) queueMetrics.open()
   }
 
-  #admit<T>(item: T, measured: Set<T>): boolean {
-    if (measured.size < MAX_MEASURED) measured.add(item)
-    else if (!this.#hasWarned) {
-      this.#hasWarned = true
+  #measuredLike({ kind }: Slot): Set<Slot> {
+    return COLLECTION_KINDS[kind].hasDuties === true ? this.#measuredQueues : this.#measuredOthers
+  }
+
+  /** Returns whether a collection may have metrics. It takes a free place, or that of a collection with a lower `NEED`. */
+  #admit(slot: Slot, need: number): boolean {
+    const measured = this.#measuredLike(slot)
+    if (measured.has(slot)) return true
+    if (measured.size >= MAX_MEASURED) {
       const text = 'database %s: only %d of its queues and %d other collections have metrics of their own'
-      this.#host.root.logger.info(text, this.#host.root.publicName, MAX_MEASURED, MAX_MEASURED)
+      if (!this.#hasWarned) this.#host.root.logger.info(text, this.#host.root.publicName, MAX_MEASURED, MAX_MEASURED)
+      this.#hasWarned = true
+      const spare = need > NEED.size ? this.#leastInNeed(measured, need) : undefined
+      if (spare === undefined) return false
+      measured.delete(spare.slot)
+      spare.queueMetrics?.close()
+      if (this.#needOf(spare.slot, spare) < NEED.duty) this.#end(spare)
     }
-    return measured.has(item)
+    measured.add(slot)
+    return true
+  }
+
+  /** Returns the collection with the least need below `limit`. Among equals it is the last, so that the others keep their series. */
+  #leastInNeed(slots: Iterable<Slot>, limit: number): UsedSlot | undefined {
+    let found: UsedSlot | undefined
+    let least = limit - 1
+    for (const slot of slots) {
+      const used = this.#used.get(slot)
+      const need = this.#needOf(slot, used)
+      if (need > least) continue
+      found = used
+      least = need
+    }
+    return found
+  }
+
+  #needOf(slot: Slot, used: UsedSlot | undefined): number {
+    if (used !== undefined && used.handles > 0) return NEED.handle
+    // A client has no duties, and holds only what its handles use.
+    if (this.#host.log.client !== undefined || !slot.exists || this.#host.signal.aborted) return NEED.none
+    return COLLECTION_KINDS[slot.kind].need?.(slot.machine.state) ?? NEED.size
   }
 
   #wake(): void {
@@ -143,18 +172,14 @@ export class SlotReplicas {
   /** Starts or ends a slot's replica according to its `NEED`. Returns the slot's record if the replica is running afterwards. */
   #review(slot: Slot): UsedSlot | undefined {
     let used = this.#used.get(slot)
-    // A client has no duties, and holds only what its handles use.
-    const need = this.#host.log.client !== undefined && !used?.handles ? NEED.none : needOf(used ?? { slot, handles: 0 })
-    if (need < NEED.duty) {
-      // The count of failures stays visible after the last worker has gone.
-      const hasRoom = this.#measuredQueues.size < MAX_MEASURED || (used !== undefined && this.#measuredQueues.has(used))
-      if (!hasRoom || need === NEED.none) {
-        if (used !== undefined) this.#end(used)
-        return undefined
-      }
+    const need = this.#needOf(slot, used)
+    if (used !== undefined && need < NEED.duty && (need === NEED.none || !this.#measuredLike(slot).has(slot))) {
+      this.#end(used)
+      used = undefined
     }
-    used ??= this.#start(slot)
-    this.#measure(used)
+    if (used === undefined && (need === NEED.none || (need < NEED.duty && !this.#admit(slot, need)))) return undefined
+    used ??= this.#start(slot, need)
+    this.#measure(used, need)
     return used
   }
 
@@ -164,8 +189,7 @@ export class SlotReplicas {
     if (others.length > 0) this.#byIdentity.set(slot.identity, others)
     else this.#byIdentity.delete(slot.identity)
     this.#used.delete(slot)
-    this.#measuredQueues.delete(used)
-    this.#measuredOthers.delete(slot)
+    this.#measuredLike(slot).delete(slot)
     this.#close(used.replica)
     this.#host.log.client?.release(slot)
     for (const other of others) this.#used.get(other)?.replica.wake() // the closed replica has reset their shared series
@@ -174,21 +198,4 @@ export class SlotReplicas {
   #close(replica: Replica<unknown>): void {
     replica.end(this.#host.root.ended ?? closedError(`the collection ${replica.name}`))
   }
-}
-
-function needOf({ handles, slot }: Pick<UsedSlot, 'handles' | 'slot'>): number {
-  return handles > 0 ? NEED.handle : (COLLECTION_KINDS[slot.kind].need?.(slot.machine.state) ?? NEED.none)
-}
-
-/** Returns the queue with the least need below `limit`. Among equals it is the last, so that the others keep their series. */
-function leastInNeed(queues: Iterable<UsedSlot>, limit: number): UsedSlot | undefined {
-  let found: UsedSlot | undefined
-  let least = limit - 1
-  for (const queue of queues) {
-    const need = needOf(queue)
-    if (need > least) continue
-    found = queue
-    least = need
-  }
-  return found
 }

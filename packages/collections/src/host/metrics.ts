@@ -1,5 +1,6 @@
 import { metricsScope, shortId } from '@mosaik/core'
 import type { Counter, Gauge, GroupId, Labels, Metrics, MetricsScope, NetworkId, StoreId } from '@mosaik/core'
+import { SwitchedMetrics } from './switched-metrics.ts'
 
 const PREFIX = 'mosaik.collections'
 
@@ -18,6 +19,8 @@ interface SeriesNames {
 export class ReplicaMetrics {
   readonly #given: Metrics
   readonly #metrics: MetricsScope
+  /** On a client, the series that describe the data, and so exist only while it has a copy. */
+  readonly #ofCopy: SwitchedMetrics | undefined
   readonly #scopes = new Set<MetricsScope>()
   readonly #labels: Labels
   readonly #size: Gauge
@@ -27,15 +30,16 @@ export class ReplicaMetrics {
   readonly #displaced: Counter
   readonly #cancels: (() => void)[] = []
 
-  constructor(given: Metrics, { network, group, store, name, kind, metricName }: SeriesNames) {
+  constructor(given: Metrics, { network, group, store, name, kind, metricName }: SeriesNames, isClient: boolean) {
     const metrics = metricsScope(given)
     this.#given = given
     this.#metrics = metrics
+    this.#ofCopy = isClient ? new SwitchedMetrics(given) : undefined
     const labels = { network: shortId(network), group: shortId(group), store: shortId(store) }
     this.#labels = labels
     metrics.gauge(`${PREFIX}.info`, { ...labels, name, kind }).set(1)
-    this.#size = metrics.gauge(`${PREFIX}.${metricName}.size`, labels)
-    this.#bytes = metrics.gauge(`${PREFIX}.${kind === 'database' ? 'database.' : ''}bytes`, labels)
+    this.#size = this.dataGauge(`${metricName}.size`)
+    this.#bytes = this.dataGauge(kind === 'database' ? 'database.bytes' : 'bytes')
     this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
     this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)
     this.#displaced = metrics.counter(`${PREFIX}.displaced`, labels)
@@ -44,6 +48,21 @@ export class ReplicaMetrics {
   /** Returns the gauge `mosaik.collections.<name>`, with the collection's labels and `labels`. It ends with the replica. */
   gauge(name: string, labels?: Labels): Gauge {
     return this.#metrics.gauge(`${PREFIX}.${name}`, { ...this.#labels, ...labels })
+  }
+
+  /** Like `gauge`, for a value that is read from the data. A client without a copy has no such series. */
+  dataGauge(name: string, labels?: Labels): Gauge {
+    return (this.#ofCopy ?? this.#metrics).gauge(`${PREFIX}.${name}`, { ...this.#labels, ...labels })
+  }
+
+  /** Like `dataGauge`, for a counter. */
+  dataCounter(name: string): Counter {
+    return (this.#ofCopy ?? this.#metrics).counter(`${PREFIX}.${name}`, this.#labels)
+  }
+
+  setHasCopy(hasCopy: boolean): void {
+    if (hasCopy) this.#ofCopy?.open()
+    else this.#ofCopy?.close()
   }
 
   /** Like `gauge`, for a counter. */
@@ -93,6 +112,7 @@ export class ReplicaMetrics {
     for (const cancel of this.#cancels) cancel()
     this.size(0, 0)
     this.#metrics.close()
+    this.#ofCopy?.close()
     for (const scope of this.#scopes) scope.close()
   }
 }

@@ -118,7 +118,6 @@ export class Replica<State> {
       this.#replacement = displaced === undefined ? 'snapshot' : 'merge'
       this.#onReplaced(dropped, displaced ?? [])
     },
-    misfit: (part, reason) => this.#onMisfit(part, reason),
   }
   /** The parts (key, value, priority) for which a schema mismatch has already been logged. */
   readonly #misfits = new Set<Part>()
@@ -156,7 +155,7 @@ export class Replica<State> {
     this.prng = endpoint.prng
     this.logger = replicaLoggerOf(endpoint)
     const series = { network: endpoint.networkId, group: log.id, store: id, name: this.publicName, kind, metricName }
-    this.metrics = new ReplicaMetrics(metrics, series)
+    this.metrics = new ReplicaMetrics(metrics, series, log.client !== undefined)
     this.#displacedLog = new DisplacedLog(this.logger, log.group, this.publicName, options, kind === 'database')
     this.#changes = createBroadcast({ backlog: CHANGES_BACKLOG, clock: this.clock })
     this.#measure = this.metrics.lazily(() => {
@@ -164,6 +163,7 @@ export class Replica<State> {
       if (this.mismatch === undefined && this.part?.hasCopy !== false) this.metrics.size(machine.size, machine.bytes)
     })
     this.#wakeups = slot === undefined ? log.wakeups : createWatch(0)
+    this.setIsOpen(slot === undefined)
     machine.observe(this.#observer)
   }
 
@@ -437,6 +437,12 @@ export class Replica<State> {
     this.#isReplaced = true
   }
 
+  /** Notes whether the collection has a handle. Without one it has no schema, and its database reports its displaced values. */
+  setIsOpen(isOpen: boolean): void {
+    this.#observer.isOpen = isOpen
+    this.#observer.misfit = isOpen ? (part, reason) => this.#onMisfit(part, reason) : undefined
+  }
+
   #onMisfit(part: Part, reason: string): void {
     this.metrics.misfit()
     if (this.#misfits.has(part)) return
@@ -471,6 +477,7 @@ export class Replica<State> {
   }
 
   #report(): void {
+    if (this.part !== undefined) this.metrics.setHasCopy(this.part.hasCopy && this.#ended === undefined)
     if (!this.#isMeasureDue) {
       this.#isMeasureDue = true
       this.#measure()

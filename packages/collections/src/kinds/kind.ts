@@ -9,9 +9,9 @@ import type { KindRemote } from './remote.ts'
 
 /**
  * Why a collection in a database has a replica on this node, from the weakest reason to the strongest: no reason,
- * metrics that operators should see, a duty of the leader, work that is in progress, and an open handle.
+ * the metrics of its size, metrics that alerts read, a duty of the leader, work that is in progress, and an open handle.
  */
-export const NEED = { none: 0, metrics: 1, duty: 2, work: 3, handle: 4 } as const
+export const NEED = { none: 0, size: 1, alerts: 2, duty: 3, work: 4, handle: 5 } as const
 
 /** All that the rest of the package knows about one kind of collection. */
 export interface Kind<State = unknown, Settings = unknown> {
@@ -55,8 +55,10 @@ export interface Kind<State = unknown, Settings = unknown> {
 
   /** Returns the capacity that is part of the collection's address in a database. Throws if the definition cannot be in one. */
   addressCapacity?(name: string, types: readonly unknown[], options: CollectionOptions & { capacity?: number }): number | undefined
-  /** Returns the `NEED` of a collection in a database that has no handle on this node. Without this method, it is `none`. */
+  /** Returns the `NEED` of a collection in a database that has no handle on this node. Without this method, it is `size`. */
   need?(state: State): number
+  /** Whether `need` can reach `duty`, so that the replica may have to run without a handle and without metrics. */
+  readonly hasDuties?: boolean
   /**
    * Starts the work that every member does for a collection of a database, even if the collection has no replica on that member.
    * `root` is the database's replica.

@@ -141,8 +141,8 @@ class Machine<State> implements KindMachine<State> {
   get isTouched(): boolean {
     return this.scope.isTouched
   }
-  get isObserved(): boolean {
-    return this.scope.observer !== undefined
+  get observer(): CommandScope['observer'] {
+    return this.scope.observer
   }
   get use(): string | undefined {
     return this.parts.use?.()

@@ -79,7 +79,9 @@ export interface MachineObserver {
    * Called when this member's schema rejects a received value. The value is stored anyway, so that all members keep the
    * same state. There is one call for each such value in an applied write, a snapshot or a merge.
    */
-  readonly misfit?: ReportMisfit
+  misfit?: ReportMisfit | undefined
+  /** Whether the collection has a handle on this node. */
+  isOpen?: boolean
   /** Called when the machine starts to receive a snapshot. */
   replacing?(): void
   /**
@@ -139,7 +141,7 @@ export interface KindMachine<State> extends CollectionMachine<State> {
   readonly commands: Codec<CollectionCommand>
   /** Whether the last command has changed what readers see. */
   readonly isTouched: boolean
-  readonly isObserved: boolean
+  readonly observer: MachineObserver | undefined
   /** The reason why the collection cannot be dropped now, such as `a lock is held`. Undefined if it can. */
   readonly use: string | undefined
   /** See `StateMerging.applyInSteps`. `coverage` is undefined while the state has no stamps. */

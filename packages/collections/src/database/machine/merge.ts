@@ -85,13 +85,16 @@ export function* mergeDatabase(
         state.empty(ours, Infinity)
       }
       const { machine, name } = slot
-      const { isObserved } = machine
-      if (!isObserved)
+      const { observer } = machine
+      if (observer?.isOpen !== true)
         machine.observe({
-          replaced: (_, copies) => copies?.forEach((copy) => displaced.push(() => ({ ...copy(), key: [name, copy().key] }))),
+          replaced(dropped, copies) {
+            copies?.forEach((copy) => displaced.push(() => ({ ...copy(), key: [name, copy().key] })))
+            observer?.replaced(dropped, [])
+          },
         })
       prepared.commit()
-      if (!isObserved) machine.observe(undefined)
+      machine.observe(observer)
       if (slot.exists) state.setChangedAt(slot, Infinity)
       else state.create(slot, Infinity)
     }

@@ -22,7 +22,7 @@ export const LOCKS: Kind<LocksState> = {
 }
 
 function reportCounts(replica: Replica<LocksState>): void {
-  const [held, waiting] = [replica.metrics.gauge('locks.held'), replica.metrics.gauge('locks.waiting')]
+  const [held, waiting] = [replica.metrics.dataGauge('locks.held'), replica.metrics.dataGauge('locks.waiting')]
   replica.listen(() => {
     const { table } = replica.machine.state
     held.set(table.held)

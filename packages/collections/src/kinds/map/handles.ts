@@ -59,8 +59,8 @@ const drivers = new WeakMap<object, unknown>()
 /** Connects the state of a Map's replica to its metrics and drivers, and tells its history where a replaced state begins. */
 export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
   const { state } = replica.machine
-  const expired = replica.metrics.counter('map.expired')
-  const evicted = replica.metrics.counter('map.evicted')
+  const expired = replica.metrics.dataCounter('map.expired')
+  const evicted = replica.metrics.dataCounter('map.evicted')
   state.onExpired = (cause, count) => (cause === 'limit' ? evicted : expired).add(count)
   // The machine of a database's Map may be older than its replica, and may outlive it.
   state.history.reached(replica.version.index || replica.log.applied)

@@ -1,7 +1,7 @@
 import type { Replica } from '../../host/replica.ts'
 import { type GivenRetention, givenRetention } from '../../logic/retention.ts'
 import type { CollectionDetails } from '../../types/details.ts'
-import type { Kind } from '../kind.ts'
+import { type Kind, NEED } from '../kind.ts'
 import { publicCursorName } from './consumer.ts'
 import { topicFormat } from './format.ts'
 import { holdEarlyWrites, TopicReaderHandle, TopicWriterHandle } from './handles.ts'
@@ -26,6 +26,7 @@ export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
     reportLags(replica)
   },
   details: topicDetails,
+  need: ({ cursors }) => (cursors.size > 0 ? NEED.alerts : NEED.size),
 }
 
 /** Keeps the gauge `topic.lag` of each cursor current, for as long as the replica runs. */
@@ -35,7 +36,7 @@ function reportLags<T>(replica: Replica<TopicState<T>>): void {
   const update = metrics.lazily(() => {
     const before = gauges
     gauges = new Map()
-    for (const { name, position } of machine.state.listCursors()) {
+    for (const { name, position } of replica.part?.hasCopy === false ? [] : machine.state.listCursors()) {
       const series = before.get(name) ?? metrics.closableGauge('topic.lag', { cursor: publicCursorName(replica, name) })
       series.gauge.set(Math.max(0, machine.state.log.end - position))
       gauges.set(name, series)

@@ -21,9 +21,10 @@ export const WORK_QUEUE: Kind<WorkQueueState<unknown, unknown>, QueueSettings> =
   writer: (context, settings) => new WorkQueueWriterHandle(context, settings),
   driver: driveQueue,
   details: queueDetails,
+  hasDuties: true,
   need({ queue: { workers, index } }) {
     if (workers.byId.size + index.lost.size > 0) return NEED.work // a lost worker counts until its jobs have finished
     if (index.schedules.size > 0) return NEED.duty
-    return index.count('failed') > 0 ? NEED.metrics : NEED.none
+    return index.count('failed') + index.count('waiting') > 0 ? NEED.alerts : NEED.size
   },
 }

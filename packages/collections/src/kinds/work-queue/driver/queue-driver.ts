@@ -52,11 +52,11 @@ export function queueDetails({ counts, queue }: WorkQueueState<unknown, unknown>
 function reportGauges(replica: QueueReplica): void {
   const { metrics, clock } = replica
   const { queue } = replica.machine.state
-  const counts = JOB_STATES.map((state) => ({ state, gauge: metrics.gauge('jobs', { state }) }))
-  const paused = metrics.gauge('jobs.paused')
-  const concurrency = metrics.gauge('jobs.concurrency_limit')
-  const rate = metrics.gauge('jobs.rate_limit')
-  const age = metrics.gauge('jobs.oldest_waiting_seconds')
+  const counts = JOB_STATES.map((state) => ({ state, gauge: metrics.dataGauge('jobs', { state }) }))
+  const paused = metrics.dataGauge('jobs.paused')
+  const concurrency = metrics.dataGauge('jobs.concurrency_limit')
+  const rate = metrics.dataGauge('jobs.rate_limit')
+  const age = metrics.dataGauge('jobs.oldest_waiting_seconds')
   let oldest: Job | undefined
   let since = 0
   const update = metrics.lazily(() => {

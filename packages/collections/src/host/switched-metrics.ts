@@ -31,7 +31,7 @@ class Series implements Counter, Gauge {
   }
 }
 
-/** The metrics of one replica, which are in the registry only between `open` and `close`. It may be opened again. */
+/** Series of one replica that are in the registry only between `open` and `close`. It may be opened again. */
 export class SwitchedMetrics implements MetricsScope {
   readonly #registry: Metrics
   readonly #series = new Map<string, Series>()
@@ -44,13 +44,15 @@ export class SwitchedMetrics implements MetricsScope {
   }
 
   open(): void {
-    this.#scope ??= metricsScope(this.#registry)
+    if (this.#scope !== undefined) return
+    this.#scope = metricsScope(this.#registry)
     for (const series of this.#series.values()) series.connect(this.#scope)
     for (const task of this.#tasks) if (this.#tasks.delete(task)) task()
   }
 
   close(): void {
-    this.#scope?.close()
+    if (this.#scope === undefined) return
+    this.#scope.close()
     this.#scope = undefined
     for (const series of this.#series.values()) series.connect(undefined)
   }
