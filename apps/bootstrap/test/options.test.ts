@@ -68,6 +68,7 @@ describe('flags', () => {
   it.each([
     ['9090', { host: '127.0.0.1', port: 9090 }],
     ['0.0.0.0:80', { host: '0.0.0.0', port: 80 }],
+    [':9090', { host: '', port: 9090 }],
     ['[::1]:9090', { host: '::1', port: 9090 }],
   ])('reads the metrics address %s', (text, expected) => {
     expect(parseOptions(['--metrics', text], {}).metrics).toEqual(expected)

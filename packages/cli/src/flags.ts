@@ -102,7 +102,9 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     storedAs('groupReplicas', new Option('--replicas <count>', 'number of members that each group normally has').argParser(wholeNumber(1))),
     storedAs('joinsExisting', new Option('--existing', 'only join running groups, and never help to start one')),
     storedAs('nodeZone', new Option('--zone <text>', 'zone of this node, like eu-1a; groups spread their voters over zones')),
-    new Option('--metrics <address>', 'serve /metrics, /healthz and /readyz here: host:port or port').argParser(hostAndPort),
+    new Option('--metrics <address>', 'serve /metrics, /healthz and /readyz here: host:port, :port (every interface) or port').argParser(
+      hostAndPort,
+    ),
     ...outputFlags(json),
   ]
 }

@@ -23,7 +23,7 @@ export async function serveHealth(at: HostAndPort, network: Network, metrics: Me
   server.maxConnections = 64
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen(at.port, at.host, resolve)
+    server.listen(at.port, at.host === '' ? undefined : at.host, resolve)
   })
   const { address, port, family } = server.address() as AddressInfo
   return {

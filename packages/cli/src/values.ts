@@ -7,6 +7,7 @@ const MAX_PORT = 65_535
 
 /** The address at which one of the program's servers listens. Port 0 selects a free port. */
 export interface HostAndPort {
+  /** Empty for every interface, with IPv4 and IPv6. */
   readonly host: string
   readonly port: number
 }
@@ -61,13 +62,13 @@ function addressFamilies(): ReadonlySet<string> {
   }
 }
 
-/** Parses `host:port`, `[ipv6]:port`, or a port alone, which means loopback. */
+/** Parses `host:port`, `[ipv6]:port`, `:port` for every interface, or a port alone, which means loopback. */
 export function hostAndPort(value: string): HostAndPort {
   const colon = value.lastIndexOf(':')
   const host = colon === -1 ? '127.0.0.1' : value.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
   const port = value.slice(colon + 1)
-  if (host === '' || !/^\d+$/.test(port) || Number(port) > MAX_PORT) {
-    throw new InvalidArgumentError('Give host:port, or a port alone for loopback; for example 127.0.0.1:9090.')
+  if ((host === '' && colon > 0) || !/^\d+$/.test(port) || Number(port) > MAX_PORT) {
+    throw new InvalidArgumentError('Give host:port, :port for every interface, or a port alone for loopback; for example 127.0.0.1:9090.')
   }
   return { host, port: Number(port) }
 }

@@ -18,8 +18,8 @@ interface Opened {
  * example, with the bootstrap address `localhost:4001` it tries to listen on port 4001. If another process has that
  * port, the endpoint listens on free ports instead.
  *
- * A client does the same for the ports of `listen`, because it may run beside a replica, with that replica's settings. On
- * free ports, it ignores `announce`, whose addresses then lead to another process.
+ * A client leaves that port to its replica. It also falls back from the ports of `listen`, because it may run beside a replica,
+ * with that replica's settings. On free ports, it ignores `announce`, whose addresses then lead to another process.
  */
 export async function openEndpoint(name: string, options: NetworkOptions, isClient: boolean, signal: AbortSignal): Promise<Opened> {
   const passed = ENDPOINT_OPTIONS.flatMap((key) => (options[key] === undefined ? [] : [[key, options[key]]]))
@@ -32,7 +32,7 @@ export async function openEndpoint(name: string, options: NetworkOptions, isClie
   const { listen, bootstrap = [] } = options
   const onFreePorts = isClient ? { ...settings, announce: [] } : settings
   const ports = [bootstrap].flat().map((address) => /^[^/]+:(\d+)$/.exec(address)?.[1])
-  const port = listen === undefined ? ports.find((each) => each !== undefined) : undefined
+  const port = listen === undefined && !isClient ? ports.find((each) => each !== undefined) : undefined
   if (listen === undefined && port === undefined) return { endpoint: await createEndpoint(name, onFreePorts), taken: [] }
   try {
     return { endpoint: await createEndpoint(name, port === undefined ? settings : { ...settings, listen: [port] }), taken: [] }

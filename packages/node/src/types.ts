@@ -43,7 +43,8 @@ export interface NetworkOptions {
    * DNS name is dialled.
    *
    * Without `listen`, the node also listens on the port of the first `host:port`, if that port is free. Replicas behind
-   * one DNS name therefore all listen on the port that the others dial, and need no other configuration.
+   * one DNS name therefore all listen on the port that the others dial, and need no other configuration. A `client`
+   * listens on free ports instead.
    */
   bootstrap?: string | readonly string[]
   /**

@@ -30,3 +30,11 @@ it("runs a client with a replica's variables, beside that replica", async () => 
   expect(replica.local.addresses.join()).toContain(announced)
   expect(script.local.addresses.filter((address) => !address.startsWith('/ip4/127.0.0.1/') || address.includes(`/${port}/`))).toEqual([])
 })
+
+it('a client that starts first leaves the port of bootstrap to its replica', async () => {
+  const address = `127.0.0.1:${await freePort()}`
+  await using client = await createNetwork('first', { client: true, bootstrap: address, logger: false })
+  await using replica = await createNetwork('first', { listen: [address], replicas: 1, logger: false })
+  await replica.database('shop').writer(defineMap('flags')).insert('beta', true)
+  expect(await client.database('shop').reader(defineMap('flags')).fetch('beta')).toBe(true)
+})

@@ -10,22 +10,30 @@ interface ServeOptions {
   readonly setup?: string
 }
 
+const ON_THIS_MACHINE = /^\/(?:ip4\/127\.|ip6\/::1\/|unix\/)/
+const OPEN =
+  "the database %s has no secret, so anyone who reaches this machine and knows the network's name can read and change it; " +
+  'set MOSAIK_NETWORK_SECRET, or listen only on loopback, as with --listen 127.0.0.1:4001'
+
 export const serve: ProgramCommand<ServeOptions> = {
   name: 'serve',
   description: 'Runs a replica of databases without an application. It stores them in MOSAIK_DATA_DIR.',
   operands: [new Argument('<names...>', 'names of the databases')],
   flags: [new Option('--collection-secret <text>', 'the secret of these databases; safer as an environment variable')],
   async main({ options, output, signal, logger, connect }) {
-    const { networkId, names, peers, collectionSecret: secret } = options
+    const { networkId, names, peers, listen, networkSecretText, collectionSecret: secret } = options
     if (networkId === undefined) throw invalidOption('no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID')
     const setup = options.setup === undefined ? undefined : await loadSetup(options.setup)
     const screen = createScreen(output, options)
     // With the option `bootstrap`, the node listens on the port that the others dial, as an application does.
     const { network, metricsUrl } = await connect({ client: false, bootstrap: peers, discovery: { bootstrap: [] } })
+    const isOpen = networkSecretText === undefined && (listen.length === 0 || !listen.every((address) => ON_THIS_MACHINE.test(address)))
     // Nothing is awaited before the databases are open, because until then /readyz would report a ready node.
-    const databases = names.map((name) =>
-      network.database(name, { ...(secret !== undefined && { secret }), ...setup?.options?.(name), client: false }),
-    )
+    const databases = names.map((name) => {
+      const given = { ...(secret !== undefined && { secret }), ...setup?.options?.(name), client: false }
+      if (isOpen && given.secret === undefined && [given.requireTicket ?? []].flat().length === 0) logger.warn(OPEN, name)
+      return network.database(name, given)
+    })
     await setup?.start?.(network)
     if (network.groups.describe().some(({ store }) => !store.durable))
       logger.warn('this replica keeps its data only in memory; set MOSAIK_DATA_DIR')
