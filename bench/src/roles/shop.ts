@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork, defineMap, defineWorkQueue } from '@mosaik/node'
 import { collectGarbage } from './garbage.ts'
 import { tell, told } from './role.ts'
@@ -8,6 +9,8 @@ const KEYS = 1_000
 const CONCURRENCY = 16
 /** Jobs that a worker runs before its memory is measured. */
 const WORKED = 2_000
+/** Pause of a client between its transactions on the hot key, ms. Without it, one client could commit many in a row. */
+const PAUSE_MS = 10
 
 export interface ShopOptions {
   /** The ports of the replicas. */
@@ -20,7 +23,7 @@ export interface ShopOptions {
   readonly isScript?: boolean
 }
 
-export type ShopTask = 'insert' | 'fill' | 'queue' | 'work'
+export type ShopTask = 'insert' | 'contend' | 'fill' | 'queue' | 'work'
 
 /** A replica or a client of a database. It answers each task with one figure. */
 export async function run({ ports, port, dataDir = false, copy = true, isScript }: ShopOptions): Promise<void> {
@@ -38,8 +41,11 @@ export async function run({ ports, port, dataDir = false, copy = true, isScript 
   await network.ready()
   if (port !== undefined) await db.group.members.until((all) => all.filter(({ standing }) => standing === 'voter').length === ports.length)
   const insert = (key = `order-${Math.floor(Math.random() * KEYS)}`): unknown => orders.insert(key, orderOf(key))
+  const sell = (): Promise<unknown> =>
+    orders.transaction((tx) => tx.insert('hot', { sold: ((tx.get('hot') as { sold: number } | undefined)?.sold ?? 0) + 1 }))
   const tasks: Record<ShopTask, (amount: number) => Promise<number>> = {
     insert: async (ms) => (await closedLoop(insert, 21, ms)).rate,
+    contend: async (ms) => (await closedLoop(() => sell().then(() => delay(PAUSE_MS)), 1, ms)).rate,
     fill: (kB) => repeat(kB / 2, (n) => orders.insert(`order-${n}`, { text: 'x'.repeat(2_000) })),
     queue: (jobs) => repeat(jobs, (n) => mails.add(`order-${n}`)),
     // Each job adds another, so the number of waiting jobs stays the same.

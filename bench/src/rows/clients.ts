@@ -121,11 +121,30 @@ const writes: Section = {
   },
 }
 
+const hotKey: Section = {
+  title: 'hot key',
+  rows: [{ name: 'transactions of ten clients on one key, with copies ÷ without', ours: COPIES, peer: 'clients', unit: '/s' }],
+  async run({ current, runs, ms }) {
+    await using stack = new AsyncDisposableStack()
+    const among = async (copy: boolean): Promise<() => Promise<number>> => {
+      const { ports } = await startReplicas(stack, current, 3, 'memory')
+      const apps = await start(
+        stack,
+        current,
+        Array.from({ length: 10 }, () => ({ ports, copy })),
+      )
+      await sumOf(apps, 'contend', 4 * ms)
+      return () => sumOf(apps, 'contend', ms)
+    }
+    return await alternate(this.title, runs, { [COPIES]: await among(true), clients: await among(false) })
+  },
+}
+
 export const clients: Bench = {
   title: 'Real clients',
   isBuilt: true,
   servers: ['redis-server'],
   run(settings, nats) {
-    return measureBuilt(this.title, [script, worker, writes], { ...settings, only: settings.rows }, nats)
+    return measureBuilt(this.title, [script, worker, writes, hotKey], { ...settings, only: settings.rows }, nats)
   },
 }
