@@ -1,6 +1,6 @@
 #!/bin/sh
 # Provides what `pnpm test:system` needs on Debian: Bun, Deno, bundlers, promtool and Redis, and as root the tools for NATs and a browser.
-# `--campaign` adds more runtimes and platforms, and the emulator, TPM, shell, kernel and firmware of the boot test.
+# `--campaign` adds more runtimes and platforms, Prometheus, and the emulator, TPM, shell, kernel and firmware of the boot test.
 set -eu
 case "$*" in
   '') emulator= ;;
@@ -31,6 +31,10 @@ rm -f ./*.deb
 # Debian 12 ships it in the package of the server, and later releases in a package of its own.
 apt-get download -qq promtool 2>/dev/null || apt-get download -qq prometheus
 dpkg-deb --fsys-tarfile ./*.deb | tar -x --strip-components=3 ./usr/bin/promtool
+if [ "$*" = --campaign ]; then
+  apt-get download -qq prometheus
+  dpkg-deb --fsys-tarfile ./prometheus_*.deb | tar -x --strip-components=3 ./usr/bin/prometheus
+fi
 rm ./*.deb
 
 # The adapters are compared with Redis. It is unpacked too, with the libraries that a base system lacks.

@@ -14,7 +14,7 @@ x-container: &container
 services:
   shop:
     <<: *container
-    command: [mosaik, serve, shop, --metrics, '0.0.0.0:9090']
+    command: [mosaik, serve, shop, --metrics, ':9090']
     deploy: { replicas: 3 }
     environment:
       <<: *variables
@@ -30,7 +30,9 @@ services:
   worker:
     <<: *container
     command: [node, worker.ts]
-    healthcheck: { disable: true }
+    environment:
+      <<: *variables
+      HEALTH_PORT: '9090'
   # `docker compose run --rm send-mail` runs the script.
   send-mail:
     <<: *container

@@ -1,6 +1,6 @@
 // Three servers that are replicas in memory, and a worker, on one machine.
 // `pm2 reload shop` replaces the servers without losing the state.
-// Their probes and metrics are on the ports 9090, 9091 and 9092.
+// Their probes and metrics are on the ports 9090, 9091 and 9092, and the worker's on 9190.
 module.exports = {
   apps: [
     {
@@ -21,7 +21,7 @@ module.exports = {
       exec_mode: 'cluster',
       instances: 1,
       kill_timeout: 25_000,
-      env: { MOSAIK_LISTEN: '127.0.0.1:0' },
+      env: { HEALTH_PORT: '9190', MOSAIK_LISTEN: '127.0.0.1:0' },
     },
   ],
 }

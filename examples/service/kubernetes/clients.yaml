@@ -78,3 +78,13 @@ spec:
             - name: MOSAIK_NETWORK_SECRET
               valueFrom:
                 secretKeyRef: { name: shop, key: network-secret }
+            - { name: HEALTH_PORT, value: '9090' }
+          ports:
+            - { name: health, containerPort: 9090 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 1
+            failureThreshold: 5 # longer than an election
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            timeoutSeconds: 5

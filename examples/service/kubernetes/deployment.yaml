@@ -35,7 +35,7 @@ spec:
       containers:
         - name: shop
           image: shop:1.0.0
-          command: [mosaik, serve, shop, --metrics, '0.0.0.0:9090']
+          command: [mosaik, serve, shop, --metrics, ':9090']
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 512Mi } # the collections may take a quarter of what exceeds 128 MiB

@@ -8,32 +8,30 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import dns from 'dns-packet'
 import { eventually, send } from './load.ts'
+import { CONTAINERS, probesOf, type Role } from './manifests.ts'
 import { ROOT } from './project.ts'
 
-const GATEWAY = '10.77.0.1'
+/** A pod's address is `prefix` and a number. With `nodad`, an IPv6 address is usable at once. */
+const FAMILIES = {
+  4: { prefix: '10.77.0.', mask: '/24', record: 'A' },
+  6: { prefix: 'fd77::', mask: '/64 nodad', record: 'AAAA' },
+} as const
 const SERVICE_NAME = 'shop-peers.default.svc.cluster.local'
 const VARIABLES = {
   MOSAIK_ZERO_CONFIG: 'off',
   MOSAIK_NETWORK_ID: 'shop',
-  MOSAIK_BOOTSTRAP: 'shop-peers:4001',
   MOSAIK_NETWORK_SECRET: 'a secret that only this test knows',
 }
 
 const NODE = [process.execPath, '--conditions=@mosaik/source']
 const MOSAIK = join(ROOT, 'apps/mosaik/src/main.ts')
-/** The program and the further variables of each kind of pod. */
-const ROLES = {
-  replica: [[MOSAIK, 'serve', 'shop', '--metrics', '0.0.0.0:9090'], { MOSAIK_REPLICAS: '3' }],
-  web: [['server.ts'], { MOSAIK_CLIENT: 'true' }],
-  worker: [['worker.ts'], {}],
-} as const
-
-export type Role = 'replica' | 'web' | 'worker'
 
 export interface Pod {
   readonly name: string
   readonly role: Role
   readonly address: string
+  /** The address as a URL has it. */
+  readonly host: string
   readonly dataDir: string | undefined
   readonly child: ChildProcess
   readonly exited: Promise<unknown[]>
@@ -51,35 +49,41 @@ export class Cluster {
   readonly pods: Set<Pod> = new Set()
   /** The standard output and error of all pods. */
   readonly log: string[] = []
-  readonly #resolver = createSocket('udp4').unref()
+  readonly #family: 4 | 6
   #started = 0
   #turn = 0
 
-  constructor(directory: string) {
+  constructor(directory: string, family: 4 | 6 = 4) {
+    this.#family = family
+    const { prefix, mask } = FAMILIES[family]
+    const gateway = `${prefix}1`
+    const resolver = createSocket(`udp${family}`).unref()
     const configuration = join(directory, 'resolv.conf')
-    writeFileSync(configuration, `nameserver ${GATEWAY}\nsearch default.svc.cluster.local\noptions ndots:5\n`)
+    writeFileSync(configuration, `nameserver ${gateway}\nsearch default.svc.cluster.local\noptions ndots:5\n`)
     run(`mount --bind ${configuration} /etc/resolv.conf; mount -t tmpfs tmpfs /run; ip link set lo up`)
     // A bridge without a MAC address of its own borrows a port's. Deleting that pod would cut the others off from the gateway.
-    run(`ip link add pods address 02:00:00:00:00:01 type bridge; ip address add ${GATEWAY}/24 dev pods; ip link set pods up`)
-    this.#resolver.on('message', (bytes, { address, port }) => this.#resolver.send(this.#answer(bytes), port, address)).bind(53, GATEWAY)
+    run(`ip link add pods address 02:00:00:00:00:01 type bridge; ip address add ${gateway}${mask} dev pods; ip link set pods up`)
+    resolver.on('message', (bytes, { address, port }) => resolver.send(this.#answer(bytes), port, address)).bind(53, gateway)
   }
 
   readonly pick = (): string | undefined => {
     const serving = [...this.pods].filter(({ isServing }) => isServing)
     const pod = serving[this.#turn++ % serving.length]
-    return pod && `http://${pod.address}:3000`
+    return pod && `http://${pod.host}:3000`
   }
 
   podsOf(role: Role): Pod[] {
     return [...this.pods].filter((pod) => pod.role === role)
   }
 
-  /** Starts a pod of `project` at a new address, and resolves when its readiness probe passes. A worker has none. */
+  /** Starts a pod of `project` at a new address, and resolves when its probes pass. */
   async start(role: Role, project: string, dataDir?: string): Promise<Pod> {
     const name = `shop-${++this.#started}`
-    const address = `10.77.0.${this.#started + 1}`
+    const { prefix, mask } = FAMILIES[this.#family]
+    const address = `${prefix}${this.#started + 1}`
+    const host = this.#family === 6 ? `[${address}]` : address
     run(`ip netns add ${name}; ip link add ${name} type veth peer name eth0 netns ${name}; ip link set ${name} master pods up
-      ip -n ${name} address add ${address}/24 dev eth0; ip -n ${name} link set eth0 up; ip -n ${name} link set lo up`)
+      ip -n ${name} address add ${address}${mask} dev eth0; ip -n ${name} link set eth0 up; ip -n ${name} link set lo up`)
     const container = [
       'unshare',
       '--pid',
@@ -92,12 +96,13 @@ export class Cluster {
       `hostname ${name}; exec "$@"`,
       '-',
     ]
-    const program = [...NODE, ...ROLES[role][0]]
+    const [command, ...words] = CONTAINERS[role].command
+    const program = [...NODE, ...(command === 'mosaik' ? [MOSAIK] : []), ...words]
     const child = spawn('ip', ['netns', 'exec', name, ...container, ...program], { cwd: project, env: environment(role, dataDir) })
     for (const output of [child.stdout, child.stderr]) output.on('data', (text) => this.log.push(`${name}: ${text}`))
-    const pod: Pod = { name, role, address, dataDir, child, exited: once(child, 'exit'), isServing: false }
+    const pod: Pod = { name, role, address, host, dataDir, child, exited: once(child, 'exit'), isServing: false }
     this.pods.add(pod)
-    if (role !== 'worker') await eventually(() => send('GET', `http://${address}:9090/readyz`))
+    for (const url of probesOf(role, host)) await eventually(() => send('GET', url))
     pod.isServing = role === 'web'
     return pod
   }
@@ -135,8 +140,9 @@ export class Cluster {
     const { id, questions = [] } = dns.decode(bytes)
     const replicas = this.podsOf('replica')
     const isKnown = questions[0]?.name === SERVICE_NAME && replicas.length > 0
-    const pods = isKnown && questions[0]?.type === 'A' ? replicas : []
-    const answers = pods.map(({ address }) => ({ type: 'A' as const, name: SERVICE_NAME, ttl: 5, data: address }))
+    const { record } = FAMILIES[this.#family]
+    const pods = isKnown && questions[0]?.type === record ? replicas : []
+    const answers = pods.map(({ address }) => ({ type: record, name: SERVICE_NAME, ttl: 5, data: address }))
     const NAME_ERROR = 3
     return dns.encode({
       type: 'response',
@@ -149,5 +155,6 @@ export class Cluster {
 }
 
 function environment(role: Role, dataDir: string | undefined): NodeJS.ProcessEnv {
-  return { ...process.env, ...VARIABLES, ...ROLES[role][1], ...(dataDir !== undefined && { MOSAIK_DATA_DIR: dataDir }) }
+  const own = Object.fromEntries(CONTAINERS[role].env.map(({ name, value }) => [name, value]))
+  return { ...process.env, ...own, ...VARIABLES, ...(dataDir !== undefined && { MOSAIK_DATA_DIR: dataDir }) }
 }

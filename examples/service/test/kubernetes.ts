@@ -6,6 +6,7 @@ import { Cluster } from './cluster.ts'
 import type { Pod } from './cluster.ts'
 import { checkLogins, checkRateLimit, checkReports, checkServers, eventually, Load, send } from './load.ts'
 import type { Orders } from './load.ts'
+import { probesOf } from './manifests.ts'
 import { createProject, deploy } from './project.ts'
 
 const [directory = '', storage] = process.argv.slice(2)
@@ -69,6 +70,14 @@ async function checkCutOffServer(): Promise<void> {
   assert.deepEqual(await (await read).json(), { customer: 'kim' })
 }
 
+/** The pods' network has only IPv4, so this sends each role's probes over IPv6 from within a pod. */
+async function checkProbesOnIpv6(): Promise<void> {
+  for (const role of ['replica', 'web', 'worker'] as const) {
+    const probe = 'for (const url of process.argv.slice(1)) console.log((await fetch(url)).statusText)'
+    assert.equal(await cluster.exec(cluster.podsOf(role)[0] as Pod, '-e', probe, ...probesOf(role, '[::1]')), 'OK\nOK\n')
+  }
+}
+
 /** Stops the load, and checks every web pod's copy. */
 async function verify(): Promise<number> {
   await load.stop()
@@ -88,6 +97,7 @@ try {
     start(oldRelease, ['0', '1', '2']),
     ...(['web', 'web', 'worker'] as const).map((role) => cluster.start(role, oldRelease)),
   ])
+  await checkProbesOnIpv6()
   await load.during('start', () => load.start())
   await eventually(async () => checkReports(cluster.log.join('')))
   await load.during('rolling release', roll)

@@ -51,7 +51,7 @@ try {
   await checkRateLimit(() => URL)
   await checkLogins(() => URL)
   await send('GET', 'http://[::1]:3000/orders')
-  for (const port of [9090, 9091, 9092]) await send('GET', `http://127.0.0.1:${port}/metrics`)
+  for (const port of [9090, 9091, 9092, 9190]) await send('GET', `http://127.0.0.1:${port}/metrics`)
   await pm2('kill')
   console.log(JSON.stringify({ acknowledged, steps: load.steps, log: log() }))
 } catch (error) {
