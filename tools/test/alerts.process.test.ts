@@ -1,16 +1,9 @@
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { createMetrics, defineMap } from '@mosaik/node'
-import type { MapWriter, Metrics, Network } from '@mosaik/node'
-import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
 import { sized } from './time.ts'
 import { canRun } from './prerequisite.ts'
-import { missingPromtool, promtoolProblems } from './promtool.ts'
-import { read, root } from './workspace.ts'
+import { missingPromtool, promtoolProblems, ruleProblems, RULES } from './promtool.ts'
+import { read } from './workspace.ts'
 
-const RULES = 'monitoring/alerts.yml'
 const NETWORK = 'instance="a",network="n"'
 const GROUP = `${NETWORK},group="g"`
 
@@ -54,6 +47,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   MosaikNodeNotReady: { series: `mosaik_network_ready{${NETWORK}}`, bad: '1x45 0x70', harmless: '0x5 1x110', name: 'shop' },
   MosaikGroupOffline: ofGroup('mosaik_groups_raft_online', '1x55 0x10', '0 1x20 0 0 1x90'),
+  MosaikClientOffline: ofGroup('mosaik_groups_client_online', '1x55 0x10', '0 1x20 0 0 1x90'),
   MosaikMajorityLost: once('mosaik_groups_raft_lineages_recovered*'),
   MosaikMemberDiverged: once('mosaik_groups_raft_diverged*'),
   MosaikValuesDisplaced: once('mosaik_collections_displaced*'),
@@ -97,13 +91,6 @@ function inBothTexts(samples: Samples, ...checks: readonly object[]): object[] {
   }))
 }
 
-function problemsOf(tests: readonly object[], interval = '1m'): string | undefined {
-  using directory = mkdtempDisposableSync(join(tmpdir(), 'mosaik-alerts-'))
-  const file = join(directory.path, 'tests.json')
-  writeFileSync(file, JSON.stringify({ rule_files: [join(root, RULES)], tests: tests.map((test) => ({ interval, ...test })) }))
-  return promtoolProblems(['test', 'rules', file])
-}
-
 describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
   it('pass promtool check rules, and each has a case, a name in its summary and a next step', () => {
     expect(promtoolProblems(['check', 'rules', '--lint-fatal', RULES])).toBeUndefined()
@@ -121,7 +108,7 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
         ...inBothTexts({ ...others, [series]: bad }, fired('60m', '30s', [alert, name])),
         ...inBothTexts({ ...others, [series]: harmless }, fired('70m', '70m')),
       ]
-      expect(problemsOf(tests)).toBeUndefined()
+      expect(ruleProblems(tests)).toBeUndefined()
     },
   )
 
@@ -132,7 +119,7 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
   ])('an event that happens %s fires for 15 minutes', (_, term, diverged) => {
     const samples = { ...BACKGROUND, [`mosaik_groups_raft_term{${GROUP}}`]: term, [`mosaik_groups_raft_diverged*{${GROUP}}`]: diverged }
     const checks = [fired('50m', '30m'), fired('60m', '30s', ['MosaikMemberDiverged', 'invoices']), fired('90m', '15m')]
-    expect(problemsOf(inBothTexts(samples, ...checks))).toBeUndefined()
+    expect(ruleProblems(inBothTexts(samples, ...checks))).toBeUndefined()
   })
 
   it('a failed job fires although retention has removed it, and the waiting jobs of a paused queue do not', () => {
@@ -142,7 +129,7 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
       [`mosaik_collections_jobs_oldest_waiting_seconds{${GROUP}}`]: '0+60x120',
       [`mosaik_collections_jobs_paused{${GROUP}}`]: '1x120',
     }
-    expect(problemsOf(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'invoices'])))).toBeUndefined()
+    expect(ruleProblems(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'invoices'])))).toBeUndefined()
   })
 
   it('a queue of a database fires under its own name, although another is paused', () => {
@@ -153,7 +140,7 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
       [`mosaik_collections_jobs_paused{${GROUP},store="d"}`]: '1x120',
     }
     expect(
-      problemsOf(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'mails'], ['MosaikJobsWaiting', 'mails']))),
+      ruleProblems(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'mails'], ['MosaikJobsWaiting', 'mails']))),
     ).toBeUndefined()
   })
 
@@ -178,80 +165,21 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
       eval_time: '20m',
       exp_samples: [...alerts, `"MosaikJobsWaiting",${production}`].map((labels) => ({ labels: `{alertname=${labels}}`, value: 1 })),
     }
-    expect(problemsOf(inBothTexts(samples, check).slice(1))).toBeUndefined()
+    expect(ruleProblems(inBothTexts(samples, check).slice(1))).toBeUndefined()
+  })
+
+  it('an offline client fires although it keeps changing its replica, and no replica is scraped', () => {
+    const samples = {
+      [`mosaik_collections_info{${GROUP},store="d",name="shop",kind="database"}`]: '1x5',
+      [`mosaik_groups_client_online{${GROUP},replica="a"}`]: '0 stale 0 stale 0',
+      [`mosaik_groups_client_online{${GROUP},replica="b"}`]: '_ 0 stale 0 stale',
+    }
+    expect(ruleProblems(inBothTexts(samples, fired('4m', '30s', ['MosaikClientOffline', 'shop'])))).toBeUndefined()
   })
 
   it('an old event does not fire again after scrapes have failed', () => {
     const gap = '1x30 stale _x10 1x80'
     const samples = { ...BACKGROUND, [`mosaik_groups_raft_term{${GROUP}}`]: gap, [`mosaik_groups_raft_diverged*{${GROUP}}`]: gap }
-    expect(problemsOf(inBothTexts(samples, fired('90m', '70m')))).toBeUndefined()
-  })
-
-  it('simulated replicas fire nothing in a rolling release, and fire by name after a fork', async () => {
-    const { rounds, tests } = await scrapeReleaseAndFork()
-    const at = (round: number): string => `${round * 15}s`
-    const forked = ['MosaikMajorityLost', 'MosaikCommandsSuperseded', 'MosaikValuesDisplaced'].map((alert) => [alert, 'invoices'] as const)
-    const checks = [fired(at(rounds.released), '1h'), fired(at(rounds.all - 1), '1h', ...forked)]
-    const checked = tests.map((test) => ({ ...test, promql_expr_test: checks }))
-    expect(problemsOf(checked, '15s')).toBeUndefined()
+    expect(ruleProblems(inBothTexts(samples, fired('90m', '70m')))).toBeUndefined()
   })
 })
-
-interface Replica {
-  readonly instance: string
-  readonly metrics: Metrics
-  readonly network: Network
-  readonly invoices: MapWriter<string, string>
-}
-
-/**
- * Replaces three replicas one by one, then cuts one off while both sides write. Records the metrics in both formats
- * every 15 s of simulated time.
- */
-async function scrapeReleaseAndFork(): Promise<{ rounds: { released: number; all: number }; tests: object[] }> {
-  await using world = simWorld({ seed: 'alerts' })
-  const Invoices = defineMap<string, string>('invoices')
-  const replicas: Replica[] = []
-  const scrapes = { prometheus: new Map<string, string[]>(), openmetrics: new Map<string, string[]>() }
-  let round = 0
-  const scrape = async (count: number): Promise<void> => {
-    for (const end = round + count; round < end; round++) {
-      for (const format of ['prometheus', 'openmetrics'] as const)
-        for (const { instance, metrics } of replicas)
-          for (const [, name, labels, value = ''] of metrics.text({ format }).matchAll(/^(\w+)\{(.*)\} (\S+)$/gm)) {
-            const series = `${name}{instance="${instance}",${labels}}`
-            scrapes[format].set(series, Object.assign(scrapes[format].get(series) ?? [], { [round]: value }))
-          }
-      await world.run(15_000)
-    }
-  }
-  const start = async (instance: string): Promise<void> => {
-    const metrics = createMetrics()
-    const bootstrap = replicas.flatMap(({ network }) => network.local.addresses)
-    const network = await world.node('shop', { metrics, logger: false, discovery: { bootstrap } })
-    const invoices = network.collections.writer(Invoices)
-    replicas.push({ instance, metrics, network, invoices })
-    await scrape(1)
-    await world.run(invoices.insert(instance, 'started'))
-  }
-  for (const instance of ['old-1', 'old-2', 'old-3']) await start(instance)
-  for (const instance of ['new-1', 'new-2', 'new-3']) {
-    await start(instance)
-    await world.run((replicas.shift() as Replica).network.close())
-  }
-  await scrape(12)
-  const released = round - 1
-  world.partition((replicas[0] as Replica).network)
-  await scrape(4)
-  for (const { instance, invoices } of replicas) await world.run(invoices.insert('contested', instance))
-  world.heal()
-  await scrape(8)
-  // A series that has ended is stale, as it is in Prometheus.
-  const tests = Object.values(scrapes).map((scraped) => ({
-    input_series: Array.from(scraped, ([series, values]) => ({
-      series,
-      values: `${Array.from(values, (value) => value ?? '_').join(' ')} stale`,
-    })),
-  }))
-  return { rounds: { released, all: round }, tests }
-}

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { defineLocks, defineMap, defineWorkQueue, fileLog, groupKey, secretKey } from '../src/index.ts'
 import { simWorld } from '../src/testing/index.ts'
+import { inDeployment } from './deployment.ts'
 
 const Files = defineMap('files')
 const SMALL_LOG = { retention: { bytes: 16_000 } }
@@ -82,6 +83,27 @@ it.each([true, false])('full volumes refuse growth, survive overwrites and resta
     expect(all.map((each) => failures(each))).toEqual([false, false, false])
   }),
 )
+
+it('full volumes refuse the orders of web pods, while workers finish the waiting jobs', () =>
+  inDeployment(
+    async (shop) => {
+      for (const pod of shop.workers) await shop.stop(pod)
+      const waiting = await shop.order()
+      const files = shop.web[0].db.writer(Files, { copy: false })
+      expect(await fill(shop.world, (n, value) => files.insert(n, value))).toMatchObject({
+        code: 'ERR_FULL',
+        message: expect.stringContaining('disk'),
+      })
+      expect(await outcome(shop.order())).toBe('ERR_FULL')
+      await shop.start('worker')
+      await shop.world.run('3s')
+      expect(shop.handled.mails).toEqual([waiting])
+      await files.clear()
+      await shop.world.run('30s')
+      expect(await outcome(shop.order())).toBe('written')
+    },
+    { volume: 1_500_000, database: SMALL_LOG },
+  ))
 
 it.each([true, false])('standalone collections share their volume (Disk.space: %s)', (hasSpace) =>
   play({ size: 1_500_000, hasSpace, replicas: 1 }, async ({ world, start }) => {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { withEnvironment } from '../src/environment.ts'
 import {
   defineCell,
@@ -12,6 +13,7 @@ import {
 } from '../src/index.ts'
 import { describeLimits, memoryLimits } from '../src/memory-limit.ts'
 import { simWorld } from '../src/testing/index.ts'
+import { inDeployment } from './deployment.ts'
 
 const text = (kB, n = 0) => String(n).padEnd(1_000 * kB, '.')
 const outcome = (write) =>
@@ -33,6 +35,17 @@ async function play(story) {
     { within: '1h' },
   )
 }
+
+/** Plays a story on a web pod and a worker, whose replicas have at most `room` bytes left. */
+function deployed(story, room = Infinity) {
+  const filled = async (shop) => {
+    await shop.leaveRoom(room)
+    await story({ world: shop.world, web: shop.web[0].db, worker: shop.workers[0].db })
+  }
+  return inDeployment(filled, { memoryLimit: sized(2 ** 21, undefined) })
+}
+const nearLimit = (story) => deployed(story, 2 ** 20)
+const NO_COPY = { copy: false }
 
 it('one full voter stops the growth of every collection on every member, until data is removed', () =>
   play(async ({ world, node, join, warnings }) => {
@@ -161,15 +174,15 @@ async function fill(queue, kB) {
 it.each([
   ['in a transaction', (db, log, job) => db.transaction((tx) => void (tx.in(log).insert(job.id, text(1)), tx.complete(job)))],
   ['after a plain write', (_, log, job) => log.insert(job.id, text(1)).then(() => {})],
-])('a backlog at the limit drains into a new Map if jobs complete %s, and the node then has room', (_, handle) =>
-  play(async ({ world, node }) => {
-    const db = node.database('shop')
-    const [jobs, log] = [db.writer(defineWorkQueue('jobs')), db.writer(defineMap('log'))]
-    const added = await fill(jobs, 20)
-    jobs.work((job) => handle(db, log, job), { concurrency: 3 })
+])('a backlog at the limit drains into a new Map if jobs complete %s, and the replicas then have room', (_, handle) =>
+  deployed(async ({ world, web, worker }) => {
+    const [jobs, log] = [worker.writer(defineWorkQueue('jobs'), NO_COPY), worker.writer(defineMap('log'))]
+    const added = await fill(web.writer(defineWorkQueue('jobs'), NO_COPY), sized(40, 400))
+    jobs.work((job) => handle(worker, log, job), { concurrency: 3 })
     await world.run('5s')
-    expect([log.size, jobs.counts.failed]).toEqual([added, 0])
-    expect(jobs.counts.completed).toBeGreaterThan(0)
+    const { failed, completed } = await jobs.fetchCounts()
+    expect([log.size, failed]).toEqual([added, 0])
+    expect(completed).toBeGreaterThan(0)
     expect(await outcome(log.insert('more', text(100)))).toBe('written')
     expect(await outcome(log.insert('again', 1))).toBe('written')
   }),
@@ -185,26 +198,24 @@ it('a full node keeps the completed jobs of a retention that the program has set
   }))
 
 it('handlers that write more than their jobs free wait for room, and lose no attempt', () =>
-  play(async ({ world, node }) => {
-    const db = node.database('shop')
-    const [jobs, log, ballast] = [db.writer(defineWorkQueue('jobs')), db.writer(defineMap('log')), db.writer(defineMap('ballast'))]
-    const events = db.writer(defineTopic('events'))
+  nearLimit(async ({ world, worker: db }) => {
+    const [jobs, log, ballast] = [db.writer(defineWorkQueue('jobs'), NO_COPY), db.writer(defineMap('log')), db.writer(defineMap('more'))]
+    const events = db.writer(defineTopic('audit'))
     await events.append(1)
     for (let n = 0; n < 5; n++) await jobs.add(n, { attempts: 1 })
     await ballast.insert(0, text(1_100))
     jobs.work(async ({ id }) => void (await log.insert(id, text(400))))
     events.consume('copy', async () => void (await ballast.insert('event', 1)), { attempts: 1 })
     await world.run('30s')
-    expect([log.size, jobs.counts.failed]).toEqual([3, 0])
+    expect([log.size, (await jobs.fetchCounts()).failed]).toEqual([3, 0])
     await Promise.all([log.clear(), ballast.clear()])
     await world.run('15s')
     expect([log.size, ballast.get('event')]).toEqual([2, 1])
   }))
 
 it('a full database commits a transaction only if it removes at least as much as it adds', () =>
-  play(async ({ node }) => {
-    const db = node.database('shop')
-    const [from, to, jobs] = [db.writer(defineMap('from')), db.writer(defineMap('to')), db.writer(defineWorkQueue('jobs'))]
+  nearLimit(async ({ web: db }) => {
+    const [from, to, jobs] = [db.writer(defineMap('from')), db.writer(defineMap('to')), db.writer(defineWorkQueue('jobs'), NO_COPY)]
     await from.extend([0, 1, 2].map((key) => [key, text(key === 2 ? 1_100 : 10)]))
     const replace = (key, add) => outcome(db.transaction((tx) => void (tx.in(from).remove(key), add(tx))))
     expect(await replace(0, (tx) => tx.in(to).insert(0, text(11)))).toBe('ERR_FULL')
