@@ -165,14 +165,12 @@ it(
     for (let n = 0; n < 10; n++) await shop.startClient(`client-${n}`, true, 'copying-client.ts')
     for (const { process } of shop.clients) process.say('start')
     await shop.works()
-    const began = performance.now()
     // Each replica stops as soon as the one before it is ready.
     for (const place of PLACES) {
       await shop.stopReplica(place)
       await shop.startReplica(place)
       await shop.ready()
     }
-    const seconds = Math.round((performance.now() - began) / 1_000)
     await shop.works()
     for (const { process } of shop.clients) process.say('stop')
     await shop.until('the clients to stop', () => shop.clients.every(({ lastReport }) => lastReport === 'stopped'))
@@ -180,7 +178,6 @@ it(
     await shop.until('the last job', () => jobs.counts.waiting + jobs.counts.active === 0)
     const added = shop.clients.reduce((sum, { rounds }) => sum + rounds, 0)
     expect(await rows.fetch('found')).toBe(added)
-    console.log(`the release took ${seconds} s, and ${added} handlers found their rows`)
   },
   120_000 * TIME_FACTOR,
 )

@@ -35,12 +35,12 @@ it(
   'clients with copies take turns at a key without waiting for timers',
   withClients(async (world) => {
     const replica = await world.database()
-    const clients = await times(4, () => world.client())
+    const clients = await times(8, () => world.client())
     world.shape(replica, clients, { latency: 0.5 })
     const maps = clients.map((db) => db.writer(Counts))
     for (const db of clients) await db.ready()
-    const calls = times(4, async (i) => {
-      for (let n = 0; n < 25; n++) await maps[i].transaction((tx) => tx.insert('n', (tx.get('n') ?? 0) + 1))
+    const calls = times(8, async (i) => {
+      for (let n = 0; n < 10; n++) await maps[i].transaction((tx) => tx.insert('n', (tx.get('n') ?? 0) + 1)).then(() => world.sleep(2))
     })
     expect(await world.timed(calls)).toBeLessThan(300)
   }),

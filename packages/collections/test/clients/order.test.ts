@@ -46,12 +46,14 @@ it(
   withClients(async (world) => {
     const [replica, db] = [await world.database(), await world.client()]
     const [rows, found] = [db.reader(Rows), Promise.withResolvers()]
-    db.writer(Jobs, { ...REMOTE, leaseTimeout: '1m' }).work(({ data }) => found.resolve(rows.has(data)))
-    await db.ready()
+    const jobs = db.writer(Jobs, { ...REMOTE, leaseTimeout: '1m' })
+    jobs.work(({ data }) => void (data > 0 && found.resolve(rows.has(data))))
+    await jobs.result((await jobs.add(0)).id)
     const [resets, heal] = [resetsOf(rows), world.partition(world.nodeOf(db))]
     await rows.when.offline()
     await fill(replica.writer(Rows), 90)
     await replica.writer(Jobs).add(89)
+    world.shape(db, [replica], { bandwidth: 10_000_000 })
     heal()
     expect(await found.promise).toBe(true)
     await world.wait(() => resets.length === 1)
