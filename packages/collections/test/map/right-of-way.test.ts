@@ -84,7 +84,9 @@ describe('a transaction beside a stream of plain writes', () => {
 
   it('holds the writes only briefly if it gives up', async () => {
     await using world = new CollectionWorld('gives up')
-    const { maps } = await trio(world)
+    const { maps, nodes } = await trio(world)
+    // A held write takes five commits' time, so the bound needs a known latency.
+    for (const [i, { endpoint }] of nodes.entries()) world.sim.shapePath(endpoint, nodes[(i + 1) % 3].endpoint, { latency: 2.5 })
     let runs = 0
     let slowest = 0
     const write = async (map: Numbers): Promise<void> => {
