@@ -10,8 +10,8 @@ import { missingPromtool, ruleProblems, RULES } from './promtool.ts'
 import { sized } from './time.ts'
 import { read } from './workspace.ts'
 
-/** Simulated time between two scrapes, which the rules take for a minute. An incident lasts, so CI need not simulate all of it. */
-const MINUTE = sized('5s', '1m')
+/** Simulated time between two scrapes, which the rules take for a minute. An incident lasts, so a test need not simulate all of it. */
+const MINUTE = '5s'
 const NO_COPY = { copy: false } as const
 const Orders = defineMap('orders')
 const rules = read(RULES)
