@@ -1,4 +1,4 @@
-import { mapWatch, MosaikError, sleep } from '@mosaik/core'
+import { type Clock, mapWatch, MosaikError } from '@mosaik/core'
 import { type Database, defineLocks, defineMap, defineTopic, defineWorkQueue, type MapWriter, type WriterOf } from '@mosaik/node'
 import type { Draw } from './draw.ts'
 
@@ -10,12 +10,13 @@ export const RELATED_RULES = {
   'strong-reads-see-all': 'a strong read sees every write that has resolved on any node (docs/consistency.md)',
   'abandoned-calls-are-settled': 'after ERR_UNKNOWN or an abort, a strong read on the same node is final (docs/consistency.md)',
   'consumers-continue': 'a consumer continues at or before the first entry that no handler has finished (TopicWriter.consume)',
-  'online-is-current': 'a client that is far behind, or has slept, is not online (docs/consistency.md)',
+  'clients-are-current': 'a client that is far behind, or has slept, is not online (docs/consistency.md)',
 } as const
 
 export const RELATED_COUNTS = ['reads of handlers', 'reads of holders', 'abandoned calls that had not applied'] as const
 
 const Rows = defineMap<number, Uint8Array>('related rows')
+const Catalog = defineMap<number, Uint8Array>('related catalog')
 const Jobs = defineWorkQueue<number>('related jobs', {}, { attempts: 1_000, backoff: { initial: 100, max: 100 } })
 const Entries = defineTopic<number>('related entries')
 const Turns = defineLocks('related turns')
@@ -26,6 +27,7 @@ const EXPECTED = /^ERR_(?:OFFLINE|UNKNOWN|SUPERSEDED|CLOSED|LEASE_LOST|TIMEOUT|S
 
 interface RelatedRun {
   readonly now: number
+  readonly world: { readonly clock: Pick<Clock, 'after'> }
   violate(rule: keyof typeof RELATED_RULES, what: string): void
   count(what: (typeof RELATED_COUNTS)[number]): void
 }
@@ -40,6 +42,8 @@ interface Participant {
 
 interface Program extends Participant {
   readonly rows: MapWriter<number, Uint8Array>
+  /** A large copy that the program has opened before it placed the rows above `after`. */
+  catalog?: { readonly handle: MapWriter<number, Uint8Array>; readonly after: number } | undefined
 }
 
 interface Written {
@@ -63,8 +67,8 @@ export class RelatedCalls {
   readonly #absent = new Map<number, { readonly caller: string; readonly lineage: string | undefined }>()
   /** For each lineage, the highest position that a consumer has received. */
   readonly #consumed = new Map<string | undefined, number>()
-  /** Number of rows of 100 kB that are still to be written. They make a copy arrive in several frames. */
-  #largeRows: number
+  /** Whether the next client with a copy will open a large one while jobs arrive. */
+  #loadsCatalog: boolean
   /** Number of times that a node has moved to another lineage. A merge may add any call, and moves a topic's entries. */
   #moves = 0
   #ids = 0
@@ -74,7 +78,7 @@ export class RelatedCalls {
     this.#run = run
     this.#draw = draw
     this.#pauseMs = pauseMs
-    this.#largeRows = draw.chance(0.1) ? 6 : 0
+    this.#loadsCatalog = draw.chance(0.2)
   }
 
   /** Follows the lineage of a node. Every replica must be watched, also one that does not run the program. */
@@ -96,9 +100,9 @@ export class RelatedCalls {
     const program = { ...participant, rows: db.writer(Rows, { copy: hasCopy }) as Program['rows'] }
     const [jobs, entries] = [db.writer(Jobs, { copy: false }), db.writer(Entries, { copy: hasCopy }) as WriterOf<typeof Entries>]
     const place = async (): Promise<void> => {
-      const [id, value] = [++this.#ids, this.#largeRows-- > 0 ? new Uint8Array(100_000) : EMPTY]
+      const id = ++this.#ids
       const { version } = await db.transaction((tx) => {
-        tx.in(program.rows).insert(id, value)
+        tx.in(program.rows).insert(id, EMPTY)
         tx.in(jobs).add(id)
         tx.in(entries).append(id)
       })
@@ -111,17 +115,23 @@ export class RelatedCalls {
     jobs.work(({ data }) => this.#handle(program, data))
     entries.consume('cursor', ({ value, position }) => this.#consume(program, value, position))
     void this.#repeat(program, 3 * this.#pauseMs, () => this.#takeTurn(program, turns))
-    void this.#repeat(program, 150, async () => this.#checkCopy(program))
+    // The check also runs while the process is paused, because a program that wakes may run before any timer does.
+    void this.#repeat(program, 150, async () => this.#checkCopy(program), this.#run.world.clock)
+    if (program.isClient && this.#loadsCatalog) void this.#repeat(program, this.#pauseMs, () => this.#loadCatalog(program, place))
   }
 
   stop(): void {
     this.#isStopped = true
   }
 
-  async #repeat(program: Program, pauseMs: number, step: () => Promise<void>): Promise<void> {
-    const { clock } = program.db.endpoint
+  async #repeat(
+    program: Program,
+    pauseMs: number,
+    step: () => Promise<void>,
+    clock: Pick<Clock, 'after'> = program.db.endpoint.clock,
+  ): Promise<void> {
     for (;;) {
-      await sleep(clock, this.#draw.float(0, 2 * pauseMs))
+      await new Promise<void>((resolve) => void clock.after(this.#draw.float(0, 2 * pauseMs), resolve))
       if (this.#isStopped || !program.isRunning()) return
       await step().catch((error: unknown) => {
         if (!MosaikError.is(error) || !EXPECTED.test(error.code)) throw error
@@ -150,6 +160,20 @@ export class RelatedCalls {
   #handle(program: Program, id: number): void {
     this.#run.count('reads of handlers')
     this.#expectRow(program, id, 'handlers-see-their-rows')
+    try {
+      if (program.catalog !== undefined && id > program.catalog.after) program.catalog.handle.has(0)
+    } catch (error) {
+      this.#run.violate('handlers-see-their-rows', `a handler on ${program.name} cannot read an open copy: ${String(error)}`)
+    }
+  }
+
+  async #loadCatalog(program: Program, place: () => Promise<void>): Promise<void> {
+    if (!this.#loadsCatalog) return
+    this.#loadsCatalog = false
+    const { db } = program
+    await db.writer(Catalog, { copy: false }).extend(Array.from({ length: 40 }, (_, i) => [i, new Uint8Array(100_000)] as const))
+    program.catalog = { handle: db.writer(Catalog), after: this.#ids }
+    await Promise.all([place(), place(), program.catalog.handle.clear()])
   }
 
   #consume(program: Program, id: number, position: number): void {
@@ -199,6 +223,6 @@ export class RelatedCalls {
           `${name} has row ${id}, which ${caller} had abandoned and not found with a strong read`,
         )
     const old = isClient ? this.#lastWritten(program, ({ at }) => at < this.#run.now - CURRENT_MS) : undefined
-    if (old !== undefined) this.#expectRow(program, old.id, 'online-is-current')
+    if (old !== undefined) this.#expectRow(program, old.id, 'clients-are-current')
   }
 }

@@ -218,7 +218,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'strong-read-overtakes-merge',
     file: 'raft/src/driver/calls/pending-reads.ts',
-    find: 'if (this.#context.isHandingOver) return',
+    find: 'this.#context.isHandingOver || ',
     replacement: '',
     invariant: 'nothing-lost',
     seed: 48,

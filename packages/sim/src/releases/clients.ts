@@ -4,6 +4,8 @@ import { CopyOracle } from '../copies.ts'
 import { printingLogger } from '../operations/cluster.ts'
 import type { ReleasesRun } from './run.ts'
 
+const SLEEP_MS = 20_000
+
 /** A client of the service's database. It runs through all releases, and reaches both sides of a partition. */
 export interface ServiceClient {
   readonly name: string
@@ -23,6 +25,14 @@ export async function startClient(run: ReleasesRun, copy: boolean): Promise<Serv
   copies?.handles.set('orders', orders)
   run.related?.watch(database)
   run.related?.join({ name, db: database, isClient: true, hasCopy: copy, isRunning: () => true })
+  const draw = run.draw.under('sleep')
+  if (copy && draw.chance(0.3))
+    void run.pass(draw.int(5_000, 20_000)).then(async () => {
+      run.log(`${name} sleeps for ${SLEEP_MS} ms`)
+      run.world.pause(endpoint)
+      await run.pass(SLEEP_MS)
+      run.world.resume(endpoint)
+    })
   run.count(copy ? 'clients with copies' : 'clients without copies')
   return { name, network, orders, copies }
 }
