@@ -179,7 +179,7 @@ it.each([
     const [jobs, log] = [worker.writer(defineWorkQueue('jobs'), NO_COPY), worker.writer(defineMap('log'))]
     const added = await fill(web.writer(defineWorkQueue('jobs'), NO_COPY), sized(40, 400))
     jobs.work((job) => handle(worker, log, job), { concurrency: 3 })
-    await world.run('5s')
+    await world.run(sized('5s', '15s'))
     const { failed, completed } = await jobs.fetchCounts()
     expect([log.size, failed]).toEqual([added, 0])
     expect(completed).toBeGreaterThan(0)
