@@ -174,7 +174,7 @@ const overrides: { files: string[]; rules: Rules }[] = [
   // The promises that `test()` of node:test returns need not be awaited.
   { files: ['examples/testing/**'], rules: { 'typescript/no-floating-promises': 'off' } },
   {
-    files: ['*.config.ts', 'packages/*/*.config.ts', 'vitest.workspace.ts', 'site/.vitepress/**'],
+    files: ['*.config.ts', 'packages/*/*.config.ts', 'tools/build/*.config.ts', 'vitest.workspace.ts', 'site/.vitepress/**'],
     rules: { 'import/no-default-export': 'off' },
   },
 ]

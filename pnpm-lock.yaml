@@ -652,9 +652,6 @@ importers:
       '@mosaik/raft':
         specifier: workspace:^
         version: link:../raft
-      croner:
-        specifier: 'catalog:'
-        version: 11.2.0
     devDependencies:
       '@mosaik/discovery':
         specifier: workspace:^
@@ -662,6 +659,9 @@ importers:
       '@mosaik/libp2p':
         specifier: workspace:^
         version: link:../libp2p
+      croner:
+        specifier: 'catalog:'
+        version: 11.2.0
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -671,19 +671,19 @@ importers:
 
   packages/core:
     dependencies:
-      '@noble/hashes':
-        specifier: 'catalog:'
-        version: 2.4.0
-      multiformats:
-        specifier: 'catalog:'
-        version: 14.0.5
       weald:
         specifier: 'catalog:'
         version: 1.1.3
     devDependencies:
+      '@noble/hashes':
+        specifier: 'catalog:'
+        version: 2.4.0
       cbor-x:
         specifier: 'catalog:'
         version: 1.6.8
+      multiformats:
+        specifier: 'catalog:'
+        version: 14.0.5
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -699,9 +699,6 @@ importers:
       '@mosaik/core':
         specifier: workspace:^
         version: link:../core
-      immutable:
-        specifier: 'catalog:'
-        version: 5.2.1
     devDependencies:
       '@mosaik/libp2p':
         specifier: workspace:^
@@ -709,6 +706,9 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      immutable:
+        specifier: 'catalog:'
+        version: 5.2.1
 
   packages/functions:
     dependencies:
@@ -895,13 +895,13 @@ importers:
       '@mosaik/discovery':
         specifier: workspace:^
         version: link:../discovery
-      '@noble/hashes':
-        specifier: 'catalog:'
-        version: 2.4.0
     devDependencies:
       '@mosaik/libp2p':
         specifier: workspace:^
         version: link:../libp2p
+      '@noble/hashes':
+        specifier: 'catalog:'
+        version: 2.4.0
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

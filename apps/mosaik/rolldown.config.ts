@@ -1,6 +1,6 @@
 import { defineConfig } from 'rolldown'
 import license from 'rollup-plugin-license'
-import { withNotices } from '../../tools/notices.ts'
+import { withNotices } from '../../tools/build/notices.ts'
 import { page } from './page/bundle.ts'
 
 /** Bundles the page into `dist`, next to the module that serves it. */

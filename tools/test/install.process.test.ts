@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { cpSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
@@ -30,7 +30,7 @@ afterAll(() => projects[Symbol.dispose]())
 it('says which Node it needs before it builds anything', async () => {
   const clone = projects.create('clone')
   writeFileSync(join(clone.path, 'package.json'), '{ "engines": { "node": ">=99" } }')
-  const prepared = run(process.execPath, [join(root, 'tools/prepare.js')], { cwd: clone.path, env: { _PACOTE_NO_PREPARE_: '1' } })
+  const prepared = run(process.execPath, [join(root, 'tools/build/prepare.js')], { cwd: clone.path, env: { _PACOTE_NO_PREPARE_: '1' } })
   await expect(prepared).rejects.toMatchObject({ code: 1, stderr: `mosaik needs Node 99 or newer; this is ${process.version}\n` })
 })
 
@@ -47,6 +47,24 @@ it('the commands of docs/installing.md install @mosaik/streams without Raft, and
   expect(readdirSync(join(project.path, 'node_modules/@mosaik')).toSorted()).toEqual(['core', 'discovery', 'libp2p', 'streams'])
   writeFileSync(join(project.path, 'main.ts'), blocks.find(({ page }) => page === 'packages/streams/README.md').code)
   expect(await project.run('node', 'main.ts')).toBe('attic 34\n')
+  const kibOf = async (each) => parseInt(await each.run('du', '-sk', 'node_modules'))
+  expect(await kibOf(project)).toBeLessThan(await kibOf(fromArchive))
+})
+
+it('a stack trace leads to code with its names, below the name of its source file', async () => {
+  const stack = await fromArchive.run('node', '--eval', "try { require('mosaik').groupKey('') } catch (error) { console.log(error.stack) }")
+  const [, url, line] = /at groupKey \((.*):(\d+):\d+\)/.exec(stack)
+  const lines = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line))
+  expect(lines.at(-1)).toContain('uniqueId(checkSecret(secret))')
+  expect(lines.findLast((each) => each.startsWith('//#region'))).toBe('//#region packages/raft/src/group-key.ts')
+})
+
+it.each([0o700, 0o777])('an executable caches its compiled code only where no other user can write: mode %d', async (mode) => {
+  const home = projects.create(`cache-${mode}`).path
+  mkdirSync(join(home, 'mosaik'))
+  chmodSync(join(home, 'mosaik'), mode)
+  await run(process.execPath, [join(fromArchive.path, 'node_modules/.bin/mosaik'), '--version'], { env: { XDG_CACHE_HOME: home } })
+  expect(readdirSync(join(home, 'mosaik'))).toHaveLength(mode === 0o700 ? 1 : 0)
 })
 
 it('the executables load their programs', async () => {

@@ -3,10 +3,8 @@ import { dirname, join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { files, imported, manifest, packages, read, root } from './workspace.ts'
 
-const MAX_LINES = 600
-
 /** The imports that each package's build bundles into its `dist`. They are development dependencies. */
-const bundled: Readonly<Record<string, RegExp>> = { '@mosaik/core': /^cbor-x$/, '@mosaik/libp2p': /^(?!@mosaik\/)/ }
+const bundled: Readonly<Record<string, RegExp>> = { '@mosaik/core': /^(?:cbor-x|multiformats|@noble\/hashes)$/, '@mosaik/raft': /^@noble\/hashes$/, '@mosaik/discovery': /^immutable$/, '@mosaik/collections': /^croner$/, '@mosaik/libp2p': /^(?!@mosaik\/)/ }
 
 /** Names that several released entry points export with different meanings. Renaming one would break programs. */
 const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {
@@ -17,27 +15,21 @@ const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {
   simWorld: ['packages/core/src/testing/sim/world.ts', 'packages/node/src/testing/sim-world.ts'],
 }
 
-describe('sizes', () => {
-  it(`no source above ${MAX_LINES} lines`, () => {
-    const sources = files(
-      'packages/*/{src,test}/**/*.ts',
-      'apps/*/{src,test}/**/*.ts',
-      'bench/src/**/*.ts',
-      'examples/**/*.ts',
-      'site/src/*.ts',
-      'tools/**/*.ts',
-    )
-    expect(sources.filter((path) => lines(path) > MAX_LINES)).toEqual([])
-  })
-})
-
-it('no exported name is declared twice', () => {
+it('no name is declared twice in one package, or among the public names', () => {
   const declaration = /^export (?:declare |abstract |async )*(?:function\*?|class|interface|type|const|let) ([\w$]+)/gm
   const places = new Map<string, Set<string>>()
   for (const path of files('{packages,apps}/*/src/**/*.ts')) {
     for (const [, name = ''] of read(path).matchAll(declaration)) places.set(name, (places.get(name) ?? new Set<string>()).add(path))
   }
-  const twice = [...places].filter(([, paths]) => paths.size > 1).map(([name, paths]) => [name, [...paths]])
+  const packageOf = (path) => path.split('/src/')[0]
+  const entryPoints = Object.values(manifest('.').exports).flatMap((to) => to['@mosaik/source']?.slice(2) ?? [])
+  const lists = entryPoints.map((path) => [packageOf(path), read(path).match(/^export [^]*? from /gm)?.join() ?? ''])
+  const isPublic = (name, path) => lists.some(([folder, text]) => folder === packageOf(path) && text.split(/\W+/).includes(name))
+  const twice = [...places].flatMap(([name, [...all]]) => {
+    const clash = (a, b) => a !== b && (packageOf(a) === packageOf(b) || (isPublic(name, a) && isPublic(name, b)))
+    const paths = all.filter((a) => all.some((b) => clash(a, b)))
+    return paths.length > 0 ? [[name, paths]] : []
+  })
   expect(Object.fromEntries(twice), 'rename one of each pair, or share one declaration').toEqual(RELEASED_TWICE)
 })
 
@@ -58,7 +50,7 @@ describe.each(packages)('%s', (folder) => {
 
   it('is ready to be published', () => {
     expect(about).toMatchObject({ license: 'MIT', type: 'module', sideEffects: false, engines: { node: manifest('.').engines?.['node'] } })
-    expect(about.files).toEqual(expect.arrayContaining(['dist', 'src']))
+    expect(about.files).toSatisfy((names) => names.includes('dist') && !names.includes('src'))
     expect(about.scripts).toMatchObject({ build: expect.any(String), 'check:package': expect.any(String) })
     expect(about.version).toBe(manifest('packages/core').version)
     expect(existsSync(join(root, folder, 'README.md'))).toBe(true)
@@ -155,10 +147,6 @@ describe('the whole repository', () => {
     expect(catalog.split('\n').filter((line) => line.includes(':') && !/: (?:npm:\w+@)?\d+\.\d+\.\d+$/.test(line))).toEqual([])
   })
 })
-
-function lines(path: string): number {
-  return read(path).split('\n').length - 1
-}
 
 function isText(path: string): boolean {
   return !path.endsWith('pnpm-lock.yaml') && /\.(?:ts|js|json|md|ya?ml|txt)$|run$|LICENSE$/.test(path)

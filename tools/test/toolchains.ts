@@ -60,6 +60,21 @@ export function describeToolchains(projects: Projects, project: Project, which: 
 }
 
 function itBundles(projects: Projects, project: Project): void {
+  it('webpack: a bundle that was built elsewhere finds QUIC beside itself', async () => {
+    const build = projects.create('webpack')
+    cpSync(join(project.path, 'node_modules/mosaik'), join(build.path, 'node_modules/mosaik'), { recursive: true })
+    write(build, 'main.mjs', MAIN)
+    const options = { mode: 'none', target: 'node', entry: './main.mjs', output: { path: join(project.path, 'out'), filename: '[name].cjs' } }
+    await build.run('node', '--eval', `require('${TOOLS}/webpack')(${JSON.stringify(options)}, () => {})`)
+    expect(await project.run('node', 'out/main.cjs')).toBe('3200 quic,tls\n')
+  })
+
+  it('@vercel/nft traces the scripts of threads', async () => {
+    write(project, 'traced.mjs', IMPORTS)
+    const trace = `require('${TOOLS}/@vercel/nft').nodeFileTrace(['traced.mjs']).then(({ fileList }) => console.log([...fileList].sort().join()))`
+    expect(await project.run('node', '--eval', trace)).toMatch(/pool-thread\.cjs.*thread-main\.js/)
+  })
+
   it.each([
     ['main.cjs', ''],
     ['main.mjs', '--format=esm --outfile=main.mjs'],

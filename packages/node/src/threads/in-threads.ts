@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { isAbsolute, join } from 'node:path'
+import { isAbsolute } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { RunningJob } from '@mosaik/collections'
 import { check, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
@@ -59,9 +59,9 @@ function moduleUrl(given: URL | string): string {
 
 /** Returns the path of the threads' entry point, as seen from the sources, from a build's chunk or from its entry file. */
 function threadMain(): string {
-  const here = import.meta.dirname as string | undefined // `import.meta` is empty in a CommonJS bundle.
-  const paths = here === undefined ? [] : ['thread-main.ts', 'thread-main.js', 'chunks/thread-main.js'].map((name) => join(here, name))
-  const path = paths.find((each) => existsSync(each))
+  // Tracers such as @vercel/nft find only paths that are written out. `import.meta` is empty in a CommonJS bundle.
+  const built = [`${import.meta.dirname}/thread-main.js`, `${import.meta.dirname}/chunks/thread-main.js`]
+  const path = [`${import.meta.dirname}/thread-main.ts`, ...built].find((each) => isAbsolute(each) && existsSync(each))
   if (path !== undefined) return path
   throw new MosaikError(
     'ERR_UNSUPPORTED',

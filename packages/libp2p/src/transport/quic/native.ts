@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module'
+import { isAbsolute } from 'node:path'
 import { MosaikError } from '@mosaik/core'
 
 // Types for the parts of the native binding of `@chainsafe/libp2p-quic` (quinn through napi) that are used here.
@@ -98,9 +99,11 @@ export function loadNative(platform: string = process.platform, arch: string = p
   if (names.length === 0) {
     throw unavailable(`there is no QUIC binary for ${platform} ${arch}; listen on TCP instead: listen: ['/ip4/0.0.0.0/tcp/0']`)
   }
-  const load = createRequire(import.meta.url)
+  // webpack replaces `import.meta.url` with the path on the machine that built the bundle.
+  const bundle = typeof __filename === 'string' ? __filename : (process.argv[1] ?? '')
+  const loaders = [createRequire(import.meta.url), ...(isAbsolute(bundle) ? [createRequire(bundle)] : [])]
   const failures: NodeJS.ErrnoException[] = []
-  for (const name of names) {
+  for (const [load, name] of loaders.flatMap((loader) => names.map((each) => [loader, each] as const))) {
     try {
       return (loaded = load(`${PACKAGE}-${name}`) as Native)
     } catch (error) {
