@@ -104,7 +104,10 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
    */
   readonly isOnline: boolean
   readonly group: CollectionGroup
-  /** Returns the current state, which later writes do not affect. O(1). */
+  /**
+   * Returns the current state, which later writes do not affect. O(1). The array of a Vec, PriorityQueue or Topic is a Proxy,
+   * so spread it before you pass it to `structuredClone` or `postMessage`.
+   */
   snapshot(): S
   readonly when: CollectionConditions
   /**
