@@ -4,7 +4,13 @@ import { describe, expect, it } from 'vitest'
 import { files, imported, manifest, packages, read, root } from './workspace.ts'
 
 /** The imports that each package's build bundles into its `dist`. They are development dependencies. */
-const bundled: Readonly<Record<string, RegExp>> = { '@mosaik/core': /^(?:cbor-x|multiformats|@noble\/hashes)$/, '@mosaik/raft': /^@noble\/hashes$/, '@mosaik/discovery': /^immutable$/, '@mosaik/collections': /^croner$/, '@mosaik/libp2p': /^(?!@mosaik\/)/ }
+const bundled: Readonly<Record<string, RegExp>> = {
+  '@mosaik/core': /^(?:cbor-x|multiformats|@noble\/hashes)$/,
+  '@mosaik/raft': /^@noble\/hashes$/,
+  '@mosaik/discovery': /^immutable$/,
+  '@mosaik/collections': /^croner$/,
+  '@mosaik/libp2p': /^(?!@mosaik\/)/,
+}
 
 /** Names that several released entry points export with different meanings. Renaming one would break programs. */
 const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {
@@ -23,7 +29,12 @@ it('no name is declared twice in one package, or among the public names', () => 
   }
   const packageOf = (path) => path.split('/src/')[0]
   const entryPoints = Object.values(manifest('.').exports).flatMap((to) => to['@mosaik/source']?.slice(2) ?? [])
-  const lists = entryPoints.map((path) => [packageOf(path), read(path).match(/^export [^]*? from /gm)?.join() ?? ''])
+  const lists = entryPoints.map((path) => [
+    packageOf(path),
+    read(path)
+      .match(/^export [^]*? from /gm)
+      ?.join() ?? '',
+  ])
   const isPublic = (name, path) => lists.some(([folder, text]) => folder === packageOf(path) && text.split(/\W+/).includes(name))
   const twice = [...places].flatMap(([name, [...all]]) => {
     const clash = (a, b) => a !== b && (packageOf(a) === packageOf(b) || (isPublic(name, a) && isPublic(name, b)))
@@ -66,7 +77,8 @@ describe.each(packages)('%s', (folder) => {
       expect(existsSync(join(root, folder, source)), `${entryPoint}: ${source}`).toBe(true)
       const built = source.replace('./src/', './dist/').replace(/\.ts$/, '')
       expect(target).toMatchObject({ types: `${built}.d.ts`, default: `${built}.js` })
-      expect(read(join(folder, source)), `${entryPoint} starts with a module comment`).toMatch(/^\/\*\*[^]*?```ts[^]*?@module\s*\n? \*\//)
+      const [comment] = /^\/\*\*[^]*?@module\s*\n? \*\//.exec(read(join(folder, source))) ?? []
+      expect(comment, `${entryPoint} starts with a module comment`).toContain(entryPoint === './internal' ? '@module' : '```ts')
     }
   })
 })

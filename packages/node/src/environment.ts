@@ -1,5 +1,6 @@
 import { check, editDistance, secretOfTexts } from '@mosaik/core'
 import { strayCharacters } from '@mosaik/core/internal'
+import { RELEASES } from '@mosaik/raft/internal'
 import { memoryLimitOf } from './memory-limit.ts'
 import { withDefaults } from './options.ts'
 import type { Environment, NetworkOptions } from './types.ts'
@@ -78,7 +79,7 @@ function booleanVariable(env: Environment, name: string): boolean | undefined {
 function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
   const text = env['MOSAIK_COMPATIBLE_WITH']?.trim()
   if (!text || check.options('groups', groups).compatibleWith !== undefined) return groups
-  return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', ['0.5', '0.6', '0.7'] as const) }
+  return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', RELEASES) }
 }
 
 function membersVariable(env: Environment, name: string): number | undefined {

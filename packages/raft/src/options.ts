@@ -1,7 +1,7 @@
 import { check, optionNames, type OptionNames, type TicketValidator } from '@mosaik/core'
 import type { HeartbeatTiming } from './bond/types.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
-import { MAX_LEVEL } from './logic/level.ts'
+import { LEVEL_OF_RELEASE, MAX_LEVEL, RELEASES } from './logic/level.ts'
 import { DEFAULT_LIMITS, type Limits, type Timing } from './logic/options.ts'
 import type { CallOptions, GroupsOptions, JoinOptions, Preference, ReplicaOptions } from './types.ts'
 
@@ -163,8 +163,7 @@ function limitsFor(retention: JoinOptions['retention']): Limits {
 }
 
 export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {
-  if (compatibleWith === undefined) return MAX_LEVEL
-  return { '0.5': 1, '0.6': 2, '0.7': 2 }[check.oneOf('compatibleWith', compatibleWith, ['0.5', '0.6', '0.7'] as const)]
+  return compatibleWith === undefined ? MAX_LEVEL : LEVEL_OF_RELEASE[check.oneOf('compatibleWith', compatibleWith, RELEASES)]
 }
 
 export function sizingOf(given: ReplicaOptions, ofNode?: Sizing): Sizing {

@@ -3,6 +3,7 @@ import type { Bond } from './bond/types.ts'
 import type { ConsensusOptions, GroupIdParts, SyncOptions } from './group-id.ts'
 import type { GroupKey } from './group-key.ts'
 import type { Standing } from './logic/effects.ts'
+import type { LEVEL_OF_RELEASE } from './logic/level.ts'
 import type { Preference } from './logic/options.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
 import type { GroupLeadership } from './leadership.ts'
@@ -569,7 +570,7 @@ export interface GroupsOptions extends ReplicaOptions {
    * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Release 0.5 has no databases, so
    * `'0.5'` keeps those usable by 0.6. Default: no such limit.
    */
-  compatibleWith?: '0.5' | '0.6' | '0.7'
+  compatibleWith?: keyof typeof LEVEL_OF_RELEASE
   /**
    * The failure domain of this node, such as `eu-1a`: any text of 1 to 256 characters. Groups spread their voters over
    * the zones. Default: a zone of its own.

@@ -23,8 +23,9 @@ import type { Execution } from './log.ts'
 import type { Replica } from './replica.ts'
 import type { Drafts } from './transaction-attempt.ts'
 import type { KindRemote } from '../kinds/remote.ts'
+import type { Sendable } from '../machine/command.ts'
 import type { CollectionCommand } from '../machine/types.ts'
-import type { Change, Collection, CollectionConditions, CollectionGroup, Committed, Lagged, Version } from '../types/index.ts'
+import type { Change, Collection, CollectionConditions, CollectionGroup, Committed, Lagged, Version, Write } from '../types/index.ts'
 import { missingWriteHint, watchMissingWrites } from './method-hints.ts'
 
 export const ofWrite: <T>(promise: Promise<T>) => Promise<T> = mustAwait('a write to a collection', ['version', 'result'])
@@ -58,7 +59,10 @@ export interface HandleContext<State> {
  * A subclass implements each write method by calling `send` or `sendAll`. It passes the command, and also the input
  * that the application gave to the write method. If the write fails, that input is attached to the error.
  */
-export abstract class CollectionHandle<State extends { snapshot(): S }, S, C extends Change> implements Collection<S, C> {
+export abstract class CollectionHandle<State extends { snapshot(): S }, S, C extends Change, Commands = unknown> implements Collection<
+  S,
+  C
+> {
   readonly id: StoreId
   readonly when: CollectionConditions
   readonly #context: HandleContext<State>
@@ -274,14 +278,10 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   /** Sends one write. If it fails, the error's `datum` property holds `given`, the caller's original input. */
-  protected send<R>(
-    method: string,
-    args: readonly unknown[],
-    given: unknown,
-    options?: CallOptions,
-    site: CallSite | undefined = callSite(this.send, this.#context.replica.clock),
-  ): Promise<Committed<R>> {
-    return ofWrite(this.#send<R>(method, args, given, site, options))
+  protected send<R>(...call: [...Sendable<Commands>, given: unknown, options?: CallOptions | undefined, site?: CallSite]): Write<R>
+  protected send<R>(method?: unknown, args?: unknown, given?: unknown, options?: unknown, site?: unknown): Write<R> {
+    site ??= callSite(this.send, this.#context.replica.clock)
+    return ofWrite(this.#send<R>(method as string, args as unknown[], given, site as CallSite, options as CallOptions))
   }
 
   /** Called before a write is checked against the memory limit. */
@@ -313,13 +313,13 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
    * Sends a list of items as one write. An empty list is not sent; the callback `nothing` then supplies the write's
    * result.
    */
-  protected sendAll<R>(method: string, items: Iterable<unknown>, nothing: () => R, options?: CallOptions): Promise<Committed<R>> {
+  protected sendAll<R>(method: keyof Commands & string, items: Iterable<unknown>, nothing: () => R, options?: CallOptions): Write<R> {
     return ofWrite(this.#sendAll(method, items, nothing, options))
   }
 
   async #sendAll<R>(method: string, items: Iterable<unknown>, nothing: () => R, options?: CallOptions): Promise<Committed<R>> {
     const list = [...items]
-    if (list.length > 0) return this.send<R>(method, [list], list, options)
+    if (list.length > 0) return this.#send<R>(method, [list], list, callSite(this.sendAll, this.replica.clock), options)
     options?.signal?.throwIfAborted()
     this.#assertOpen()
     const { replica } = this.#context

@@ -1,3 +1,5 @@
+import { assert } from '@mosaik/core'
+import { MAX_LEVEL } from '@mosaik/raft/internal'
 import type { Argument } from '../logic/values/argument.ts'
 
 /**
@@ -71,10 +73,17 @@ export interface Traits<A extends readonly unknown[]> {
 }
 
 /** The declaration of a command. A machine has a table of them, by the name that `CollectionCommand.method` holds. */
-export interface Method extends Required<Traits<readonly unknown[]>> {
+export interface Method<A = readonly unknown[]> extends Required<Traits<readonly unknown[]>> {
+  /** The types of the arguments. Only the compiler uses this field. */
+  readonly types?: A
   readonly args: readonly Argument<unknown>[]
   readonly apply: (...args: readonly unknown[]) => unknown
 }
+
+/** A machine's declarations of `Commands`, a type that gives the arguments of each command that the kind's handles send. */
+export type Table<Commands> = { readonly [Name in keyof Commands]: Method<Readonly<Commands[Name]>> } & Record<string, Method>
+/** The name and the arguments of any one of `Commands`. */
+export type Sendable<Commands> = { [Name in keyof Commands]: [method: Name, args: Readonly<Commands[Name]>] }[keyof Commands]
 
 export type Arguments<A extends readonly unknown[]> = { readonly [I in keyof A]: Argument<A[I]> }
 
@@ -88,8 +97,9 @@ export function command<A extends readonly unknown[]>(
   args: Arguments<A>,
   { role, level, older = NO_FORMS, grows, removes, result }: NoInfer<Traits<A>>,
   apply: NoInfer<(...args: A) => unknown>,
-): Method {
-  return { args, role, level, older, grows, removes, result, apply } as unknown as Method
+): Method<A> {
+  assert(level <= MAX_LEVEL, `the command has level ${level}; add a release with that level in raft/src/logic/level.ts`)
+  return { args, role, level, older, grows, removes, result, apply } as unknown as Method<A>
 }
 
 /** Returns the older form with `length` arguments, if the command has one. */

@@ -3,6 +3,8 @@ import { simWorld } from '@mosaik/core/testing'
 import { createDiscovery } from '@mosaik/discovery'
 import { createGroups } from '@mosaik/raft'
 import { expect, it } from 'vitest'
+import { MAX_LEVEL } from '@mosaik/raft/internal'
+import { command as declare, WRITE } from '../../src/machine/command.ts'
 import { addressed, splitAddressed } from '../../src/database/machine/commands.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
 import { addressText } from '../../src/database/machine/slots.ts'
@@ -67,4 +69,8 @@ it.each(['0.5', '0.6'])('a database works with compatibleWith %s', async (compat
   const map = db.writer(defineMap('m'))
   await sim.run(map.insert('k', 1))
   expect([map.get('k'), db.group.level]).toEqual([1, 2])
+})
+
+it('a command cannot be declared with a level that this release lacks', () => {
+  expect(() => declare([], { role: WRITE, level: MAX_LEVEL + 1, grows: 'never', result: 'plain' }, () => {})).toThrow('level.ts')
 })

@@ -1,13 +1,16 @@
 import type { PeerId } from '@mosaik/core'
 
 /**
- * The highest level that this release can apply. A group's level says which commands its log may hold: 0 for those of
+ * The highest level that each release can apply. A group's level says which commands its log may hold: 0 for those of
  * the releases up to 0.4.0, 1 for those of 0.5, and 2 for those of 0.6.
  *
- * A release that adds a command raises this constant. The announced protocol version, the kind of the `upgrade` entry
+ * A release that adds a command gets the next level. The announced protocol version, the kind of the `upgrade` entry
  * and the sections of a snapshot all follow from it.
  */
-export const MAX_LEVEL = 2
+export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2 } as const
+/** The values of `compatibleWith`. */
+export const RELEASES = Object.keys(LEVEL_OF_RELEASE) as readonly (keyof typeof LEVEL_OF_RELEASE)[]
+export const MAX_LEVEL: number = Math.max(...Object.values(LEVEL_OF_RELEASE))
 
 /** The levels that an `upgrade` entry can have, in ascending order. */
 export const LEVELS: readonly number[] = Array.from({ length: MAX_LEVEL }, (_, i) => i + 1)

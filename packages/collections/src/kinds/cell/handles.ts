@@ -1,10 +1,10 @@
 import type { WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
-import type { CellState } from './machine.ts'
+import type { CellCommands, CellState } from './machine.ts'
 import type { CellChange, CellReader, CellWriter, Change, OnceChange, OnceReader, OnceWriter, Write } from '../../types/index.ts'
 import { CollectionHandle } from '../../host/handle.ts'
 
-class ValueHandle<T, C extends Change> extends CollectionHandle<CellState<T>, T | undefined, C> {
+class ValueHandle<T, C extends Change> extends CollectionHandle<CellState<T>, T | undefined, C, CellCommands<T>> {
   get isEmpty(): boolean {
     return this.state.isEmpty
   }

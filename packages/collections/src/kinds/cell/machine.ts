@@ -8,7 +8,7 @@ import { one, optionalOne } from '../../logic/values/argument.ts'
 import { type ElementType, decodeElement, type Element, elementOf, encodeElement, sameElement } from '../../logic/values/element.ts'
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { expectedOrNone } from '../../logic/values/lookup.ts'
-import { command, type Method, WRITE } from '../../machine/command.ts'
+import { command, type Method, type Table, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
 import type { CollectionKind, KindMachine, MachineOptions } from '../../machine/types.ts'
@@ -17,11 +17,13 @@ import type { CollectionKind, KindMachine, MachineOptions } from '../../machine/
 const KEY = new Uint8Array()
 const KEY_TEXT = keyTextOfBytes(KEY)
 
+export type CellCommands<T> = { write: [T]; compareExchange: [expected: T | undefined, next: T | undefined]; clear: [] }
+
 /**
  * Creates the state machine of a Cell, which holds one value or none. Throws `ERR_INVALID_OPTION` for an invalid type.
  */
 export function cellMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<CellState<T>> {
-  return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => {
+  return singleValueMachine('cell', options, elementOf(type), (state, stamper, element): Table<CellCommands<T>> => {
     const grows = (value: T | undefined): boolean => heapSizeOf(value) > state.heapBytes
     const exchange = [expectedOrNone(element, () => state.value), optionalOne('next', element)] as const
     const exchanging = {

@@ -27,6 +27,8 @@ import type { Stored } from '../../logic/values/stored.ts'
 import { type Drafts, isPromise } from '../../host/transaction-attempt.ts'
 import { type DraftWriter, endingOf, type MapDraft, valueToStore } from './driver/draft.ts'
 import type { TransactionMap } from '../../types/database.ts'
+import type { MapCommands } from './machine/commands.ts'
+import type { Sendable } from '../../machine/command.ts'
 import { type MapEntries, NEVER } from './machine/entries.ts'
 import { within } from './machine/tree-map.ts'
 import type { CollectionCommand } from '../../machine/types.ts'
@@ -72,7 +74,7 @@ export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
 }
 
 export class MapReaderHandle<K, V>
-  extends CollectionHandle<MapEntries<K, V>, ReadonlyMap<K, V>, MapChange<K, V>>
+  extends CollectionHandle<MapEntries<K, V>, ReadonlyMap<K, V>, MapChange<K, V>, MapCommands<K, V>>
   implements MapReader<K, V>
 {
   get size(): number {
@@ -206,6 +208,9 @@ export class MapReaderHandle<K, V>
   }
 }
 
+/** The commands that take a lifetime after these arguments. */
+type WithLifetime<K, V> = Pick<MapCommands<K, V>, 'insert' | 'extend' | 'compareExchange'> & { increment: [K, number] }
+
 export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapWriter<K, V> {
   /** Undefined until the handle first writes a leased entry. */
   #leased: LeasedEntries<K, V> | undefined
@@ -247,7 +252,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     })
   }
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
-    const entry = [key, value]
+    const entry = [key, value] as const
     return hasLifetime(options) ? this.#sendWithLifetime('insert', entry, entry, options) : this.send('insert', entry, entry, options)
   }
   extend(entries: Iterable<readonly [K, V]>, options?: WriteOptions): Write<number> {
@@ -273,7 +278,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     })
   }
   compareExchange(key: K, expected?: V, next?: V, options?: WriteOptions): Write<boolean> {
-    const args = [key, expected, next]
+    const args = [key, expected, next] as const
     const exchange = hasLifetime(options)
       ? this.#sendWithLifetime<boolean>('compareExchange', args, args, options)
       : this.send<boolean>('compareExchange', args, args, options)
@@ -297,7 +302,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     return rejecting(key, () => this.send('expire', [key, ttl === 'never' ? 0 : checkTtl(ttl)], key, options))
   }
   increment(key: K, by: number = 1, options?: WriteOptions): Write<number> {
-    const args = [key, by]
+    const args = [key, by] as const
     return hasLifetime(options)
       ? this.#sendWithLifetime('increment', args, args, options)
       : this.send('increment', [key, by, NEVER], args, options)
@@ -377,14 +382,14 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
   }
 
   /** Sends a write whose options have `ttl` or `lease`. */
-  #sendWithLifetime<R>(method: string, args: readonly unknown[], given: unknown, options: WriteOptions): Write<R> {
+  #sendWithLifetime<R>(...[method, args, given, options]: [...Sendable<WithLifetime<K, V>>, unknown, WriteOptions]): Write<R> {
     return rejecting(given, () => {
       const lifetime = checkLifetime(this.known(WRITE_OPTIONS, options))
       const call = callOptionsOf(options)
       const isIncrement = method === 'increment'
-      if (!isIncrement && lifetime.ttl === 0 && !lifetime.lease) return this.send(method, args, given, call)
+      if (!isIncrement && lifetime.ttl === 0 && !lifetime.lease) return this.send(method, args as never, given, call)
       return this.#withLease(lifetime.lease, call, (lease) =>
-        this.send<R>(isIncrement ? method : `${method}With`, [...args, endingOf(lifetime, lease)], given, call),
+        this.send<R>(isIncrement ? method : `${method}With`, [...args, endingOf(lifetime, lease)] as never, given, call),
       )
     })
   }

@@ -147,7 +147,9 @@ function mapExcerpt(state: Entries, me: PeerId, isUsed: (key: string) => boolean
     if (change[0] === 'transaction')
       return state.noteTransaction({ ...change[1], changed: change[2] ?? undefined }, change[3], state.scope.context.index)
     const [, text, cause, bytes, ttl, lease] = change
-    state.perKey(cause, () => (bytes === null ? state.remove(text) : state.put(text, receivedValue(state, bytes), false, [ttl, lease])))
+    state.perKey(cause, () =>
+      bytes === null ? state.remove(text) : state.put(text, receivedValue(state, bytes), 'conditional', [ttl, lease]),
+    )
     if (!isUsed(text)) forget(text)
   }
   return { apply: apply as (change: CanonicalValue) => void, forget }

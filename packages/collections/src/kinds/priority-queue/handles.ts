@@ -1,12 +1,17 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { PriorityQueueState } from './machine.ts'
+import type { PriorityCommands, PriorityQueueState } from './machine.ts'
 import type {
   PriorityEntry, PriorityQueueChange, PriorityQueueReader, PriorityQueueWriter, PriorityRange, Write,
 } from '../../types/index.ts' // prettier-ignore
 import { CollectionHandle } from '../../host/handle.ts'
 
 export class PriorityQueueReaderHandle<P, K, V>
-  extends CollectionHandle<PriorityQueueState<P, K, V>, readonly PriorityEntry<P, K, V>[], PriorityQueueChange<P, K, V>>
+  extends CollectionHandle<
+    PriorityQueueState<P, K, V>,
+    readonly PriorityEntry<P, K, V>[],
+    PriorityQueueChange<P, K, V>,
+    PriorityCommands<P, K, V>
+  >
   implements PriorityQueueReader<P, K, V>
 {
   get size(): number {

@@ -22,7 +22,7 @@ import {
 } from '../../logic/values/element.ts'
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { comparand, expectedValue, keyToFind, keyToPut } from '../../logic/values/lookup.ts'
-import { command, type Method, WRITE } from '../../machine/command.ts'
+import { command, type Table, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed } from '../../machine/merge/by-key.ts'
 import type { KindMachine, MachineOptions } from '../../machine/types.ts'
@@ -34,6 +34,17 @@ interface Elements<P, K, V> {
   readonly priority: Element<P>
   readonly key: Element<K>
   readonly value: Element<V>
+}
+
+export interface PriorityCommands<P, K, V> extends Record<'popMin' | 'popMax' | 'clear', []> {
+  insert: [P, K, V]
+  extend: [readonly (readonly [P, K, V])[]]
+  updatePriority: [K, P]
+  updateValue: [K, V]
+  compareExchangeValue: [key: K, expected: V, next: V | undefined]
+  remove: [K]
+  removeMany: [readonly K[]]
+  removeRange: [range: object]
 }
 
 /**
@@ -53,7 +64,7 @@ export function priorityQueueMachine<P, K, V>(
     kind: 'priority-queue',
     variant: capacity?.toString(),
     state,
-    methods: () => ({ ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) }),
+    methods: () => methodsOf(writer, elements),
     result: entryElement(elements),
     convertsResults: () => convertsReads(elements.value) || convertsReads(elements.key),
     stamper,
@@ -148,7 +159,11 @@ function enlarges<P, V>(old: QueueSlot<P, V> | undefined, priority: P | undefine
   return old === undefined || heapSizeOf(priority ?? old.priority) + heapSizeOf(value) > heapSizeOf(old.priority) + heapSizeOf(old.value)
 }
 
-function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+function methodsOf<P, K, V>(writer: QueueWriter<P, K, V>, elements: Elements<P, K, V>): Table<PriorityCommands<P, K, V>> {
+  return { ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) }
+}
+
+function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>) {
   const { state } = writer
   const { capacity = Number.POSITIVE_INFINITY } = state
   const text = (k: K): string => keyText(key.dataOf(k))
@@ -171,7 +186,7 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
   }
 }
 
-function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>) {
   const { state, stamper } = writer
   const find = (k: K): QueueSlot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
   const found = one(
@@ -209,7 +224,7 @@ function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, v
   }
 }
 
-function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }: Elements<P, K, V>): Record<string, Method> {
+function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }: Elements<P, K, V>) {
   const { state } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
   const found = keyToFind(key, () => state.trees.byKey)

@@ -1,9 +1,12 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { SetState } from './machine.ts'
+import type { SetCommands, SetState } from './machine.ts'
 import type { SetChange, SetReader, SetWriter, Write } from '../../types/index.ts'
 import { CollectionHandle } from '../../host/handle.ts'
 
-export class SetReaderHandle<T> extends CollectionHandle<SetState<T>, ReadonlySet<T>, SetChange<T>> implements SetReader<T> {
+export class SetReaderHandle<T>
+  extends CollectionHandle<SetState<T>, ReadonlySet<T>, SetChange<T>, SetCommands<T>>
+  implements SetReader<T>
+{
   get size(): number {
     return this.state.size
   }

@@ -7,10 +7,12 @@ import { createKeyTree, NO_BYTES, type KeyTree, treeLoader, treeSource } from '.
 import { many, one } from '../../logic/values/argument.ts'
 import { type ElementType, type Element, keyElementOf, receiveElement } from '../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../logic/values/lookup.ts'
-import { command, type Method, WRITE } from '../../machine/command.ts'
+import { command, type Table, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from '../../machine/merge/by-key.ts'
 import type { KindMachine, MachineOptions } from '../../machine/types.ts'
+
+export type SetCommands<T> = Record<'insert' | 'remove', [T]> & Record<'extend' | 'removeMany', [readonly T[]]> & { clear: [] }
 
 /** Creates the state machine of a Set. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function setMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<SetState<T>> {
@@ -44,7 +46,7 @@ export function setMachine<T>(options: MachineOptions, type?: ElementType<T>): K
   })
 }
 
-function methodsOf<T>(state: SetState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+function methodsOf<T>(state: SetState<T>, stamper: Stamper, element: Element<T>): Table<SetCommands<T>> {
   const text = (value: T): string => keyText(element.dataOf(value))
   const put = keyToPut(element, () => state.tree)
   const found = keyToFind(element, () => state.tree)

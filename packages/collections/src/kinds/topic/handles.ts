@@ -9,6 +9,7 @@ import { entryArrivals, type EntryHandler, TopicConsumer, warnBeyondEnd } from '
 import type { GivenRetention } from '../../logic/retention.ts'
 import { isTimedEntry } from './snapshot.ts'
 import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from './state.ts'
+import type { TopicCommands } from './machine.ts'
 import type { CollectionCommand } from '../../machine/types.ts'
 import type { Change, TopicEntry, TopicReader, TopicWriter, WorkLoop, Write } from '../../types/index.ts'
 import type { TransactionTopic } from '../../types/database.ts'
@@ -25,7 +26,10 @@ const POSITION = { min: 0, default: undefined }
 /** For each replica, the writes that wait until it has caught up. */
 const earlyWrites = new WeakMap<object, HeldWrites>()
 
-export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readonly T[], Change> implements TopicReader<T> {
+export class TopicReaderHandle<T>
+  extends CollectionHandle<TopicState<T>, readonly T[], Change, TopicCommands<T>>
+  implements TopicReader<T>
+{
   get start(): number {
     return this.state.log.start
   }
@@ -118,7 +122,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
     }
   }
 
-  #appendArguments(value: T, id: string | undefined): readonly unknown[] {
+  #appendArguments(value: T, id: string | undefined): TopicCommands<T>['append'] {
     return [value, id === undefined ? null : checkName('id', id), null, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
   }
 
@@ -146,7 +150,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
 
   async seek(cursor: string, position: number | undefined, options?: CallOptions): Write<number | undefined> {
     this.assertCopyOption()
-    const args = [checkName('cursor', cursor), check.integer('position', position, POSITION) ?? null]
+    const args = [checkName('cursor', cursor), check.integer('position', position, POSITION) ?? null] as const
     const { version, result } = await this.send<number | undefined | false>('seek', args, [cursor, position], options)
     if (result !== false && position !== undefined) warnBeyondEnd(this.replica, position, cursor)
     if (result !== false) return { version, result }

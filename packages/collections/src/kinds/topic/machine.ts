@@ -20,7 +20,7 @@ import type { ElementType } from '../../logic/values/element.ts'
 import { CommandScope } from '../../machine/command-scope.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { mergeableTopic } from './merge.ts'
-import { command, CUSTOM_WRITE, HOUSEKEEPING, type Method } from '../../machine/command.ts'
+import { command, CUSTOM_WRITE, HOUSEKEEPING, type Table } from '../../machine/command.ts'
 import { leaseArgument } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand, KindMachine, MachineOptions } from '../../machine/types.ts'
 import { entryLoader, entrySource, readSaved, topicSections } from './snapshot.ts'
@@ -28,6 +28,11 @@ import { MAX_TOPIC_TEXT, NO_LIMITS, shiftExcess, TopicState } from './state.ts'
 
 /** The level from which a topic stores all fields of its entries. */
 export const TOPIC_LEVEL = 2
+
+export interface TopicCommands<T> extends Record<'restore' | 'restoreWith', [items: readonly SnapshotItem[], isFirst: boolean]> {
+  append: [value: T, id: string | null, limits: RetentionLimits | null, given: GivenRetention | null, time: number]
+  seek: [cursor: string, position: number | null]
+}
 
 /** Creates the state machine of a Topic. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<TopicState<T>> {
@@ -41,7 +46,7 @@ export function topicMachine<T>(options: MachineOptions, type?: ElementType<T>):
   return createMachine(options, {
     kind: 'topic',
     state,
-    methods: () => ({
+    methods: (): Table<TopicCommands<Stored<T>>> => ({
       append: appendMethod(state, stamper, scope),
       ...cursorMethods(state, scope),
       restore: restoreMethod(state, stamper, scope, 0),
@@ -87,7 +92,7 @@ function* shiftedStamps(log: EntryLog, limits: RetentionLimits): Generator<Packe
   for (let stamp = shiftExcess(log, limits); stamp !== undefined; stamp = shiftExcess(log, limits)) yield stamp
 }
 
-function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
+function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope) {
   const { element } = state
   const commit = (log: EntryLog, retention: RetentionLimits, value: Stored<T>, id: string | null, result: number): number => {
     state.log = log
@@ -141,7 +146,7 @@ function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandS
   )
 }
 
-function cursorMethods<T>(state: TopicState<T>, scope: CommandScope): Record<string, Method> {
+function cursorMethods<T>(state: TopicState<T>, scope: CommandScope) {
   const [name, lease, consumer] = [textArgument('cursor', MAX_TOPIC_TEXT), leaseArgument(), countArgument('consumer')]
   const [target, start] = [nullable(countArgument('position')), nullable(countArgument('from'))]
   const progress = [name, lease, consumer, countArgument('seeks'), target, flagArgument('isLast')] as const
@@ -195,7 +200,7 @@ function seek<T>(state: TopicState<T>, key: string, position: number | null): vo
 }
 
 /** The command of `mosaik restore`. It adds a batch of a snapshot's items, and with `isFirst` empties the topic first. */
-function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope, level: 0 | 2): Method {
+function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope, level: 0 | 2) {
   const isLevel2 = level === 2
   const isItem = (item: unknown): boolean => Array.isArray(item) && item.length === 2 && item.every(isBytes)
   const items = checkedArgument<readonly SnapshotItem[]>('items', 'a list of items', (data) => Array.isArray(data) && data.every(isItem))

@@ -1,9 +1,9 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { VecState } from './machine.ts'
+import type { VecCommands, VecState } from './machine.ts'
 import type { VecChange, VecReader, VecWriter, Write } from '../../types/index.ts'
 import { CollectionHandle } from '../../host/handle.ts'
 
-export class VecReaderHandle<T> extends CollectionHandle<VecState<T>, readonly T[], VecChange<T>> implements VecReader<T> {
+export class VecReaderHandle<T> extends CollectionHandle<VecState<T>, readonly T[], VecChange<T>, VecCommands<T>> implements VecReader<T> {
   get length(): number {
     return this.state.length
   }

@@ -8,12 +8,17 @@ import { integerArgument, many, one } from '../../logic/values/argument.ts'
 import { type ElementType, decodeElement, type Element, elementOf, encodeElement, sameAs } from '../../logic/values/element.ts'
 import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { firstIndex, indexKey } from '../../logic/keys/index-key.ts'
-import { command, type Method, WRITE } from '../../machine/command.ts'
+import { command, type Table, WRITE } from '../../machine/command.ts'
 import { createMachine } from '../../machine/machine.ts'
 import { mergeableVec } from './merge.ts'
 import type { KindMachine, MachineOptions } from '../../machine/types.ts'
 
 const ELEMENT_BYTES = 16
+
+export type VecCommands<T> = Record<'pushBack' | 'pushFront', [T]> &
+  Record<'insert' | 'set', [index: number, value: T]> &
+  Record<'remove' | 'truncate', [number]> &
+  Record<'popBack' | 'popFront' | 'clear', []> & { extend: [readonly T[]]; swap: [number, number] }
 
 /** Creates the state machine of a Vec. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): KindMachine<VecState<T>> {
@@ -23,7 +28,7 @@ export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): K
   return createMachine(options, {
     kind: 'vec',
     state,
-    methods: () => ({ ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) }),
+    methods: (): Table<VecCommands<T>> => ({ ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) }),
     result: element,
     stamper,
     entries: () => mergeableVec(state, element),
@@ -45,7 +50,7 @@ export function vecMachine<T>(options: MachineOptions, type?: ElementType<T>): K
   })
 }
 
-function endMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+function endMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>) {
   const insert = (index: number, value: T): number => {
     state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
     state.valueBytes += heapSizeOf(value)
@@ -83,7 +88,7 @@ function* truncate<T>(state: VecState<T>, stamper: Stamper, length: number): Ste
   return sequence.length - length
 }
 
-function indexMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
+function indexMethods<T>(state: VecState<T>, stamper: Stamper, element: Element<T>) {
   const at = integerArgument('index')
   const isLarger = (index: number, value: T): boolean => heapSizeOf(value) > heapSizeOf(state.held(index))
   return {

@@ -46,7 +46,7 @@ import type {
   WorkQueueReader,
   WorkQueueWriter,
 } from './types.ts'
-import { RESTORE_COMMANDS } from './machine/commands.ts'
+import { type QueueCommands, RESTORE_COMMANDS, type RetentionTail } from './machine/commands.ts'
 import { decodeQueueEntry, entryLevel, type FieldLevel } from './machine/job-records.ts'
 import { attachInput, CollectionHandle, type HandleContext } from '../../host/handle.ts'
 
@@ -70,7 +70,7 @@ const SCHEDULE = optionNames<JobOptions & CallOptions>('schedule of a WorkQueue'
 const WORK = optionNames<WorkOptions<unknown>>('work of a WorkQueue', { concurrency: true, timeout: true, onFailure: true })
 
 export class WorkQueueReaderHandle<T, R>
-  extends CollectionHandle<WorkQueueState<T, R>, ReadonlyMap<string, JobInfo<T, R>>, JobChange<T, R>>
+  extends CollectionHandle<WorkQueueState<T, R>, ReadonlyMap<string, JobInfo<T, R>>, JobChange<T, R>, QueueCommands>
   implements WorkQueueReader<T, R>
 {
   #results: ResultWaiters | undefined
@@ -195,7 +195,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     }
   }
 
-  #addArguments({ id, delay, at, metadata }: PlannedJob, spec: JobSpec): readonly unknown[] {
+  #addArguments({ id, delay, at, metadata }: PlannedJob, spec: JobSpec): QueueCommands['add'] {
     const wait = at === null ? delay : Math.max(0, at - wallTime(this.replica.clock))
     return [id, spec, wait, this.#settings.capacity, ...this.#retentionAndTime(), this.#isCheckable, at, metadata]
   }
@@ -281,7 +281,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
         if (ids.length === 0) await sleep(replica.clock, 0, limits)
         else {
           // The command checks each job again, and returns the number that it has changed.
-          const args = [ids, only, before, wallTime(replica.clock)]
+          const args = [ids, only, before, wallTime(replica.clock)] as const
           const { version, result } = await this.send<number>(`${action}Many`, args, undefined, limits)
           total = { version, result: total.result + result }
         }
@@ -306,7 +306,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     const { clock, logger } = this.replica
     const { capacity } = this.#settings
     warnUnknownOptions(logger, SCHEDULE, options)
-    const args = this.#checked(data, () => [
+    const args = this.#checked(data, (): [string, object, JobSpec] => [
       check.text('name', name, { max: MAX_JOB_NAME }),
       scheduleTimes(repeat, clock.now()),
       this.#specOf(data, check.options('options', options)),
@@ -356,7 +356,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   /** Returns the last arguments of a write: the retention for a group below level 2, the named limits, and the time. */
-  #retentionAndTime(): readonly unknown[] {
+  #retentionAndTime(): RetentionTail {
     const { clock, machine, isOnline } = this.replica
     const { retention } = this.#settings
     // A replica that has not caught up cannot fill in the limits that other programs have set.

@@ -21,6 +21,7 @@ import {
   HOUSEKEEPING,
   type Method,
   type CommandRole,
+  type Table,
   type Traits,
   WRITE,
 } from '../../../machine/command.ts'
@@ -48,12 +49,29 @@ export const ANNOUNCER = '~removed'
 export const BATCHER = 'set'
 
 /** A command of a Map. */
-export interface MapMethod extends Method {
+export interface MapMethod<A = readonly unknown[]> extends Method<A> {
   /**
    * The keys whose values the command may change: its `first` argument, or `many`. With `none`, `StarvationGuard` never
    * holds the command back for a transaction.
    */
   readonly key: 'first' | 'many' | 'none'
+}
+
+export interface MapCommands<K, V> {
+  insert: [K, V]
+  insertWith: [K, V, EntryEnding]
+  extend: [readonly (readonly [K, V])[]]
+  extendWith: [...this['extend'], EntryEnding]
+  compareExchange: [key: K, expected: V | undefined, next: V | undefined]
+  compareExchangeWith: [...this['compareExchange'], EntryEnding]
+  increment: [key: K, by: number, EntryEnding]
+  remove: [K]
+  removeMany: [readonly K[]]
+  removeInterval: [KeyInterval]
+  clear: []
+  expire: [key: K, ttl: number]
+  /** `MapDraft` and `WriteBatches` build these arguments. */
+  transaction: unknown[]
 }
 
 type Pairs<K, V> = readonly (readonly [K, Stored<V>])[]
@@ -62,7 +80,7 @@ type Pairs<K, V> = readonly (readonly [K, Stored<V>])[]
 const PER_KEY: CommandRole = CUSTOM_WRITE
 
 /** Declares the commands of a Map. docs/protocol/map.md describes them. */
-export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+export function mapMethods<K, V>(entries: MapEntries<K, V>): Table<MapCommands<K, Stored<V>>> {
   return { ...storingMethods(entries), ...removingMethods(entries), ...conditionalMethods(entries) }
 }
 
@@ -72,13 +90,13 @@ function declarerOf<K, V>(entries: MapEntries<K, V>) {
     args: Arguments<A>,
     traits: NoInfer<Traits<A>> & Pick<MapMethod, 'key'>,
     apply: NoInfer<(...args: A) => unknown>,
-  ): MapMethod => {
+  ): MapMethod<A> => {
     const reporting = traits.role.reports === 'custom' ? (...values: A) => entries.perKey('write', () => apply(...values)) : apply
     return Object.assign(command<A>(args, traits, reporting), { key: traits.key })
   }
 }
 
-function storingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+function storingMethods<K, V>(entries: MapEntries<K, V>) {
   const { key, keyToPut: put, value, stamper } = entries
   const write = declarerOf(entries)
   const text = (k: K): string => keyText(key.dataOf(k))
@@ -94,17 +112,17 @@ function storingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMeth
   const ofNext = (k: K, _expected: unknown, next: unknown): boolean => ofEntry(k, next)
   const exchanging = { key: 'first', grows: ofNext, removes: (_k: K, _expected: unknown, next: unknown) => next === undefined } as const
 
-  const insert = (k: K, v: Stored<V>, ending: EntryEnding = NEVER): unknown => resultOf(value, entries.put(text(k), v, true, ending))
+  const insert = (k: K, v: Stored<V>, ending: EntryEnding = NEVER): unknown => resultOf(value, entries.put(text(k), v, 'plain', ending))
   const extend = (pairs: Pairs<K, V>, ending: EntryEnding = NEVER): number => {
     const texts = pairs.map(([k]) => text(k))
-    for (let i = 0; i < texts.length; i++) entries.put(texts[i] as string, (pairs[i] as readonly [K, Stored<V>])[1], true, ending)
+    for (let i = 0; i < texts.length; i++) entries.put(texts[i] as string, (pairs[i] as readonly [K, Stored<V>])[1], 'plain', ending)
     return pairs.length
   }
   const swap = (k: K, expected: Stored<V> | undefined, next: Stored<V> | undefined, ending: EntryEnding = NEVER): boolean => {
     const at = text(k)
     if (!isSameStored(entries.tree.get(at), expected)) return stamper.refuse()
     if (next === undefined) entries.remove(at)
-    else entries.put(at, next, false, ending)
+    else entries.put(at, next, 'conditional', ending)
     return true
   }
   const increment = (k: K, by: number, ending: EntryEnding): number => entries.increment(text(k), by, ending)
@@ -120,7 +138,7 @@ function storingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMeth
 }
 
 /** Declares the commands that remove entries, at once or later. */
-function removingMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+function removingMethods<K, V>(entries: MapEntries<K, V>) {
   const write = declarerOf(entries)
   const text = (k: K): string => keyText(entries.key.dataOf(k))
   const [key, keys] = [one('key', entries.keyToFind), many('keys', entries.keyToFind)]
@@ -175,7 +193,7 @@ function resultOf<V>(element: StoredElement<V>, stored: Stored<V> | undefined): 
 }
 
 /** Declares the commands whose keys and values the handle has already converted to their stored form. */
-function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, MapMethod> {
+function conditionalMethods<K, V>(entries: MapEntries<K, V>) {
   const [write, writeList, leases] = [declarerOf(entries), writesArgument(entries), leasesArgument()]
   const commit = [readsArgument(), writeList, textArgument('node', 64), countArgument('patience')] as const
   const role: CommandRole = {
@@ -195,7 +213,7 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Map
       if (!isValid) return entries.stamper.refuse()
       for (const { text, value, ending } of writes) {
         if (value === undefined) entries.remove(text)
-        else entries.put(text, value, false, ending)
+        else entries.put(text, value, 'conditional', ending)
       }
       return true
     }),
@@ -205,7 +223,7 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Map
       const { tree, leased } = entries
       for (const { text, value, ending } of all) {
         if (value !== undefined && (!tree.has(text) || lost.includes(leased.leaseOf(text) ?? '')))
-          entries.put(text, tree.has(text) ? (tree.get(text) as Stored<V>) : value, false, ending)
+          entries.put(text, tree.has(text) ? (tree.get(text) as Stored<V>) : value, 'conditional', ending)
       }
     }),
   }

@@ -104,9 +104,13 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     }
   }
 
-  /** Stores an entry, and returns the previous value. With an `ending` of null, the entry keeps its lifetime. */
-  put(text: string, value: Stored<V>, isPlain: boolean, ending: EntryEnding | null): Stored<V> | undefined {
-    const previous = this.stamper.set(this.tree, text, value, isPlain)
+  /**
+   * Stores an entry, and returns the previous value. With an `ending` of null, the entry keeps its lifetime. If both sides of
+   * a merge have written the key, a `plain` write of the absorbed lineage may replace the other value. A `conditional` one
+   * never does, because it depended on a value that the surviving lineage has changed.
+   */
+  put(text: string, value: Stored<V>, how: 'plain' | 'conditional', ending: EntryEnding | null): Stored<V> | undefined {
+    const previous = this.stamper.set(this.tree, text, value, how === 'plain')
     this.#dropCounter(text)
     if (ending !== null) this.#setEnding(text, ending)
     this.#wrote(text, value)

@@ -10,6 +10,7 @@ import {
   MAX_CONCURRENCY,
   MAX_JOB_NAME,
   MAX_METADATA,
+  type JobSpec,
   type QueueEntry,
   type ReturnReason,
 } from '../logic/job.ts'
@@ -35,7 +36,7 @@ import {
   specArgument,
   timesArgument,
 } from './job-records.ts'
-import { command, CUSTOM_WRITE, HOUSEKEEPING, type Method, type OlderForm } from '../../../machine/command.ts'
+import { command, CUSTOM_WRITE, HOUSEKEEPING, type Method, type OlderForm, type Table } from '../../../machine/command.ts'
 import { leaseArgument } from '../../../machine/time/timekeeper.ts'
 import type { CollectionCommand, PreparedPart } from '../../../machine/types.ts'
 import { FULL, type JobQueue } from './queue.ts'
@@ -44,6 +45,19 @@ import { findJob } from './state.ts'
 // The commands of a WorkQueue. docs/protocol/work-queue.md describes them.
 
 type Reply = boolean | typeof FULL
+type Wall = number | undefined
+export type RetentionTail = [limits: RetentionLimits | null, given: GivenRetention | null, wall: Wall]
+
+export interface QueueCommands extends Record<'retry' | 'remove' | 'unschedule', [string, ...RetentionTail]> {
+  add: [id: string, JobSpec, delay: number, capacity: number, ...RetentionTail, boolean, at: number | null, metadata: string | null]
+  schedule: [name: string, times: object, JobSpec, capacity: number, ...RetentionTail, isCheckable: boolean]
+  retryMany: [ids: readonly string[], JobState, before: number | null, Wall]
+  removeMany: this['retryMany']
+  configure: [controls: readonly object[], Wall]
+  resume: [Wall]
+  restore: [entries: readonly object[], isFirst: boolean, Wall]
+  load: this['restore']
+}
 
 // The id of a schedule's job is longer than the schedule's name, so it may exceed the limit for ids that callers give.
 const ID = textArgument('id', 2 * MAX_JOB_NAME)
@@ -55,10 +69,10 @@ const WALL: Argument<number | undefined> = countArgument('wall') as Argument<num
 const GIVEN = nullable(givenRetentionArgument())
 
 /** The command that restores a batch of entries, by the highest level among their fields. */
-export const RESTORE_COMMANDS: Readonly<Record<FieldLevel, string>> = { 0: 'restore', 2: 'load' }
+export const RESTORE_COMMANDS: Readonly<Record<FieldLevel, 'restore' | 'load'>> = { 0: 'restore', 2: 'load' }
 
 export function queueCommands(queue: JobQueue): Record<string, Method> {
-  const all = { ...jobCommands(queue), ...operatorCommands(queue), ...driverCommands(queue) }
+  const all: Table<QueueCommands> = { ...jobCommands(queue), ...operatorCommands(queue), ...driverCommands(queue) }
   return Object.fromEntries(Object.entries(all).map(([name, method]) => [name, timed(queue, method)]))
 }
 
@@ -110,7 +124,7 @@ function timed(queue: JobQueue, method: Method): Method {
 }
 
 /** The writes of single jobs and schedules. Their retention is null if the queue's present one is to stay. */
-function jobCommands(queue: JobQueue): Record<string, Method> {
+function jobCommands(queue: JobQueue) {
   const spec = specArgument(queue.elements.data)
   const capacity = countArgument('capacity')
   const tail = [nullable(retentionArgument()), GIVEN, WALL] as const
@@ -121,7 +135,7 @@ function jobCommands(queue: JobQueue): Record<string, Method> {
     return reply
   }
   const role = CUSTOM_WRITE
-  const named = (name: Argument<string>, write: (name: string) => boolean): Method =>
+  const named = (name: Argument<string>, write: (name: string) => boolean) =>
     command([name, ...tail], { role, level: 2, older: firstForm(2), grows: 'never', result: 'plain' }, (text, limits, given) =>
       wrote(write(text), limits, given),
     )
@@ -148,14 +162,14 @@ function jobCommands(queue: JobQueue): Record<string, Method> {
 }
 
 /** The writes that concern many jobs, or the whole queue. */
-function operatorCommands(queue: JobQueue): Record<string, Method> {
+function operatorCommands(queue: JobQueue) {
   const selection = [
     checkedArgument<readonly string[]>('ids', 'a list of texts', isTexts),
     checkedArgument<JobState>('state', 'the state of a job', (data) => JOB_STATES.includes(data as JobState)),
     nullable(countArgument('before')),
   ] as const
   const role = CUSTOM_WRITE
-  const bulk = (write: (id: string) => boolean): Method =>
+  const bulk = (write: (id: string) => boolean) =>
     command([...selection, WALL], { role, level: 2, grows: 'never', result: 'plain' }, (ids, state, before) => {
       return ids.filter((id) => isSelected(queue.job(id), state, before) && write(id)).length
     })
@@ -182,7 +196,7 @@ function operatorCommands(queue: JobQueue): Record<string, Method> {
 }
 
 /** The commands that workers and the leader send. They change `version` only if they change a job. */
-function driverCommands(queue: JobQueue): Record<string, Method> {
+function driverCommands(queue: JobQueue) {
   const worker = { ...leaseArgument(), name: 'worker' } // the ids of workers and leases have the same form
   const time = (name: string): Argument<number> => checkedArgument(name, 'a finite number', Number.isFinite)
   const stacks = checkedArgument<readonly string[]>('stacks', 'a list of texts', isTexts)
