@@ -64,7 +64,12 @@ function itBundles(projects: Projects, project: Project): void {
     const build = projects.create('webpack')
     cpSync(join(project.path, 'node_modules/mosaik'), join(build.path, 'node_modules/mosaik'), { recursive: true })
     write(build, 'main.mjs', MAIN)
-    const options = { mode: 'none', target: 'node', entry: './main.mjs', output: { path: join(project.path, 'out'), filename: '[name].cjs' } }
+    const options = {
+      mode: 'none',
+      target: 'node',
+      entry: './main.mjs',
+      output: { path: join(project.path, 'out'), filename: '[name].cjs' },
+    }
     await build.run('node', '--eval', `require('${TOOLS}/webpack')(${JSON.stringify(options)}, () => {})`)
     expect(await project.run('node', 'out/main.cjs')).toBe('3200 quic,tls\n')
   })

@@ -200,7 +200,7 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `the question has not arrived within ${STALL_MS} ms`)
   const question = isQuestion ? await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), late) : undefined
   const take = async (): Promise<readonly [StateHead, SnapshotSource]> => {
-    if (member.isUnloaded)
+    if (member.life.isUnloaded)
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
     const head = stateHeadOf(member)
     const source = question === undefined ? host.source() : await member.leadership.onQuestion?.(question)

@@ -20,7 +20,7 @@ import type { MemberLeadership } from './leadership.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
-interface ExecutorContext extends DriverContext {
+export interface ExecutorContext extends DriverContext {
   readonly leadership: MemberLeadership
   readonly calls: CallLanes
   readonly reads: PendingReads
@@ -31,9 +31,7 @@ interface ExecutorContext extends DriverContext {
   readonly contributor: Contributor
   readonly migration: LineageMigration
   readonly shutdown: GracefulShutdown
-  isUnloaded: boolean
-  unload(state: Readonly<State>): void
-  reload(): void
+  readonly life: { isUnloaded: boolean; unload(state: Readonly<State>): void; reload(): void }
 }
 
 /** The effects that do not depend on the machine's state. Any other one makes an unloaded member reload that state. */
@@ -67,7 +65,7 @@ export class EffectExecutor {
   execute(effect: Exclude<Effect, SendEffect>, incarnation: Incarnation): void {
     const context = this.#context
     const { env, view, calls, reads } = context
-    if (context.isUnloaded && !STATELESS.has(effect.type)) return context.reload()
+    if (context.life.isUnloaded && !STATELESS.has(effect.type)) return context.life.reload()
     switch (effect.type) {
       case 'persist':
         return this.#persist(effect, incarnation)
@@ -264,18 +262,19 @@ export class EffectExecutor {
   #fetchSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, view } = this.#context
     const { term, index } = snapshot
-    this.#context.unload(incarnation.core.state)
+    this.#context.life.unload(incarnation.core.state)
     snapshots.fetch(snapshot, {
       onSwapped: () => {
         if (this.#context.incarnation !== incarnation) return
-        this.#context.isUnloaded = false
+        this.#context.life.isUnloaded = false
         this.queue.clear()
         this.#context.reportHoldings()
         view.committed.set(index)
         view.position.set({ term, index })
       },
       onDone: () => incarnation.runner.submit({ type: 'snapshot-installed', snapshot }),
-      onGivenUp: () => (this.#context.isUnloaded ? this.#context.reload() : incarnation.runner.submit({ type: 'snapshot-failed' })),
+      onGivenUp: () =>
+        this.#context.life.isUnloaded ? this.#context.life.reload() : incarnation.runner.submit({ type: 'snapshot-failed' }),
       onError: (error) => this.#context.fail(error),
     })
   }

@@ -199,8 +199,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'incarnation-outlives-disk',
-    file: 'raft/src/driver/member.ts',
-    find: 'stored?.incarnation ?? this.newIncarnationId()',
+    file: 'raft/src/driver/life.ts',
+    find: 'stored?.incarnation ?? member.newIncarnationId()',
     replacement: "stored?.incarnation ?? '0'.repeat(16)",
     invariant: 'leaders-have-it-all',
     seed: 65,
@@ -223,8 +223,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'restored-state-without-position',
-    file: 'raft/src/driver/member.ts',
-    find: 'this.view.position.set({ term, index })',
+    file: 'raft/src/driver/life.ts',
+    find: 'member.view.position.set({ term, index })',
     replacement: '',
     invariant: 'reads-tell-a-state-that-was',
     seed: 9,

@@ -43,7 +43,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
   },
   {
     name: 'failed-store-stays-closed',
-    file: 'raft/src/driver/member.ts',
+    file: 'raft/src/driver/life.ts',
     find: '.then(() => this.#start())',
     replacement: '.then(() => {})',
     invariant: 'rollouts-finish',

@@ -41,7 +41,7 @@ const MAX_NAMED = 16
  */
 const MAX_PENDING = 3
 
-interface MigrationContext extends DriverContext {
+export interface MigrationContext extends DriverContext {
   readonly calls: CallLanes
   readonly applier: Applier
   readonly snapshots: SnapshotManager
