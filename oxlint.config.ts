@@ -131,6 +131,7 @@ const overrides: { files: string[]; rules: Rules }[] = [
       'no-restricted-properties': noSecretTimers,
     },
   },
+  { files: ['{packages,apps}/*/src/**'], rules: { 'typescript/no-deprecated': 'error' } },
   ...Object.keys(layers).map((name) => ({ files: [`packages/${name}/src/**`], rules: { 'no-restricted-imports': layerImports(name) } })),
   ...Object.keys(layers).map((name) => ({
     files: [`packages/${name}/src/**/logic/**`],

@@ -49,7 +49,10 @@ export const alias = {
 export const lean = { comments: { legal: false, jsdoc: false }, charset: 'ascii' } satisfies OutputOptions
 
 /** Deprecates the internal exports at their declarations, because bundling drops the tags in the lists of exports. */
-export const deprecations: Plugin = { name: 'deprecations', renderChunk: (code) => code.replaceAll('@category Internal', '@deprecated') }
+export const deprecations: Plugin = {
+  name: 'deprecations',
+  renderChunk: (code) => code.replaceAll(/@category Internal|(?<=^(?: \*|\/\*\*) )@internal/gm, '@deprecated'),
+}
 
 /** Fails a build that should contain all dependencies if a patch has not been applied. */
 export const everyPatch: Plugin = {

@@ -27,13 +27,10 @@ export function publicModule(root: string): string {
     .join('')
 }
 
-/** Matches the exports of an entry point that are internal, and meant for another of Mosaik's packages. */
-const FOR_A_PACKAGE = /^\/\/ For `@mosaik\/.*\n(?:export .*\n)+/m
-
 /** Only members can be left out as internal. A function that an entry point exports is recorded despite that tag. */
 const keepExports: Plugin = {
   name: 'keep exports',
-  transform: { order: 'pre', handler: (code) => code.replace(FOR_A_PACKAGE, '').replaceAll(/^\/\*\* @internal .*\*\/\n(?=export )/gm, '') },
+  transform: { order: 'pre', handler: (code) => code.replaceAll(/@internal(?=(?:(?!\*\/)[^])*\*\/\nexport )/g, '') },
 }
 
 /** Removes from each `Pick` the members that are no longer declared, because they are internal. */

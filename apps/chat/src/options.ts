@@ -1,5 +1,5 @@
-import { InvalidArgumentError, Option, printable } from '@mosaik/cli'
-import type { CommandLine } from '@mosaik/cli'
+import { type CommandLine, InvalidArgumentError, Option } from '@mosaik/cli'
+import { printable } from '@mosaik/cli/internal'
 import { MAX_NAME_LENGTH, shortened } from './text.ts'
 
 export interface ChatOptions {

@@ -1,5 +1,5 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline'
-import { printable } from '@mosaik/cli'
+import { printable } from '@mosaik/cli/internal'
 import { readLines } from '@mosaik/cli/files'
 
 /** Maximum length of a line from a file or pipe, in characters. */

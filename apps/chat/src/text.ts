@@ -1,4 +1,4 @@
-import { printable } from '@mosaik/cli'
+import { printable } from '@mosaik/cli/internal'
 
 /** Maximum length of a message, in UTF-16 code units. */
 export const MAX_MESSAGE_LENGTH = 2_000

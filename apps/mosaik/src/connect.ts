@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import type { Run } from '@mosaik/cli'
-import { abortable, deadline } from '@mosaik/core'
+import { abortable, deadline } from '@mosaik/core/internal'
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
 import { invalidOption } from './errors.ts'

@@ -4,7 +4,7 @@
  */
 import { networkOptionsOf } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
-import { deadline } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
 import { createNetwork, generateSecretKey, MosaikError, peerIdOf, secretKey } from '@mosaik/node'
 import { waitForPeers } from './connect.ts'
 

@@ -11,7 +11,8 @@
  * @module
  */
 import { type Database, defineMap } from '@mosaik/collections'
-import { check, type Duration, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { check, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { BackendFactory } from 'bullmq'
 import { QueueBackend } from './bullmq/driver/backend.ts'
 import { QueueHost } from './bullmq/driver/host.ts'

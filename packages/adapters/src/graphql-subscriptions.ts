@@ -9,8 +9,8 @@
  *
  * @module
  */
-import { check, closedError, type Logger, MosaikError, optionNames } from '@mosaik/core'
-import { warnOnce } from '@mosaik/core/internal'
+import { type Logger, MosaikError } from '@mosaik/core'
+import { check, closedError, optionNames, warnOnce } from '@mosaik/core/internal'
 import { PubSubEngine } from 'graphql-subscriptions'
 import { type Bus, type BusNetwork, type BusOptions, openBus, subjectPart } from './shared/bus.ts'
 import { channelMatcher } from './shared/channel-pattern.ts'

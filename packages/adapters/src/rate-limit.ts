@@ -9,8 +9,7 @@
  *
  * @module
  */
-import { check } from '@mosaik/core'
-import { warnOnce } from '@mosaik/core/internal'
+import { check, warnOnce } from '@mosaik/core/internal'
 import { fromText, logIfFails, type StoreSource } from './shared/store-map.ts'
 import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'
 

@@ -9,7 +9,8 @@
  *
  * @module
  */
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import flexible, { type IRateLimiterStoreOptions, type RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
 import { fromText, type StoreSource } from './shared/store-map.ts'
 import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'

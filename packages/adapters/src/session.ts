@@ -11,8 +11,8 @@
  */
 import { EventEmitter } from 'node:events'
 import type { MapTransaction } from '@mosaik/collections'
-import { check, type Duration, MosaikError } from '@mosaik/core'
-import { warnOnce } from '@mosaik/core/internal'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { check, warnOnce } from '@mosaik/core/internal'
 import {
   fromText,
   lasting,

@@ -9,7 +9,8 @@
  *
  * @module
  */
-import { check, type Duration, optionNames } from '@mosaik/core'
+import type { Duration } from '@mosaik/core'
+import { check, optionNames } from '@mosaik/core/internal'
 import type { Adapter } from 'socket.io-adapter'
 import { type BusNetwork, type BusOptions, openBus } from './shared/bus.ts'
 import { MosaikAdapter } from './socket-io/adapter.ts'

@@ -10,8 +10,7 @@
  * @module
  */
 import type { MapReader } from '@mosaik/collections'
-import { check } from '@mosaik/core'
-import { callUser } from '@mosaik/core/internal'
+import { callUser, check } from '@mosaik/core/internal'
 import type { Driver, WatchCallback } from 'unstorage'
 import { KEEP_MARK } from './shared/store-limits.ts'
 import { type CacheOptions, fromText, openCache, type StoreSource, writeAll } from './shared/store-map.ts'

@@ -1,5 +1,4 @@
-import { secretOfTexts } from '@mosaik/core'
-import { EXPOSURE_IS_KNOWN, strayCharacters } from '@mosaik/core/internal'
+import { EXPOSURE_IS_KNOWN, secretOfTexts, strayCharacters } from '@mosaik/core/internal'
 import { createNetwork, type Logger, type Network, type NetworkOptions, randomId, secretKey } from '@mosaik/node'
 import type { ConnectionOptions } from './flags.ts'
 import { type HealthServer, serveHealth } from './health.ts'

@@ -1,4 +1,4 @@
-import { editDistance } from '@mosaik/core'
+import { editDistance } from '@mosaik/core/internal'
 
 const MAX_EDITS = 2
 

@@ -1,7 +1,7 @@
 import { readFileSync, realpathSync } from 'node:fs'
 import { findPackageJSON } from 'node:module'
 import { pathToFileURL } from 'node:url'
-import { secretOfTexts } from '@mosaik/core'
+import { secretOfTexts } from '@mosaik/core/internal'
 import { type Argument, Command, Option } from 'commander'
 import { type EnvironmentVariables, fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
 import { type ConnectionDefaults, connectionFlags, outputFlags, type ParsedConnection } from './flags.ts'

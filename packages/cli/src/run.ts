@@ -1,4 +1,4 @@
-import { systemHostName } from '@mosaik/core/system'
+import { systemHostName } from '@mosaik/core/internal'
 import { type Logger, MosaikError, type Network, type NetworkOptions } from '@mosaik/node'
 import { CommanderError } from 'commander'
 import { type Connection, openConnection } from './connection.ts'

@@ -1,5 +1,4 @@
-import { isRepeatedSignal } from '@mosaik/core/system'
-import type { StopRequest } from '@mosaik/core/system'
+import { isRepeatedSignal, type StopRequest } from '@mosaik/core/internal'
 
 /**
  * The reason why a program is asked to stop. `output-closed`: stdout can no longer be written. `output-stalled`: more

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os'
-import { listenAddresses, readAddress, readTarget } from '@mosaik/core'
-import type { ReadAddress } from '@mosaik/core'
+import { type ReadAddress, readAddress } from '@mosaik/core'
+import { listenAddresses, readTarget } from '@mosaik/core/internal'
 import { InvalidArgumentError } from 'commander'
 
 const MAX_PORT = 65_535

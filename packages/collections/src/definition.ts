@@ -1,5 +1,5 @@
-import { check, deriveId, MosaikError, otherCopyError, type StoreId, uniqueId } from '@mosaik/core'
-import { MOSAIK_VERSION } from '@mosaik/core/internal'
+import { deriveId, MosaikError, type StoreId, uniqueId } from '@mosaik/core'
+import { check, MOSAIK_VERSION, otherCopyError } from '@mosaik/core/internal'
 import { groupKey } from '@mosaik/raft'
 import type { GroupKey, JoinOptions, ReplicaOptions } from '@mosaik/raft'
 import type { HandleContext } from './host/handle.ts'

@@ -1,5 +1,5 @@
-import { check, dialAddresses, optionNames } from '@mosaik/core'
-import type { OptionNames, RendezvousTable } from '@mosaik/core'
+import type { RendezvousTable } from '@mosaik/core'
+import { check, dialAddresses, optionNames, type OptionNames } from '@mosaik/core/internal'
 import { MAX_ABOUT_TEXT } from './logic/catalog/about.ts'
 import { MAX_TAGS } from './wire/limits.ts'
 import type { AboutOptions, DhtOptions, DiscoveryOptions } from './types.ts'

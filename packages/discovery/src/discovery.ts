@@ -1,18 +1,6 @@
-import {
-  check,
-  createTicket,
-  explained,
-  isBytes,
-  isPeerId,
-  isUniqueId,
-  MosaikError,
-  splitAddress,
-  uniqueId,
-  waitNames,
-  warnUnknownOptions,
-} from '@mosaik/core'
+import { createTicket, isPeerId, isUniqueId, MosaikError, splitAddress, uniqueId } from '@mosaik/core'
 import type { Endpoint, FunctionId, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
-import { withoutContext } from '@mosaik/core/internal'
+import { check, explained, isBytes, waitNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { checkTags, DISCOVERY, type DiscoveryConfig, readOptions, checkDialTarget } from './config.ts'
 import { keepTicket } from './driver/kept-ticket.ts'
 import { DiscoveryNode } from './driver/node.ts'

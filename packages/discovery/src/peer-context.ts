@@ -1,6 +1,6 @@
-import { componentLogger, createTicketCache, deadline, MosaikError, validateTickets } from '@mosaik/core'
+import { MosaikError, validateTickets } from '@mosaik/core'
 import type { Clock, Endpoint, Expiration, Logger, PeerId, Prng, TicketValidator } from '@mosaik/core'
-import { onPolicyChange } from '@mosaik/core/internal'
+import { componentLogger, createTicketCache, deadline, onPolicyChange } from '@mosaik/core/internal'
 import { signedEntry } from './logic/catalog/entry.ts'
 import type { PeerRequirements } from './peer-options.ts'
 import type { Discovery, PeerEntry, PeerView } from './types.ts'

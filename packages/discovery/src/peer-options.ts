@@ -1,6 +1,5 @@
-import { check, MosaikError, optionNames, uniqueId, waitNames } from '@mosaik/core'
-import type { OptionNames, TicketValidator, WaitOptions } from '@mosaik/core'
-import { bindContext } from '@mosaik/core/internal'
+import { MosaikError, type TicketValidator, uniqueId, type WaitOptions } from '@mosaik/core'
+import { bindContext, check, optionNames, type OptionNames, waitNames } from '@mosaik/core/internal'
 import type { Condition } from './logic/condition.ts'
 import type { PeerCondition, PeerRules, PeerView } from './types.ts'
 

@@ -1,7 +1,6 @@
-import { check, layered, MosaikError, optionNames } from '@mosaik/core'
-import type { Duration, OptionNames, PeerId } from '@mosaik/core'
-import { conditionNames, resolveCondition, resolveRules } from '@mosaik/discovery'
-import type { PeerRequirements, Condition } from '@mosaik/discovery'
+import { type Duration, MosaikError, type PeerId } from '@mosaik/core'
+import { check, layered, optionNames, type OptionNames } from '@mosaik/core/internal'
+import { type Condition, conditionNames, type PeerRequirements, resolveCondition, resolveRules } from '@mosaik/discovery/internal'
 import type { CallerOptions, FunctionCallOptions, FunctionDefaults, FunctionsOptions, FunctionTypes, HandlerOptions } from './types.ts'
 import { MAX_TIMEOUT_MS } from './wire/protocol.ts'
 

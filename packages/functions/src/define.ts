@@ -1,5 +1,5 @@
-import { check, datumCodec, deriveId, MosaikError, uniqueId } from '@mosaik/core'
-import type { Codec, FunctionId, PeerId } from '@mosaik/core'
+import { type Codec, datumCodec, deriveId, type FunctionId, MosaikError, type PeerId, uniqueId } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { callerSettings, handlerSettings } from './config.ts'
 import type { ApplicationError, FunctionBase, FunctionDef, FunctionDefaults, FunctionTypes, StreamingFunctionDef } from './types.ts'
 

@@ -1,6 +1,5 @@
-import { check, createClosing, MosaikError, warnUnknownOptions } from '@mosaik/core'
-import type { Duration, OptionNames } from '@mosaik/core'
-import { withoutContext } from '@mosaik/core/internal'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { check, createClosing, type OptionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import type { Discovery } from '@mosaik/discovery'
 import {
   CALLER_NAMES, callerSettings, checkTimeout, DEFINITION_NAMES, drainTimeout, FUNCTIONS_NAMES, HANDLER_NAMES, handlerSettings, TYPES_NAMES,

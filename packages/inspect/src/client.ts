@@ -1,5 +1,6 @@
-import { check, CloseReasons, createLink, deadline, MosaikError, optionNames, sleep, splitAddress, warnUnknownOptions } from '@mosaik/core'
+import { CloseReasons, createLink, MosaikError, sleep, splitAddress } from '@mosaik/core'
 import type { CloseReason, Endpoint, Link, PeerId } from '@mosaik/core'
+import { check, deadline, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { reporterOf } from './inspector.ts'
 import { withRates } from './logic/rates.ts'
 import type { NodeReport } from './report.ts'

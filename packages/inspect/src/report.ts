@@ -1,4 +1,5 @@
-import type { CollectionDetails, DisplacedSummary, Retention, RetryOptions } from '@mosaik/collections'
+import type { Retention, RetryOptions } from '@mosaik/collections'
+import type { CollectionDetails, DisplacedSummary } from '@mosaik/collections/internal'
 import type { FunctionId, GroupId, PeerId, StoreId, StreamId } from '@mosaik/core'
 import type { ConsensusOptions, GroupTransition, LineageId, SyncOptions } from '@mosaik/raft'
 

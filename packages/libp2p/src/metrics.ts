@@ -1,5 +1,5 @@
-import { metricsScope, shortId } from '@mosaik/core'
-import type { Counter, Gauge, Labels, Metrics, NetworkId } from '@mosaik/core'
+import { type Counter, type Gauge, type Labels, type Metrics, type NetworkId, shortId } from '@mosaik/core'
+import { metricsScope } from '@mosaik/core/internal'
 
 /** The metrics of an endpoint. All have the label `network`. */
 export interface NetworkMetrics {

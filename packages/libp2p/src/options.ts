@@ -1,24 +1,6 @@
-import {
-  check,
-  type ApplicationLogger,
-  componentLogger,
-  createNetworkSecrets,
-  generateSecretKey,
-  joinAddress,
-  listenAddresses,
-  type LoggedWarning,
-  type Logger,
-  type Metrics,
-  MosaikError,
-  type NetworkSecret,
-  type NetworkSecrets,
-  optionNames,
-  type PeerId,
-  peerIdOf,
-  rememberWarnings,
-  type SecretKey,
-  warnUnknownOptions,
-} from '@mosaik/core'
+import { createNetworkSecrets, generateSecretKey, joinAddress, MosaikError, peerIdOf, rememberWarnings } from '@mosaik/core'
+import type { ApplicationLogger, LoggedWarning, Logger, Metrics, NetworkSecret, NetworkSecrets, PeerId, SecretKey } from '@mosaik/core'
+import { check, componentLogger, listenAddresses, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { multiaddr } from '@multiformats/multiaddr'
 import { Memory, QUIC_V1, TCP, Unix } from '@multiformats/multiaddr-matcher'

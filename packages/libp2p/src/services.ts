@@ -1,4 +1,4 @@
-import { createClosing } from '@mosaik/core'
+import { createClosing } from '@mosaik/core/internal'
 import { createGossip } from './gossip/gossip.ts'
 import type { Services, ServiceHost, NodeParts } from './host.ts'
 import { createDialBack } from './nat/dial-back.ts'

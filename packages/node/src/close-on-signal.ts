@@ -1,5 +1,5 @@
-import { check, deadline, MosaikError } from '@mosaik/core'
-import { onStopSignal } from '@mosaik/core/system'
+import { MosaikError } from '@mosaik/core'
+import { check, deadline, onStopSignal } from '@mosaik/core/internal'
 import { MAX_CLOSE_TIMEOUT } from './options.ts'
 import { CLOSE_RESERVE_MS } from './shutdown.ts'
 import type { CloseOnSignalOptions, Network } from './types.ts'

@@ -1,7 +1,14 @@
-import { check, mustAwait, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
-import { EXPOSURE_IS_KNOWN, withoutContext } from '@mosaik/core/internal'
-import { systemDisk, systemEnvironment, systemMemory } from '@mosaik/core/system'
+import {
+  check,
+  EXPOSURE_IS_KNOWN,
+  mustAwait,
+  systemEnvironment,
+  systemMemory,
+  warnUnknownOptions,
+  withoutContext,
+} from '@mosaik/core/internal'
+import { systemDisk } from '@mosaik/core/system'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
 import { ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'

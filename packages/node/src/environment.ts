@@ -1,5 +1,4 @@
-import { check, editDistance, secretOfTexts } from '@mosaik/core'
-import { strayCharacters } from '@mosaik/core/internal'
+import { check, editDistance, secretOfTexts, strayCharacters } from '@mosaik/core/internal'
 import { RELEASES } from '@mosaik/raft/internal'
 import { memoryLimitOf } from './memory-limit.ts'
 import { withDefaults } from './options.ts'

@@ -1,4 +1,5 @@
-import { type DiskSpace, type Gauge, type GroupId, metricsScope, type MetricsScope, shortId } from '@mosaik/core'
+import { type DiskSpace, type Gauge, type GroupId, type MetricsScope, shortId } from '@mosaik/core'
+import { metricsScope } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
 import type { Network } from './types.ts'
 

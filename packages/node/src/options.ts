@@ -1,5 +1,5 @@
-import { check, optionNames } from '@mosaik/core'
-import type { Duration, OptionNames } from '@mosaik/core'
+import type { Duration } from '@mosaik/core'
+import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { DiscoveryOptions } from '@mosaik/discovery'
 import type { InspectorOptions } from '@mosaik/inspect'
 import type { GroupsOptions, ReplicaOptions } from '@mosaik/raft'

@@ -1,4 +1,4 @@
-import { warnWhenLate } from '@mosaik/core'
+import { warnWhenLate } from '@mosaik/core/internal'
 import type { Network } from './types.ts'
 
 /** Warns if a search for peers by the network's name finds none, since the name may be misspelt. */

@@ -1,7 +1,7 @@
 /** Encodes and decodes the backup of a group that has a program's own state machine. See docs/protocol/backup.md. */
 import { gunzipSync } from 'node:zlib'
-import { deriveId, type GroupId, isBytes, MosaikError, shortId } from '@mosaik/core'
-import { beginsAsBackup, damagedBackup, frameBackup, parseBackup } from '@mosaik/core/internal'
+import { deriveId, type GroupId, MosaikError, shortId } from '@mosaik/core'
+import { beginsAsBackup, damagedBackup, frameBackup, isBytes, parseBackup } from '@mosaik/core/internal'
 import type { MemberEnvironment } from './driver/context.ts'
 import type { MachineHost } from './driver/machine-host.ts'
 import type { Index, LineageId } from './logic/types.ts'

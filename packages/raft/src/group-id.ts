@@ -1,6 +1,7 @@
 import { blake3 } from '@noble/hashes/blake3.js'
-import { canonical, check, deriveId, idFromBytes, uniqueId } from '@mosaik/core'
+import { canonical, deriveId, idFromBytes, uniqueId } from '@mosaik/core'
 import type { CanonicalValue, Duration, GroupId, TicketValidator, UniqueId } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 

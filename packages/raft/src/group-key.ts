@@ -1,6 +1,5 @@
-import { check, isBytes, MosaikError, otherCopyError, randomId, toBytes, uniqueId } from '@mosaik/core'
-import type { TicketValidator, UniqueId } from '@mosaik/core'
-import { perProcess } from '@mosaik/core/internal'
+import { MosaikError, randomId, type TicketValidator, toBytes, uniqueId, type UniqueId } from '@mosaik/core'
+import { check, isBytes, otherCopyError, perProcess } from '@mosaik/core/internal'
 
 /**
  * The secret that the members of a group share. It is never sent over the network. The object is opaque: printing or

@@ -58,8 +58,11 @@ export type {
   /** @deprecated */ Steps,
 } from './merging.ts'
 export type { /** @deprecated */ GroupDescription } from './types.ts'
-
-// For `@mosaik/collections`.
-export type { ClientGroups, GroupClient } from './client/client.ts'
-export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from './client/types.ts'
-export { CLIENT_PROTOCOL } from './client/wire.ts'
+export type { /** @deprecated */ ClientGroups, /** @deprecated */ GroupClient } from './client/client.ts'
+export type {
+  /** @deprecated */ FeedClient,
+  /** @deprecated */ FeedSink,
+  /** @deprecated */ FeedSource,
+  /** @deprecated */ FeedSubscription,
+} from './client/types.ts'
+export { /** @deprecated */ CLIENT_PROTOCOL } from './client/wire.ts'

@@ -1,4 +1,5 @@
-import { check, optionNames, type OptionNames, type TicketValidator } from '@mosaik/core'
+import type { TicketValidator } from '@mosaik/core'
+import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { HeartbeatTiming } from './bond/types.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { LEVEL_OF_RELEASE, MAX_LEVEL, RELEASES } from './logic/level.ts'

@@ -1,5 +1,5 @@
-import { check, CloseReasons, deadline, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
-import type { Endpoint, GroupId, PeerId, WaitOptions } from '@mosaik/core'
+import { CloseReasons, type Endpoint, type GroupId, MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
+import { check, deadline, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 import { checkGroupId, errorOf, openSteering } from './steer.ts'

@@ -1,15 +1,6 @@
-import {
-  abortable,
-  check,
-  CloseReasons,
-  createLink,
-  deadline,
-  isUniqueId,
-  MosaikError,
-  optionNames,
-  warnUnknownOptions,
-} from '@mosaik/core'
+import { CloseReasons, createLink, isUniqueId, MosaikError } from '@mosaik/core'
 import type { CloseReason, Endpoint, GroupId, Link, PeerId, WaitOptions } from '@mosaik/core'
+import { abortable, check, deadline, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { GroupCloseReasons } from './bond/wire/protocol.ts'
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'

@@ -1,5 +1,5 @@
-import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
-import type { DatumWithInput, ExtraInput } from '@mosaik/core'
+import { type DatumWithInput, deriveId, type ExtraInput, MosaikError, uniqueId } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { resolveDefinition } from './config.ts'
 import type { StreamDefinitionParts } from './config.ts'
 import type { PubSubDef, StreamDef, StreamDefaults } from './types.ts'

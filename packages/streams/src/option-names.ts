@@ -1,6 +1,5 @@
-import { conditionNames } from '@mosaik/discovery'
-import { optionNames } from '@mosaik/core'
-import type { OptionNames } from '@mosaik/core'
+import { conditionNames } from '@mosaik/discovery/internal'
+import { optionNames, type OptionNames } from '@mosaik/core/internal'
 import type {
   BackoffOptions, ConsumerOptions, ProducerOptions, StreamDefaults, StreamsOptions,
 } from './types.ts' // prettier-ignore

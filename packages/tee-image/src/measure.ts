@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { checkProfile } from './profile.ts'
 import type { MachineProfile } from './profile.ts'
 import { patchKernel } from './wire/linux-header.ts'

@@ -1,4 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 
 /** Describes how a TDX guest is measured at boot, which differs between versions of QEMU and of the OVMF firmware. */
 export interface MachineProfile {

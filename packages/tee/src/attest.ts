@@ -1,6 +1,6 @@
-import { check, componentLogger, createScope, createWatch, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
+import { createWatch, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
 import type { ApplicationLogger, Clock, Duration, Metrics, Ticket, WaitOptions, Watch } from '@mosaik/core'
-import { loggerFor } from '@mosaik/core/internal'
+import { check, componentLogger, createScope, loggerFor } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { keepRenewed, makeTicket } from './driver/ticket-renewal.ts'
 import { checkNames } from './logic/options.ts'

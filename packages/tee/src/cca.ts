@@ -1,4 +1,5 @@
-import { compareBytes, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { compareBytes } from '@mosaik/core/internal'
 import { isSecured } from './logic/cca-lifecycle.ts'
 import { checkMeasurements } from './logic/criteria.ts'
 import { checkNames } from './logic/options.ts'

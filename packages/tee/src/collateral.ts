@@ -1,4 +1,4 @@
-import { check } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { openCollateralStore } from './driver/collateral-store.ts'
 import { checkNames } from './logic/options.ts'
 import type { CollateralSource, CollateralStore, CollateralStoreOptions } from './types.ts'

@@ -1,5 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
-import type { WaitOptions } from '@mosaik/core'
+import { MosaikError, type WaitOptions } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { inspectEvidence } from './inspect.ts'
 import { checkTexts } from './logic/options.ts'
 import type {

@@ -1,4 +1,5 @@
-import { check, compareBytes, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check, compareBytes } from '@mosaik/core/internal'
 import { checkMeasurements } from './logic/criteria.ts'
 import { checkNames } from './logic/options.ts'
 import { checkSnpPolicy, type SnpRules } from './logic/policy.ts'

@@ -1,4 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { checkMeasurements } from './logic/criteria.ts'
 import { checkNames } from './logic/options.ts'
 import { checkTdxPolicy, type TdxRules } from './logic/policy.ts'

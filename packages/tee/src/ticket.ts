@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { check, createTicket, isUniqueId, MosaikError, uniqueId } from '@mosaik/core'
-import type { Ticket, UniqueId } from '@mosaik/core'
+import { createTicket, isUniqueId, MosaikError, type Ticket, uniqueId, type UniqueId } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { Collateral, Evidence, TeeClaims } from './types.ts'
 import { withoutPadding } from './wire/tdx-quote.ts'
 import { readTicket, writeTicket } from './wire/ticket.ts'

@@ -1,6 +1,6 @@
-import { canonical, check, compareBytes, deriveId, MosaikError, noMetrics } from '@mosaik/core'
+import { canonical, deriveId, MosaikError, noMetrics } from '@mosaik/core'
 import type { Duration, Expiration, Metrics, TicketHolder, TicketValidator, UpdatableValidator } from '@mosaik/core'
-import { type FixedValidator, identified } from '@mosaik/core/internal'
+import { check, compareBytes, type FixedValidator, identified } from '@mosaik/core/internal'
 import { ccaVerifier, snpVerifier, tdxVerifier } from './evidence.ts'
 import type { PolicyVerifier, VerifiedEvidence } from './evidence.ts'
 import { checkClaims } from './logic/claims.ts'

@@ -1,7 +1,8 @@
 /** The parts that the commands for collections share: `mosaik KIND NAME ACTION WORDS…`. */
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import type { CollectionKind } from '@mosaik/collections/internal'
-import { check, type Duration } from '@mosaik/core'
+import type { Duration } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { Collection } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'

@@ -1,6 +1,6 @@
 import { fstatSync } from 'node:fs'
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
-import { check } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { type Duration, MosaikError, type Network, type PeerId } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { inputText } from '../data/files/input.ts'

@@ -1,6 +1,7 @@
 import { Argument, Option, wholeNumber } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
-import { deriveId, isSecretMismatch, publicKeyOf, sleep } from '@mosaik/core'
+import { deriveId, publicKeyOf, sleep } from '@mosaik/core'
+import { isSecretMismatch } from '@mosaik/core/internal'
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/node'
 import type { Network, NetworkId } from '@mosaik/node'
 import { invalidOption } from '../errors.ts'

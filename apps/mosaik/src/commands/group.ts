@@ -1,6 +1,7 @@
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { type CollectionKind, databaseKeyOf } from '@mosaik/collections/internal'
-import { abortable, shortId, sleep } from '@mosaik/core'
+import { shortId, sleep } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import { groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'

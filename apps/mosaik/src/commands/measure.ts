@@ -1,5 +1,6 @@
 import type { EntryKind } from '@mosaik/collections/internal'
-import { type Clock, deadline } from '@mosaik/core'
+import type { Clock } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
 import { type Collection, defineStream, MosaikError, type Network, type StreamDef } from '@mosaik/node'
 import { KIND_ADAPTERS } from '../data/collections/kinds.ts'
 

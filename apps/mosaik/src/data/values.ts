@@ -1,4 +1,5 @@
-import { check, type Duration } from '@mosaik/core'
+import type { Duration } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import { sanitize } from '../terminal/text.ts'
 import { safeJson } from './files/cells.ts'

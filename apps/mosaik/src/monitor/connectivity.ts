@@ -1,4 +1,4 @@
-import { isSecretMismatch } from '@mosaik/core'
+import { isSecretMismatch } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { Finding } from './diagnose.ts'

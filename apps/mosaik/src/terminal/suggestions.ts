@@ -1,4 +1,4 @@
-import { nearest } from '@mosaik/cli'
+import { nearest } from '@mosaik/cli/internal'
 import { quoted } from './text.ts'
 
 const LISTED = 5

@@ -1,4 +1,4 @@
-import { printable } from '@mosaik/cli'
+import { printable } from '@mosaik/cli/internal'
 import stringWidth from 'string-width'
 
 const graphemes = new Intl.Segmenter()

@@ -1,5 +1,5 @@
-import { deadline } from '@mosaik/core'
 import type { WaitOptions } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
 import { defineStream, MosaikError } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { Overview } from '../monitor/index.ts'

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createWatch, type Watch } from '@mosaik/core'
-import { systemHostName } from '@mosaik/core/system'
+import { systemHostName } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import { type ApiHandlers, handlerOf } from './routes.ts'
 

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url'
-import { abortable } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import { type Child, startChild } from './child.ts'
 import { leaderOf } from './status-lines.ts'
 import type { DemoView } from './view.ts'

@@ -1,4 +1,4 @@
-import { check } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { KeyedStateMachine } from '@mosaik/raft'
 import { commandCodec } from './command-codec.ts'
 import { execute } from './execute.ts'

@@ -1,4 +1,5 @@
-import { check, type Prng, seededPrng } from '@mosaik/core'
+import { type Prng, seededPrng } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { TraderInstruction } from '../market/types.ts'
 
 export interface FlowOptions {

@@ -1,4 +1,4 @@
-import { createFifo } from '@mosaik/core'
+import { createFifo } from '@mosaik/core/internal'
 
 /** A function that starts reading items. It is called once, and the items end when the signal aborts. */
 export type AsyncSource<T> = (signal: AbortSignal) => AsyncIterable<T>

@@ -1,4 +1,5 @@
-import { abortable, type Clock, MosaikError, sleep } from '@mosaik/core'
+import { type Clock, MosaikError, sleep } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import type { Consumer, Producer } from '@mosaik/node'
 import type { TraderInstruction } from '../market/types.ts'
 import { MAX_BATCH_ITEMS, type OrderBatch, type Report } from './protocol.ts'

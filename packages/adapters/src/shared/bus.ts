@@ -1,4 +1,5 @@
-import { check, type Endpoint, MosaikError, type OptionNames, uniqueId, warnUnknownOptions } from '@mosaik/core'
+import { type Endpoint, MosaikError, uniqueId } from '@mosaik/core'
+import { check, type OptionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { definePubSub, type PubSub, type Streams } from '@mosaik/streams'
 import { isThenable } from './thenable.ts'
 

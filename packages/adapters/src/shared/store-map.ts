@@ -1,6 +1,6 @@
 import { type Collections, defineMap, type MapOptions, type MapReader, type MapWriter } from '@mosaik/collections'
-import { check, type Duration, type Endpoint, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
-import { callUser } from '@mosaik/core/internal'
+import { type Duration, type Endpoint, MosaikError } from '@mosaik/core'
+import { callUser, check, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { type Access, KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
 import { isThenable } from './thenable.ts'
 

@@ -1,5 +1,5 @@
-import { check, type Duration, MosaikError } from '@mosaik/core'
-import { warnOnce, withoutContext } from '@mosaik/core/internal'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { check, warnOnce, withoutContext } from '@mosaik/core/internal'
 import { lasting, openStoreMap, type StoreMap, type AdapterOptions, type StoreKind, type StoreSource, storedKey } from './store-map.ts'
 
 /** The default `name` is `rate-limits`. */

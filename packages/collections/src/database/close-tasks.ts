@@ -1,4 +1,5 @@
-import { check, type Endpoint } from '@mosaik/core'
+import type { Endpoint } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 
 /** The tasks of `Database.beforeClose`. */
 export class CloseTasks {

@@ -1,5 +1,5 @@
-import { closedError, explained, showAs, uniqueId, waitNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
-import { allPending } from '@mosaik/core/internal'
+import { uniqueId, type WaitOptions } from '@mosaik/core'
+import { allPending, closedError, explained, showAs, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { checkName, type DefinitionParts, partsOf, storeIdOf } from '../definition.ts'
 import { ofWrite } from '../host/handle.ts'

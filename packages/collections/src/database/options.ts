@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { check, deriveId, isUniqueId, MosaikError, optionNames, type OptionNames, type StoreId, uniqueId } from '@mosaik/core'
-import { shareValidators } from '@mosaik/core/internal'
+import { deriveId, isUniqueId, MosaikError, type StoreId, uniqueId } from '@mosaik/core'
+import { check, optionNames, type OptionNames, shareValidators } from '@mosaik/core/internal'
 import type { GroupKey, JoinOptions } from '@mosaik/raft'
 import { type DefinitionParts, groupKeyOf } from '../definition.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'

@@ -1,4 +1,5 @@
-import { closedError, type Datum, type Metrics, noMetrics } from '@mosaik/core'
+import { type Datum, type Metrics, noMetrics } from '@mosaik/core'
+import { closedError } from '@mosaik/core/internal'
 import { type DefinitionParts, storeIdOf } from '../definition.ts'
 import type { LocalPart } from '../host/log.ts'
 import { Replica } from '../host/replica.ts'

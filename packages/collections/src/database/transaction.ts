@@ -1,4 +1,5 @@
-import { callSite, check, MosaikError, warnUnknownOptions } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { callSite, check, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import { HandlerJob, type JobAttempt, reportedResult } from '../kinds/work-queue/driver/attempt.ts'
 import { GrantedLock } from '../kinds/locks/requests.ts'

@@ -1,22 +1,19 @@
+import { type CanonicalValue, type ErrorDetail, MosaikError, type StoreId, type WaitOptions } from '@mosaik/core'
 import {
+  allPending,
   callSite,
-  type CallSite,
-  type CanonicalValue,
+  callUser,
   check,
   closedError,
   createClosing,
-  type ErrorDetail,
   explained,
   located,
-  MosaikError,
   mustAwait,
   showAs,
-  type StoreId,
   waitNames,
-  type WaitOptions,
   warnUnknownOptions,
-} from '@mosaik/core'
-import { allPending, callUser } from '@mosaik/core/internal'
+} from '@mosaik/core/internal'
+import type { CallSite } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import { LeaseKeeper } from './time/lease-keeper.ts'
 import type { Execution } from './log.ts'

@@ -1,5 +1,5 @@
-import { abortable, check, type Codec, decodeCanonical } from '@mosaik/core'
-import { Alarm } from '@mosaik/core/internal'
+import { type Codec, decodeCanonical } from '@mosaik/core'
+import { abortable, Alarm, check } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { CollectionCommand } from '../machine/types.ts'
 import type { Execution } from './log.ts'

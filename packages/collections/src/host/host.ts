@@ -1,4 +1,5 @@
-import { closedError, type Endpoint } from '@mosaik/core'
+import type { Endpoint } from '@mosaik/core'
+import { closedError } from '@mosaik/core/internal'
 import type { CallOptions, LineageId } from '@mosaik/raft'
 import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { LocksState } from '../kinds/locks/state.ts'

@@ -1,5 +1,6 @@
-import { metricsScope, shortId } from '@mosaik/core'
+import { shortId } from '@mosaik/core'
 import type { Counter, Gauge, GroupId, Labels, Metrics, MetricsScope, NetworkId, StoreId } from '@mosaik/core'
+import { metricsScope } from '@mosaik/core/internal'
 import { SwitchedMetrics } from './switched-metrics.ts'
 
 const PREFIX = 'mosaik.collections'

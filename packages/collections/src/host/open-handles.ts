@@ -1,5 +1,5 @@
-import { check, createClosing, type Endpoint, MosaikError, optionNames, type OptionNames, warnUnknownOptions } from '@mosaik/core'
-import { allPending, withoutContext } from '@mosaik/core/internal'
+import { type Endpoint, MosaikError } from '@mosaik/core'
+import { allPending, check, createClosing, optionNames, type OptionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { type DefinitionParts, ownPartsOf } from '../definition.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'
 import type { KindMachine } from '../machine/types.ts'

@@ -1,4 +1,5 @@
-import { type Counter, type Gauge, type Histogram, type Labels, type Metrics, type MetricsScope, metricsScope } from '@mosaik/core'
+import type { Counter, Gauge, Histogram, Labels, Metrics, MetricsScope } from '@mosaik/core'
+import { metricsScope } from '@mosaik/core/internal'
 
 /** A counter or gauge that forwards to a series in the registry while it is connected. A counter restarts at 0 at each connection. */
 class Series implements Counter, Gauge {

@@ -1,4 +1,5 @@
-import { abortable, type CallSite, check, located, MosaikError, optionNames, type OptionNames } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { abortable, type CallSite, check, located, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { Committed } from '../types/index.ts'
 import type { Basis, ChainLink } from '../kinds/map/driver/chain.ts'

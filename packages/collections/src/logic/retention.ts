@@ -1,4 +1,4 @@
-import { check } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { Retention } from '../types/retention.ts'
 import { type Argument, checkedArgument } from './values/argument.ts'
 

@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 
 /**
  * Number of entries that a removal handles in one step. A larger removal prepares the new state in several steps, while readers

@@ -1,5 +1,5 @@
-import { canonical, canonicalPooled, type CanonicalValue, type Codec } from '@mosaik/core'
-import { decodePartly, type Layout } from '@mosaik/core/internal'
+import { canonical, type CanonicalValue, type Codec } from '@mosaik/core'
+import { canonicalPooled, decodePartly, type Layout } from '@mosaik/core/internal'
 import { invalidDatum, refusalTextOf } from '../logic/invalid.ts'
 import { REFUSALS } from '../logic/refusals.ts'
 import { type Argument, asArray } from '../logic/values/argument.ts'

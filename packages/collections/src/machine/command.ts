@@ -1,4 +1,4 @@
-import { assert } from '@mosaik/core'
+import { assert } from '@mosaik/core/internal'
 import { MAX_LEVEL } from '@mosaik/raft/internal'
 import type { Argument } from '../logic/values/argument.ts'
 

@@ -1,6 +1,5 @@
-import { canonicalPooled, decodeCanonical } from '@mosaik/core'
-import type { CanonicalValue, Codec } from '@mosaik/core'
-import { decodeCanonicalAt, Encoded } from '@mosaik/core/internal'
+import { type CanonicalValue, type Codec, decodeCanonical } from '@mosaik/core'
+import { canonicalPooled, decodeCanonicalAt, Encoded } from '@mosaik/core/internal'
 import type { Element } from '../logic/values/element.ts'
 import type { Refusal, WriteOutcome, CollectionReply } from './types.ts'
 

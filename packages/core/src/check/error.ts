@@ -1,5 +1,3 @@
-import { types } from 'node:util'
-
 /**
  * Error codes that several packages use. A package may add its own codes, which start with `ERR_` and are documented in
  * docs/reference/errors.md.
@@ -61,7 +59,7 @@ export class MosaikError extends Error {
    */
   static is(error: unknown, code?: string): error is MosaikError {
     return (
-      types.isNativeError(error) && // also true for errors from other realms
+      Error.isError(error) && // also true for errors from other realms
       error.name === 'MosaikError' &&
       typeof (error as { code?: unknown }).code === 'string' &&
       (code === undefined || (error as { code?: unknown }).code === code)

@@ -46,7 +46,7 @@ export function dataForm(value: object): object {
   if (types.isSet(value)) return new Set(value)
   if (types.isAnyArrayBuffer(value)) return new Uint8Array(value)
   if (ArrayBuffer.isView(value)) return isBytes(value) ? new Uint8Array(value) : (typedArrayCopy(value) ?? refuse(value))
-  if (types.isNativeError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
+  if (Error.isError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
     return refuse(value)
   if (Symbol.iterator in value)
     return isKeyed(value)

@@ -1,5 +1,5 @@
-import { check, createTicket, MosaikError } from '../index.ts'
-import type { Duration, Ticket } from '../index.ts'
+import { createTicket, type Duration, MosaikError, type Ticket } from '../index.ts'
+import { check } from '../check/options.ts'
 import { systemClock } from '../system/index.ts'
 import { LAST_MS, readClaims } from './claims.ts'
 import type { Claims } from './claims.ts'

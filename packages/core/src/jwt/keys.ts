@@ -1,5 +1,6 @@
 import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign, timingSafeEqual, verify } from 'node:crypto'
-import { deriveId, isBytes, MosaikError, uniqueId, type UniqueId } from '../index.ts'
+import { deriveId, MosaikError, uniqueId, type UniqueId } from '../index.ts'
+import { isBytes } from '../check/bytes.ts'
 import { systemPrng } from '../system/index.ts'
 import { type Algorithm, algorithms, type EcAlgorithm, type EdAlgorithm, type HmacAlgorithm } from './algorithms.ts'
 import { compressPoint, ecPrivateJwk, ecPublicJwk, isPublicPoint, isScalar } from './curves.ts'

@@ -1,5 +1,6 @@
-import { canonical, check, deriveId, MosaikError, uniqueId } from '../index.ts'
+import { canonical, deriveId, MosaikError, uniqueId } from '../index.ts'
 import type { CanonicalValue, TicketHolder, TicketValidator, UniqueId, UpdatableValidator } from '../index.ts'
+import { check } from '../check/options.ts'
 import { type FixedValidator, identified } from '../ticket/updatable.ts'
 import { algorithms } from './algorithms.ts'
 import { readClaims } from './claims.ts'

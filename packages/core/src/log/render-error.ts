@@ -1,4 +1,4 @@
-import { inspect, types } from 'node:util'
+import { inspect } from 'node:util'
 import { MosaikError } from '../check/error.ts'
 
 /** A thrown value as text. Both fields may contain line breaks and other control characters. */
@@ -40,7 +40,7 @@ export function renderError(thrown: unknown): RenderedError {
 
 /** Returns true for an error of any realm, and for an object that only inherits from `Error`. */
 export function isError(value: unknown): value is Error {
-  return types.isNativeError(value) || value instanceof Error
+  return Error.isError(value) || value instanceof Error
 }
 
 function reasonOf(error: Error, render: (value: unknown, label: string) => string): string {

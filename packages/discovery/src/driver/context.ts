@@ -1,4 +1,5 @@
-import { type ByteStream, type Clock, CloseReasons, createLink, type Endpoint, type Logger, type Scope, type Watch } from '@mosaik/core'
+import { type ByteStream, type Clock, CloseReasons, createLink, type Endpoint, type Logger, type Watch } from '@mosaik/core'
+import type { Scope } from '@mosaik/core/internal'
 import type { DiscoveryConfig } from '../config.ts'
 import type { CatalogState } from './catalog/catalog-state.ts'
 import type { StatementIngress } from './catalog/statement-ingress.ts'

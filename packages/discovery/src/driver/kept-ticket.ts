@@ -1,16 +1,14 @@
+import { createTicket, createWatch, MosaikError, type Ticket } from '@mosaik/core'
 import {
   check,
   componentLogger,
-  createTicket,
-  createWatch,
   deadline,
   isBytes,
-  MosaikError,
   optionNames,
+  renderError,
+  renewTickets,
   warnUnknownOptions,
-} from '@mosaik/core'
-import type { Ticket } from '@mosaik/core'
-import { renderError, renewTickets } from '@mosaik/core/internal'
+} from '@mosaik/core/internal'
 import type { Discovery, KeepTicketOptions, KeptTicket, TicketSource } from '../types.ts'
 
 const OPTIONS = optionNames<KeepTicketOptions>('keepTicket', { lifetime: true, signal: true })

@@ -1,15 +1,5 @@
-import {
-  componentLogger,
-  createClosing,
-  createScope,
-  deadline,
-  type Endpoint,
-  isPeerId,
-  MosaikError,
-  type PeerId,
-  type Scope,
-  splitAddress,
-} from '@mosaik/core'
+import { type Endpoint, isPeerId, MosaikError, type PeerId, splitAddress } from '@mosaik/core'
+import { componentLogger, createClosing, createScope, deadline, type Scope } from '@mosaik/core/internal'
 import type { DiscoveryConfig } from '../config.ts'
 import { sample } from '../logic/schedule.ts'
 import { MAX_ENTRY_ADDRESSES } from '../wire/limits.ts'

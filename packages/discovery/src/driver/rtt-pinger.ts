@@ -1,14 +1,5 @@
-import {
-  abortable,
-  type ByteStream,
-  CloseReasons,
-  createInboundGate,
-  createLink,
-  deadline,
-  MosaikError,
-  type PeerId,
-  sleep,
-} from '@mosaik/core'
+import { type ByteStream, CloseReasons, createLink, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { abortable, createInboundGate, deadline } from '@mosaik/core/internal'
 import { jittered } from '../logic/schedule.ts'
 import type { MeasureOptions } from '../types.ts'
 import { MAX_PING_BYTES, MAX_PINGS } from '../wire/limits.ts'

@@ -1,18 +1,6 @@
-import {
-  canonical,
-  compareBytes,
-  decodeCanonical,
-  deriveId,
-  ID_BYTES,
-  idFromBytes,
-  isPeerId,
-  type NetworkId,
-  type PeerId,
-  toBytes,
-  uniqueId,
-  type UniqueId,
-  verify,
-} from '@mosaik/core'
+import { canonical, decodeCanonical, deriveId, ID_BYTES, idFromBytes, isPeerId, toBytes, uniqueId, verify } from '@mosaik/core'
+import type { NetworkId, PeerId, UniqueId } from '@mosaik/core'
+import { compareBytes } from '@mosaik/core/internal'
 import type { EncodedDetails, Head, Statement } from '../logic/catalog/statement.ts'
 import { MemoCache } from '../logic/memo-cache.ts'
 import { decodeDetails, detailsId } from './details.ts'

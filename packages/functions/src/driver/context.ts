@@ -1,6 +1,7 @@
 import { type Labels, shortId } from '@mosaik/core'
 import { renderError, type TimeSlice, timeSlice, policyRevision } from '@mosaik/core/internal'
-import { type PeerRequirements, type Discovery, PeerContext, type PeerEntry, type PeerView } from '@mosaik/discovery'
+import { type Discovery, PeerContext, type PeerEntry, type PeerView } from '@mosaik/discovery'
+import type { PeerRequirements } from '@mosaik/discovery/internal'
 import type { FunctionParts } from '../define.ts'
 import type { FunctionDescription } from '../types.ts'
 import { CallDeadlines } from './deadlines.ts'

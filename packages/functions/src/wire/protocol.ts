@@ -1,4 +1,5 @@
-import type { CloseReason, InboundLimits } from '@mosaik/core'
+import type { CloseReason } from '@mosaik/core'
+import type { InboundLimits } from '@mosaik/core/internal'
 
 export const FUNCTIONS_PROTOCOL = '/mosaik/functions/1.0'
 

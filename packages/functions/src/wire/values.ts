@@ -1,4 +1,5 @@
-import { cbor, check, type Codec, MosaikError } from '@mosaik/core'
+import { cbor, type Codec, MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { MAX_METADATA_BYTES, MAX_VALUE_BYTES } from './protocol.ts'
 
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0)

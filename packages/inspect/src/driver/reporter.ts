@@ -1,8 +1,9 @@
-import type { CollectionDescription } from '@mosaik/collections'
-import { type ConnectionInfo, deadline, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
-import { scalarOptions } from '@mosaik/core/internal'
-import type { GroupDescription, StoreSpace } from '@mosaik/raft'
-import type { StreamDescription } from '@mosaik/streams'
+import type { CollectionDescription } from '@mosaik/collections/internal'
+import { type ConnectionInfo, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
+import { deadline, scalarOptions } from '@mosaik/core/internal'
+import type { StoreSpace } from '@mosaik/raft'
+import type { GroupDescription } from '@mosaik/raft/internal'
+import type { Streams } from '@mosaik/streams'
 import { functionReports } from '../logic/calls.ts'
 import type { EventHistory } from '../logic/event-history.ts'
 import { MAX_ITEMS, MAX_REPORT_DETAILS, MAX_REPORT_STORES, MAX_REPORT_TEXT } from '../logic/limits.ts'
@@ -11,6 +12,8 @@ import type {
   ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
 } from '../report.ts' // prettier-ignore
 import type { Inspected } from '../types.ts'
+
+type StreamDescription = ReturnType<Streams['describe']>[number]
 
 /** Timeout for reading a disk's usage, in ms. A slower disk, such as an unreachable network mount, is not reported. */
 const DISK_MS = 1000

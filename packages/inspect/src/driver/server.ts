@@ -1,5 +1,6 @@
-import { createAllowance, CloseReasons, createLink, createTicketCache, validateTickets } from '@mosaik/core'
-import type { Allowance, ByteStream, CloseReason, Link, PeerId, TicketValidator } from '@mosaik/core'
+import { CloseReasons, createLink, validateTickets } from '@mosaik/core'
+import type { ByteStream, CloseReason, Link, PeerId, TicketValidator } from '@mosaik/core'
+import { type Allowance, createAllowance, createTicketCache } from '@mosaik/core/internal'
 import type { Discovery } from '@mosaik/discovery'
 import { encodeReport } from '../wire/report.ts'
 import { MAX_INSPECT_REQUEST_BYTES, MAX_REQUESTS, NotAllowed, INSPECT_PROTOCOL } from '../wire/protocol.ts'

@@ -1,5 +1,7 @@
-import type { FunctionDescription } from '@mosaik/functions'
+import type { Functions } from '@mosaik/functions'
 import type { CallCounts, CallPeerReport, CallTraffic, FunctionReport, NodeReport } from '../report.ts'
+
+type FunctionDescription = ReturnType<Functions['describe']>[number]
 
 const NO_CALLS: CallTraffic = { served: 0, failed: 0, refused: 0, errors: {}, durations: [] }
 

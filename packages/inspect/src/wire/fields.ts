@@ -1,5 +1,5 @@
-import { isPeerId, isUniqueId, singleLine } from '@mosaik/core'
-import type { CanonicalValue, PeerId, UniqueId } from '@mosaik/core'
+import { type CanonicalValue, isPeerId, isUniqueId, type PeerId, type UniqueId } from '@mosaik/core'
+import { singleLine } from '@mosaik/core/internal'
 
 /**
  * Reads the fields of a record tolerantly, since another version of Mosaik may have written it. Unknown fields are

@@ -1,4 +1,4 @@
-import type { DisplacedText } from '@mosaik/collections'
+import type { DisplacedText } from '@mosaik/collections/internal'
 import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
 import { MAX_HISTORY } from '../logic/event-history.ts'
 import {

@@ -1,4 +1,5 @@
-import { idFromBytes, singleLine, toBytes, type UniqueId } from '@mosaik/core'
+import { idFromBytes, toBytes, type UniqueId } from '@mosaik/core'
+import { singleLine } from '@mosaik/core/internal'
 import type { Duplex } from '../stream/duplex.ts'
 
 /**

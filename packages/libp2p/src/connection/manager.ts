@@ -1,16 +1,7 @@
 import type { Connection, Stream, StreamCloseEvent } from '@libp2p/interface'
-import {
-  type Clock,
-  type CloseReason,
-  CloseReasons,
-  createWatch,
-  isSecretMismatch,
-  type Logger,
-  MosaikError,
-  type PeerId,
-  type Prng,
-  type WatchSource,
-} from '@mosaik/core'
+import { CloseReasons, createWatch, MosaikError } from '@mosaik/core'
+import type { Clock, CloseReason, Logger, PeerId, Prng, WatchSource } from '@mosaik/core'
+import { isSecretMismatch } from '@mosaik/core/internal'
 import { guarded, logFailure } from '../guard.ts'
 import type { NetworkMetrics } from '../metrics.ts'
 import { duplexOf } from '../stream/libp2p-duplex.ts'

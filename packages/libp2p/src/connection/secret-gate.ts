@@ -1,8 +1,8 @@
 // Enforces the network secret on every stream of every protocol, so that no handler can forget the check. This gate is
 // needed because libp2p's own services (identify, ping, the DHT, the relay) serve every connection, whether or not it
 // has passed Mosaik's handshake.
-import { abortable, MosaikError } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
+import { MosaikError, type PeerId } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import type { Connection, Stream, StreamMuxer } from '@libp2p/interface'
 import { MAX_HELD, type ConnectionManager } from './manager.ts'
 import type { NetworkMetrics } from '../metrics.ts'

@@ -1,5 +1,5 @@
-import { abortable, deadline, isPeerId, joinAddress, MosaikError, sleep, splitAddress } from '@mosaik/core'
-import type { Clock, PeerId } from '@mosaik/core'
+import { type Clock, isPeerId, joinAddress, MosaikError, type PeerId, sleep, splitAddress } from '@mosaik/core'
+import { abortable, deadline } from '@mosaik/core/internal'
 import type { Connection } from '@libp2p/interface'
 import type { ConnectionManager } from '../connection/manager.ts'
 import { PendingHandshakes, isSharedHandshake, isTimeout, type PendingHandshakesInit } from './pending-handshakes.ts'

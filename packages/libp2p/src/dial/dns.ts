@@ -1,6 +1,7 @@
 import { lookup, Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
-import { abortable, dialAddresses, MosaikError, readAddress, splitAddress } from '@mosaik/core'
+import { MosaikError, readAddress, splitAddress } from '@mosaik/core'
+import { abortable, dialAddresses } from '@mosaik/core/internal'
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 
 /** Maximum number of addresses that are returned for one name. The rest are dropped. */

@@ -1,5 +1,5 @@
-import { abortable, MosaikError } from '@mosaik/core'
-import type { Clock, PeerId } from '@mosaik/core'
+import { type Clock, MosaikError, type PeerId } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import { byPreference, dialOrder, staggerMs } from './logic/dial-order.ts'
 import type { PeerConnection } from '../connection/peer-connection.ts'
 

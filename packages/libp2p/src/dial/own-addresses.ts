@@ -1,14 +1,5 @@
-import {
-  type Clock,
-  createWatch,
-  dialAddresses,
-  isAddress,
-  joinAddress,
-  type Logger,
-  mapWatch,
-  type Watch,
-  type WatchSource,
-} from '@mosaik/core'
+import { type Clock, createWatch, isAddress, joinAddress, type Logger, mapWatch, type Watch, type WatchSource } from '@mosaik/core'
+import { dialAddresses } from '@mosaik/core/internal'
 import { guarded } from '../guard.ts'
 import type { Libp2pNode } from '../node.ts'
 import type { ResolvedOptions } from '../options.ts'

@@ -1,5 +1,5 @@
-import { abortable, deadline, MosaikError, splitAddress } from '@mosaik/core'
-import type { Clock } from '@mosaik/core'
+import { type Clock, MosaikError, splitAddress } from '@mosaik/core'
+import { abortable, deadline } from '@mosaik/core/internal'
 import type { Connection } from '@libp2p/interface'
 import { Expiry } from '../timers.ts'
 import { hostOf, isNearTls } from './logic/dial-order.ts'

@@ -1,4 +1,5 @@
-import { dialAddresses, isPeerId, MosaikError, readAddress, readTarget } from '@mosaik/core'
+import { isPeerId, MosaikError, readAddress } from '@mosaik/core'
+import { dialAddresses, readTarget } from '@mosaik/core/internal'
 import { multiaddr } from '@multiformats/multiaddr'
 
 /**

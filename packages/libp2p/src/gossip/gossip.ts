@@ -1,17 +1,7 @@
 import type { GossipSub, Message, TopicValidatorFn, TopicValidatorResult } from '@libp2p/gossipsub'
-import {
-  componentLogger,
-  type Counter,
-  createWatch,
-  type Gossip,
-  type GossipTopic,
-  type GossipVerdict,
-  type Logger,
-  MAX_GOSSIP_BYTES,
-  MosaikError,
-  type PeerId,
-  type WatchSource,
-} from '@mosaik/core'
+import { createWatch, MAX_GOSSIP_BYTES, MosaikError } from '@mosaik/core'
+import type { Counter, Gossip, GossipTopic, GossipVerdict, Logger, PeerId, WatchSource } from '@mosaik/core'
+import { componentLogger } from '@mosaik/core/internal'
 import { logFailure } from '../guard.ts'
 import { componentsOf, type ServiceHost } from '../host.ts'
 import { Expiry, toNextTick } from '../timers.ts'

@@ -1,6 +1,7 @@
 import type { GossipSubComponents } from '@libp2p/gossipsub'
 import type { Connection, Stream, StreamHandler, Topology } from '@libp2p/interface'
-import { backoff, type Clock, type Logger, type Prng } from '@mosaik/core'
+import type { Clock, Logger, Prng } from '@mosaik/core'
+import { backoff } from '@mosaik/core/internal'
 
 type Registrar = GossipSubComponents['registrar']
 

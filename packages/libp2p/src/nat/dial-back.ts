@@ -1,5 +1,6 @@
 import type { Connection, Stream } from '@libp2p/interface'
-import { type CanonicalValue, componentLogger, type Logger, MosaikError, type PeerId, splitAddress } from '@mosaik/core'
+import { type CanonicalValue, type Logger, MosaikError, type PeerId, splitAddress } from '@mosaik/core'
+import { componentLogger } from '@mosaik/core/internal'
 import { multiaddr } from '@multiformats/multiaddr'
 import { distance } from '../dial/logic/dial-order.ts'
 import { logFailure } from '../guard.ts'

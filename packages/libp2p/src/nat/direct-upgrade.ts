@@ -1,5 +1,6 @@
 import type { Connection, Stream } from '@libp2p/interface'
-import { backoff, componentLogger, type Gauge, joinAddress, type Logger, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { type Gauge, joinAddress, type Logger, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { backoff, componentLogger } from '@mosaik/core/internal'
 import { logFailure } from '../guard.ts'
 import { componentsOf, type ServiceHost } from '../host.ts'
 import { Expiry } from '../timers.ts'

@@ -1,5 +1,6 @@
 import type { Connection } from '@libp2p/interface'
-import { backoff, MosaikError, sleep, type Watch } from '@mosaik/core'
+import { MosaikError, sleep, type Watch } from '@mosaik/core'
+import { backoff } from '@mosaik/core/internal'
 import { multiaddr } from '@multiformats/multiaddr'
 import { distance } from '../dial/logic/dial-order.ts'
 import type { ServiceHost } from '../host.ts'

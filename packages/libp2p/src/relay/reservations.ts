@@ -1,6 +1,7 @@
 import type { Connection } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
-import { componentLogger, createWatch, type Gauge, type Logger, MosaikError, sleep, type Watch, type WatchSource } from '@mosaik/core'
+import { createWatch, type Gauge, type Logger, MosaikError, sleep, type Watch, type WatchSource } from '@mosaik/core'
+import { componentLogger } from '@mosaik/core/internal'
 import { multiaddr } from '@multiformats/multiaddr'
 import { varint } from 'multiformats'
 import { isTlsText, spreadByDistance } from '../dial/logic/dial-order.ts'

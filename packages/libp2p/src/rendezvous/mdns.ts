@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { componentLogger, deriveId, isAddress, type Logger, type NetworkId, splitAddress } from '@mosaik/core'
+import { deriveId, isAddress, type Logger, type NetworkId, splitAddress } from '@mosaik/core'
+import { componentLogger } from '@mosaik/core/internal'
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, type Packet } from 'dns-packet'
 import { guarded } from '../guard.ts'
 import type { ServiceHost } from '../host.ts'

@@ -1,5 +1,5 @@
-import { createClosing, MosaikError, splitAddress } from '@mosaik/core'
-import type { PeerId, Rendezvous, RendezvousSession, RendezvousTable } from '@mosaik/core'
+import { MosaikError, type PeerId, type Rendezvous, type RendezvousSession, type RendezvousTable, splitAddress } from '@mosaik/core'
+import { createClosing } from '@mosaik/core/internal'
 import type { ServiceHost } from '../host.ts'
 import { createIdentify } from './kad/identify.ts'
 import type { PeerSource } from './source.ts'

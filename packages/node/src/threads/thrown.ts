@@ -1,4 +1,4 @@
-import { inspect, types } from 'node:util'
+import { inspect } from 'node:util'
 
 /**
  * A thrown value on its way between threads. A structured clone alone would drop an error's code, fields and parts, and
@@ -41,7 +41,7 @@ export function unpackThrown(packed: PackedThrown): unknown {
 }
 
 function kindOf(value: unknown): 'error' | 'array' | 'object' | undefined {
-  if (types.isNativeError(value) || value instanceof Error) return 'error'
+  if (Error.isError(value) || value instanceof Error) return 'error'
   if (Array.isArray(value)) return 'array'
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype ? 'object' : undefined
 }

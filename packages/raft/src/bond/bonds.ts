@@ -1,5 +1,5 @@
-import { check, createClosing, isUniqueId, MosaikError } from '@mosaik/core'
-import type { CloseReason, GroupId, PeerId, Watch } from '@mosaik/core'
+import { type CloseReason, type GroupId, isUniqueId, MosaikError, type PeerId, type Watch } from '@mosaik/core'
+import { check, createClosing } from '@mosaik/core/internal'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
 import { BondNode } from './driver/node.ts'

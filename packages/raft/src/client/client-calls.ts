@@ -1,4 +1,5 @@
-import { AbortTracker, type Clock, createFifo, MosaikError, type Prng } from '@mosaik/core'
+import { type Clock, MosaikError, type Prng } from '@mosaik/core'
+import { AbortTracker, createFifo } from '@mosaik/core/internal'
 import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/call.ts'
 import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
 import { SequenceMap } from '../logic/sequence-map.ts'

@@ -1,4 +1,5 @@
-import { AbortTracker, canonicalPooled, type CanonicalValue, type Clock, MAX_MESSAGE_BYTES, MosaikError, type Waiter } from '@mosaik/core'
+import { type CanonicalValue, type Clock, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
+import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/internal'
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
 import { fitsWindow, type Outcome, type Request, WINDOW } from './wire.ts'

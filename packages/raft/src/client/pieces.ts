@@ -1,4 +1,5 @@
-import { canonical, type CanonicalValue, createFifo, decodeCanonical, type Link } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical, type Link } from '@mosaik/core'
+import { createFifo } from '@mosaik/core/internal'
 import { malformed } from '../wire/shape.ts'
 import type { Outcome, ReplicaFrame, Request, Welcome } from './wire.ts'
 

@@ -1,4 +1,5 @@
-import { abortable, type CloseReason, deadline, type GroupId, type PeerId, sleep, uniqueId } from '@mosaik/core'
+import { type CloseReason, type GroupId, type PeerId, sleep, uniqueId } from '@mosaik/core'
+import { abortable, deadline } from '@mosaik/core/internal'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { OTHER_LINEAGE } from './wire.ts'
 

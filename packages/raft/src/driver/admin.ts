@@ -1,16 +1,6 @@
-import {
-  type ByteStream,
-  type CloseReason,
-  CloseReasons,
-  createInboundGate,
-  createLink,
-  deadline,
-  type GroupId,
-  type Link,
-  MosaikError,
-  type PeerId,
-  sleep,
-} from '@mosaik/core'
+import { CloseReasons, createLink, MosaikError, sleep } from '@mosaik/core'
+import type { ByteStream, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
+import { createInboundGate, deadline } from '@mosaik/core/internal'
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'

@@ -1,4 +1,5 @@
-import { type Clock, createFifo } from '@mosaik/core'
+import type { Clock } from '@mosaik/core'
+import { createFifo } from '@mosaik/core/internal'
 import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 

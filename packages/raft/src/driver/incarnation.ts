@@ -1,4 +1,5 @@
-import { canonical, type CloseReason, CloseReasons, createSlabAllocator, decodeCanonical, MosaikError, type PeerId } from '@mosaik/core'
+import { canonical, type CloseReason, CloseReasons, decodeCanonical, MosaikError, type PeerId } from '@mosaik/core'
+import { createSlabAllocator } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'

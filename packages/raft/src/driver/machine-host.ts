@@ -1,6 +1,5 @@
-import { cbor, datumCodec, MosaikError, withoutCopies } from '@mosaik/core'
-import type { Codec } from '@mosaik/core'
-import { Unfinished } from '@mosaik/core/internal'
+import { cbor, type Codec, datumCodec, MosaikError } from '@mosaik/core'
+import { Unfinished, withoutCopies } from '@mosaik/core/internal'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
@@ -62,6 +61,11 @@ class KeptReply {
 /** Stands for a reply that cannot be encoded. It omits the reason, whose text may differ between members. */
 const NO_REPLY = Buffer.from('\xffmosaik: no reply', 'latin1')
 
+/** The host still honours the deprecated `needsUpgrade`. */
+type Levels = Omit<Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>, 'needsUpgrade'> & {
+  needsUpgrade?(command: unknown): boolean
+}
+
 class FailedReply extends KeptReply {
   readonly reason: string
 
@@ -94,7 +98,7 @@ export class MachineHost {
   readonly preferredLevel: number
   /** See `Machine.rulesVersion`. */
   readonly rulesVersion: number
-  readonly #levels: Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
+  readonly #levels: Levels
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   /**
@@ -114,7 +118,7 @@ export class MachineHost {
     const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
     this.#machine = machine
     this.merging = mergingOf(machine)
-    const levels = machine as Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
+    const levels = machine as Levels
     // An application's machine may have a `levelOf` or a `fallback` that means something else.
     this.#levels = this.merging !== undefined || levels.needsUpgrade !== undefined ? levels : {}
     this.preferredLevel = this.#levels.preferredLevel ?? 0

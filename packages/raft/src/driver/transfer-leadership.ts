@@ -1,4 +1,5 @@
-import { deadline, MosaikError, type PeerId } from '@mosaik/core'
+import { MosaikError, type PeerId } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
 import type { Member } from '../types.ts'
 import type { DriverContext } from './context.ts'
 

@@ -1,4 +1,5 @@
-import { explained, type PeerId } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
+import { explained } from '@mosaik/core/internal'
 import type { UpgradeCause } from '../logic/messages.ts'
 import { rulesObstacle } from '../logic/rules.ts'
 import { knowsOlderMember } from '../logic/upgrade.ts'

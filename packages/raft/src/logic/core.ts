@@ -1,4 +1,5 @@
-import { assert, type Prng } from '@mosaik/core'
+import type { Prng } from '@mosaik/core'
+import { assert } from '@mosaik/core/internal'
 import { advanceCommit, applyCommitted } from './commit.ts'
 import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'

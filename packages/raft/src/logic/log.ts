@@ -1,4 +1,4 @@
-import { assert } from '@mosaik/core'
+import { assert } from '@mosaik/core/internal'
 import { type Configuration, NO_VOTERS } from './configuration.ts'
 import {
   commandsIn,

@@ -1,4 +1,5 @@
-import { abortable, check, MosaikError, type OptionNames, type SlabAllocator, warnUnknownOptions } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { abortable, check, type OptionNames, type SlabAllocator, warnUnknownOptions } from '@mosaik/core/internal'
 import { systemLogger } from '@mosaik/core/system'
 import type { Cursor, Index } from '../logic/types.ts'
 import { pruned, rejectArgument } from './errors.ts'

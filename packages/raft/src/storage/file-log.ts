@@ -1,5 +1,5 @@
-import { check, createSlabAllocator, type Disk, MosaikError, optionNames } from '@mosaik/core'
-import { retryingBusyFiles } from '@mosaik/core/internal'
+import { type Disk, MosaikError } from '@mosaik/core'
+import { check, createSlabAllocator, optionNames, retryingBusyFiles } from '@mosaik/core/internal'
 import { systemDisk } from '@mosaik/core/system'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 import { endedLog, retainedLineages } from './archive.ts'

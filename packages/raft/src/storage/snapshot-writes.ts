@@ -1,4 +1,5 @@
-import { abortable, type Clock, type Disk } from '@mosaik/core'
+import type { Clock, Disk } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import { storageError } from './errors.ts'
 
 /** Duration of a snapshot's write from which the disk counts as slow, ms. */

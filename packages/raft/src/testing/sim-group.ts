@@ -1,4 +1,4 @@
-import { check } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { SimulatedGroup } from './sim-group/cluster.ts'
 import type { SimGroup, SimGroupOptions, SimMachine } from './sim-group/types.ts'
 

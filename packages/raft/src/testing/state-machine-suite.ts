@@ -1,4 +1,4 @@
-import { check } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { SuiteRunner } from '@mosaik/core/testing'
 import { isKeyed } from '../driver/machine-host.ts'
 import type { SimMachine } from './sim-group/types.ts'

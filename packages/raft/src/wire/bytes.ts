@@ -1,4 +1,5 @@
-import { MosaikError, type SlabAllocator } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import type { SlabAllocator } from '@mosaik/core/internal'
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const SMALLEST = 128

@@ -1,4 +1,5 @@
-import { canonical, type CanonicalValue, decodeCanonical, type SlabAllocator } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import type { SlabAllocator } from '@mosaik/core/internal'
 import type { Entry } from '../logic/entry.ts'
 import type { LineageSummary, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
 import type { AbsenceReport, MessageBody, Envelope, Message, RoundTrip } from '../logic/messages.ts'

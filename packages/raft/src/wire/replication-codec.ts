@@ -1,4 +1,5 @@
-import { idFromBytes, type SlabAllocator } from '@mosaik/core'
+import { idFromBytes } from '@mosaik/core'
+import type { SlabAllocator } from '@mosaik/core/internal'
 import { entryCountOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
 import type {
   AppendRequest,

@@ -1,5 +1,6 @@
 import type { Clock, CloseReason, PeerId } from '@mosaik/core'
-import type { Countable, PeerEntry } from '@mosaik/discovery'
+import type { PeerEntry } from '@mosaik/discovery'
+import type { Countable } from '@mosaik/discovery/internal'
 import type { ChannelDescription, ChannelInfo, PeerView } from '../types.ts'
 
 /** The services of the node that a channel uses. */

@@ -1,16 +1,6 @@
-import {
-  type Clock,
-  createWatch,
-  explained,
-  type Logger,
-  MosaikError,
-  waitNames,
-  type WaitOptions,
-  warnUnknownOptions,
-  type Watch,
-  type WatchSource,
-} from '@mosaik/core'
-import { type Condition, conditionWaitNames, type Countable, describeProgress, isMet, resolveCondition } from '@mosaik/discovery'
+import { type Clock, createWatch, type Logger, MosaikError, type WaitOptions, type Watch, type WatchSource } from '@mosaik/core'
+import { explained, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
+import { type Condition, conditionWaitNames, type Countable, describeProgress, isMet, resolveCondition } from '@mosaik/discovery/internal'
 import type { PeerCondition, When } from '../types.ts'
 
 export interface ConnectedPeersOptions {

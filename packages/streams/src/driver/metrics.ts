@@ -1,14 +1,5 @@
-import {
-  type Counter,
-  type Endpoint,
-  type Gauge,
-  type Labels,
-  type Metrics,
-  metricsScope,
-  type MetricsScope,
-  shortId,
-  type StreamId,
-} from '@mosaik/core'
+import { type Counter, type Endpoint, type Gauge, type Labels, type Metrics, type MetricsScope, shortId, type StreamId } from '@mosaik/core'
+import { metricsScope } from '@mosaik/core/internal'
 
 /** The metric series of one producer. */
 export interface ProducerMetrics {

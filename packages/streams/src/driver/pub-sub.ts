@@ -1,5 +1,5 @@
-import { cbor, check, closedError, type Codec, createWatch, MosaikError, type PeerId, type WatchSource } from '@mosaik/core'
-import { bindContext, renderError, timeSlice } from '@mosaik/core/internal'
+import { cbor, type Codec, createWatch, MosaikError, type PeerId, type WatchSource } from '@mosaik/core'
+import { bindContext, check, closedError, renderError, timeSlice } from '@mosaik/core/internal'
 import type { PubSubHooks } from '../config.ts'
 import { subjectTokens, SubjectTree } from '../logic/subjects.ts'
 import type { ChannelInfo, Consumer, ConsumerOptions, ProducerOptions, PubSub } from '../types.ts'

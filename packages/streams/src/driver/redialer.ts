@@ -1,5 +1,5 @@
-import { backoff } from '@mosaik/core'
 import type { Endpoint, PeerId } from '@mosaik/core'
+import { backoff } from '@mosaik/core/internal'
 
 /** Backoff between attempts to reach a peer whose connection was lost. Delays are in ms. */
 export const REDIAL_PAUSES = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }

@@ -1,5 +1,6 @@
 import type { Logger, PeerId } from '@mosaik/core'
-import { type PeerRequirements, type PeerEntry, sameContent } from '@mosaik/discovery'
+import type { PeerEntry } from '@mosaik/discovery'
+import { type PeerRequirements, sameContent } from '@mosaik/discovery/internal'
 import type { StreamMetrics } from './metrics.ts'
 
 /**

@@ -1,5 +1,4 @@
-import { createSlabAllocator } from '@mosaik/core'
-import type { SlabAllocator } from '@mosaik/core'
+import { createSlabAllocator, type SlabAllocator } from '@mosaik/core/internal'
 import { RingBuffer } from './ring-buffer.ts'
 
 /**

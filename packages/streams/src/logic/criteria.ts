@@ -1,4 +1,5 @@
-import { isBytes, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { isBytes } from '@mosaik/core/internal'
 
 /** Limits on the size of a consumer's `where` filter, which the producer must evaluate for every datum. */
 export const MAX_FIELDS = 64

@@ -1,4 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 
 const MAX_LENGTH = 4_096
 

@@ -1,4 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 
 /**
  * URL of Ubuntu's snapshot service, which provides the package archive as it was at any time since March 2023.

@@ -1,6 +1,5 @@
-import { abortable, componentLogger, createScope, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
-import type { Clock, Logger, Metrics, Scope, WaitOptions } from '@mosaik/core'
-import { loggerFor } from '@mosaik/core/internal'
+import { type Clock, type Logger, type Metrics, MosaikError, noMetrics, silentLogger, type WaitOptions } from '@mosaik/core'
+import { abortable, componentLogger, createScope, loggerFor, type Scope } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { collateralKey, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
 import type { Collateral, CollateralSource, CollateralStore, CollateralStoreOptions, Evidence } from '../types.ts'

@@ -1,5 +1,5 @@
-import { check } from '@mosaik/core'
 import type { WaitOptions } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { checkNames } from '../logic/options.ts'
 import { refuseSnp } from '../logic/refusal.ts'
 import { readCertificate } from '../pki/certificate.ts'

@@ -1,5 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
-import type { WaitOptions } from '@mosaik/core'
+import { MosaikError, type WaitOptions } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { checkNames } from '../logic/options.ts'
 import { tdxMachineType } from '../pki/collateral-key.ts'
 import type { CollateralSource, Evidence, TdxCollateral } from '../types.ts'

@@ -1,5 +1,5 @@
-import { abortable, check, MosaikError, sleep } from '@mosaik/core'
-import type { Clock, Duration, Http, HttpAnswer } from '@mosaik/core'
+import { type Clock, type Duration, type Http, type HttpAnswer, MosaikError, sleep } from '@mosaik/core'
+import { abortable, check } from '@mosaik/core/internal'
 import { systemClock, systemHttp } from '@mosaik/core/system'
 import { parseHttpDate } from '../wire/timestamps.ts'
 

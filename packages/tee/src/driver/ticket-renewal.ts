@@ -1,6 +1,5 @@
-import { backoff, MosaikError, sleep } from '@mosaik/core'
-import type { Clock, Logger, Metrics, Ticket, WaitOptions } from '@mosaik/core'
-import { renewTickets } from '@mosaik/core/internal'
+import { type Clock, type Logger, type Metrics, MosaikError, sleep, type Ticket, type WaitOptions } from '@mosaik/core'
+import { backoff, renewTickets } from '@mosaik/core/internal'
 import { systemPrng } from '@mosaik/core/system'
 import { lifetimeOf } from '../pki/collateral-key.ts'
 import { createTeeTicket, reportDataOf } from '../ticket.ts'

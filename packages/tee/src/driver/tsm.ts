@@ -1,6 +1,6 @@
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises'
-import { abortable, check, MosaikError } from '@mosaik/core'
-import type { WaitOptions } from '@mosaik/core'
+import { MosaikError, type WaitOptions } from '@mosaik/core'
+import { abortable, check } from '@mosaik/core/internal'
 import { systemPrng } from '@mosaik/core/system'
 import { checkNames } from '../logic/options.ts'
 import { refuserOf } from '../logic/refusal.ts'

@@ -1,5 +1,5 @@
-import { canonical, check, compareBytes, MosaikError } from '@mosaik/core'
-import type { CanonicalValue } from '@mosaik/core'
+import { canonical, type CanonicalValue, MosaikError } from '@mosaik/core'
+import { check, compareBytes } from '@mosaik/core/internal'
 import type { Criteria } from '../types.ts'
 import type { CheckedCriteria } from './criteria.ts'
 

@@ -1,4 +1,4 @@
-import { compareBytes } from '@mosaik/core'
+import { compareBytes } from '@mosaik/core/internal'
 import type { Refuse } from '../logic/refusal.ts'
 import type { Certificate } from './certificate.ts'
 import { bytesOf, childrenOf, derContentOf, firstChildOf, INTEGER, serialOf, readDer, SEQUENCE, derTimeOf } from './der.ts'

@@ -1,4 +1,4 @@
-import { compareBytes } from '@mosaik/core'
+import { compareBytes } from '@mosaik/core/internal'
 import { refuseTdx } from '../logic/refusal.ts'
 import { hex, isZero } from '../wire/hex.ts'
 import type { Dated, TcbInfo } from '../wire/signed-json.ts'

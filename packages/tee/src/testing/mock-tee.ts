@@ -1,4 +1,5 @@
-import { canonical, check, decodeCanonical, MosaikError } from '@mosaik/core'
+import { canonical, decodeCanonical, MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { checkNames, checkRegisters } from '../logic/options.ts'
 import { SNP_REGISTERS, TDX_REGISTERS } from '../logic/policy.ts'

@@ -9,7 +9,8 @@ import {
   unpackItems,
   type WholeKind,
 } from '@mosaik/collections/internal'
-import { abortable, type Codec } from '@mosaik/core'
+import type { Codec } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import { type Collection, MosaikError, type WorkQueueReader } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'

@@ -9,8 +9,7 @@ import {
   type SplitSnapshot,
   splitSnapshot,
 } from '@mosaik/collections/internal'
-import { deadline } from '@mosaik/core'
-import { warnOnce } from '@mosaik/core/internal'
+import { deadline, warnOnce } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'

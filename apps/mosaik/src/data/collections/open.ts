@@ -1,5 +1,5 @@
 import type { Run } from '@mosaik/cli'
-import { deadline } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { Collection, Collections, Database, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'

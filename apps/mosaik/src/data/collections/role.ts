@@ -1,7 +1,7 @@
-import { CloseReasons, createLink, deadline } from '@mosaik/core'
-import { warnOnce } from '@mosaik/core/internal'
+import { CloseReasons, createLink } from '@mosaik/core'
+import { deadline, warnOnce } from '@mosaik/core/internal'
 import { type DatabaseOptions, MosaikError, type PeerId } from '@mosaik/node'
-import { CLIENT_PROTOCOL } from '@mosaik/raft'
+import { CLIENT_PROTOCOL } from '@mosaik/raft/internal'
 import type { NetworkClient } from '../../connect.ts'
 import { type CollectionState, VISITOR } from '../../monitor/index.ts'
 

@@ -1,4 +1,4 @@
-import { printable } from '@mosaik/cli'
+import { printable } from '@mosaik/cli/internal'
 
 /**
  * Matches a CSV cell that should be read as a number. A cell with leading zeros does not match, because the zeros would

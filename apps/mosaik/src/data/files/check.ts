@@ -1,6 +1,7 @@
 import { getHeapStatistics } from 'node:v8'
 import { type CollectionEntry, type EntryKind, formatOf } from '@mosaik/collections/internal'
-import { canonical, canonicalPooled, type CanonicalValue } from '@mosaik/core'
+import { canonical, type CanonicalValue } from '@mosaik/core'
+import { canonicalPooled } from '@mosaik/core/internal'
 import { KIND_ADAPTERS } from '../collections/kinds.ts'
 import { toJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'

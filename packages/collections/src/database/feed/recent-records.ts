@@ -1,4 +1,4 @@
-import { createFifo, createSlabAllocator } from '@mosaik/core'
+import { createFifo, createSlabAllocator } from '@mosaik/core/internal'
 
 /** Size of the records that a replica keeps for clients that come from another one. Each counts as its length plus `each`. */
 const KEPT_BYTES = { total: 8 * 1024 * 1024, each: 100 }

@@ -1,5 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
-import type { MergeCoverages, PreparedMerge, Steps } from '@mosaik/raft'
+import type { MergeCoverages, PreparedMerge, Steps } from '@mosaik/raft/internal'
 import type { LocksState } from '../../kinds/locks/state.ts'
 import type { WinningSide } from '../../machine/merge/context.ts'
 import type { Displaced } from '../../types/collection.ts'

@@ -1,4 +1,5 @@
-import { canonicalPooled, type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { canonicalPooled } from '@mosaik/core/internal'
 import { NO_BYTES } from '../../logic/structures/key-tree.ts'
 import type { EntryFormat } from '../format.ts'
 

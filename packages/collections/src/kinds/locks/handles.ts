@@ -1,5 +1,5 @@
-import { check, createWatch, lazyWatch, mustAwait, optionNames, warnUnknownOptions, type Watch, type WatchSource } from '@mosaik/core'
-import { withoutContext } from '@mosaik/core/internal'
+import { createWatch, type Watch, type WatchSource } from '@mosaik/core'
+import { check, lazyWatch, mustAwait, optionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { LockRequests } from './requests.ts'
 import { holderOf } from './logic/lock-table.ts'
 import type { LocksState } from './state.ts'

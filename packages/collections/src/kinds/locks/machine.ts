@@ -1,6 +1,6 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import { Unfinished } from '@mosaik/core/internal'
-import type { PreparedMerge, Steps } from '@mosaik/raft'
+import type { PreparedMerge, Steps } from '@mosaik/raft/internal'
 import { eachInSteps, STEP_SIZE } from '../../logic/steps.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree, treeLoader, treeSource } from '../../logic/structures/key-tree.ts'

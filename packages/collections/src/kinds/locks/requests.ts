@@ -1,5 +1,5 @@
-import { MosaikError, type PeerId, showAs } from '@mosaik/core'
-import { timeSlice, withoutContext } from '@mosaik/core/internal'
+import { MosaikError, type PeerId } from '@mosaik/core'
+import { showAs, timeSlice, withoutContext } from '@mosaik/core/internal'
 import type { LockRequest } from './logic/lock-table.ts'
 import type { LocksState } from './state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from './machine.ts'

@@ -1,5 +1,5 @@
 import type { CanonicalValue, PeerId } from '@mosaik/core'
-import type { PreparedMerge } from '@mosaik/raft'
+import type { PreparedMerge } from '@mosaik/raft/internal'
 import type { KeyTree } from '../../logic/structures/key-tree.ts'
 import { MapView } from '../../logic/structures/map-view.ts'
 import { holderOf, type LockRequest, LockTable } from './logic/lock-table.ts'

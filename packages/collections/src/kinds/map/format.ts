@@ -1,4 +1,5 @@
-import { canonical, canonicalPooled, type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { canonicalPooled } from '@mosaik/core/internal'
 import { decodeKey, encodeKey } from '../../logic/keys/key-text.ts'
 import { concatItems, type PackedItems, type StoredItem, unpackItems } from '../../machine/packed-items.ts'
 import { timerOf } from '../../machine/time/timekeeper.ts'

@@ -1,14 +1,5 @@
-import {
-  callSite,
-  type CanonicalValue,
-  check,
-  type Duration,
-  located,
-  MosaikError,
-  type OptionNames,
-  type WaitOptions,
-  warnUnknownOptions,
-} from '@mosaik/core'
+import { type CanonicalValue, type Duration, MosaikError, type WaitOptions } from '@mosaik/core'
+import { callSite, check, located, type OptionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../../host/log.ts'
 import type { Replica } from '../../host/replica.ts'

@@ -1,4 +1,5 @@
-import { check, type Duration, MosaikError, optionNames, type OptionNames, type WaitOptions } from '@mosaik/core'
+import { type Duration, MosaikError, type WaitOptions } from '@mosaik/core'
+import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { CheckedLifetime } from './driver/draft.ts'
 import type { GivenLimits } from './driver/limits.ts'

@@ -1,6 +1,5 @@
-import { showAs } from '@mosaik/core'
-import { inSteps } from '@mosaik/core/internal'
-import type { Steps } from '@mosaik/raft'
+import { inSteps, showAs } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft/internal'
 import { findKeyText, hasKey, keyOfText, keyText } from '../../logic/keys/key-text.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, NO_BYTES, type KeyTree, treeLoader, treeSource } from '../../logic/structures/key-tree.ts'

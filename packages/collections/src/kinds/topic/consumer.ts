@@ -1,5 +1,5 @@
-import { closedError, createWatch, type Duration, check, MosaikError, shortId, uniqueId } from '@mosaik/core'
-import { Alarm, timeSlice } from '@mosaik/core/internal'
+import { createWatch, type Duration, MosaikError, shortId, uniqueId } from '@mosaik/core'
+import { Alarm, check, closedError, timeSlice } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import { keyText } from '../../logic/keys/key-text.ts'
 import { MAX_CURSORS, type TopicCursor, type TopicState } from './state.ts'

@@ -1,5 +1,5 @@
-import { check, MosaikError, optionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
-import { allPending, bindContext, timeSlice } from '@mosaik/core/internal'
+import { MosaikError, type WaitOptions } from '@mosaik/core'
+import { allPending, bindContext, check, optionNames, timeSlice, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { HeldWrites } from '../../host/held-writes.ts'
 import type { Execution } from '../../host/log.ts'

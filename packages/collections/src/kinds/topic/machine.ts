@@ -1,6 +1,6 @@
-import { isBytes } from '@mosaik/core'
-import { inSteps, type Unfinished } from '@mosaik/core/internal'
-import type { SnapshotItem, Steps } from '@mosaik/raft'
+import { inSteps, isBytes, type Unfinished } from '@mosaik/core/internal'
+import type { SnapshotItem } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { keyText } from '../../logic/keys/key-text.ts'
 import {

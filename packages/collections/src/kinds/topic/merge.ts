@@ -1,6 +1,6 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import { decodePartly } from '@mosaik/core/internal'
-import type { PreparedMerge, Steps } from '@mosaik/raft'
+import type { PreparedMerge, Steps } from '@mosaik/raft/internal'
 import { retentionArgument, type RetentionLimits } from '../../logic/retention.ts'
 import { packContent } from '../../logic/stamps/stamp-table.ts'
 import { LeafCursor } from '../../logic/structures/cursor.ts'

@@ -1,5 +1,6 @@
 import { inSteps } from '@mosaik/core/internal'
-import type { SnapshotItem, SnapshotSource, Steps } from '@mosaik/raft'
+import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { eachInSteps } from '../../logic/steps.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'

@@ -1,4 +1,4 @@
-import type { PreparedMerge, Steps } from '@mosaik/raft'
+import type { PreparedMerge, Steps } from '@mosaik/raft/internal'
 import {
   NO_STAMP,
   packContent,

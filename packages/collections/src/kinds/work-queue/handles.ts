@@ -1,19 +1,5 @@
-import {
-  canonicalPooled,
-  type CanonicalValue,
-  check,
-  decodeCanonical,
-  MosaikError,
-  mustAwait,
-  optionNames,
-  type Prng,
-  sleep,
-  traced,
-  waitNames,
-  type WaitOptions,
-  warnUnknownOptions,
-} from '@mosaik/core'
-import { allPending } from '@mosaik/core/internal'
+import { type CanonicalValue, decodeCanonical, MosaikError, type Prng, sleep, type WaitOptions } from '@mosaik/core'
+import { allPending, canonicalPooled, check, mustAwait, optionNames, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { type AddReply, CapacityWaiters } from './driver/capacity.ts'
 import { scheduleTimes } from './driver/cron.ts'

@@ -1,4 +1,4 @@
-import type { Coverage, Steps } from '@mosaik/raft'
+import type { Coverage, Steps } from '@mosaik/raft/internal'
 import { eachInSteps } from '../steps.ts'
 import type { StampedTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable, type WriteId } from './stamp-table.ts'

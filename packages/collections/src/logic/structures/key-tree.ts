@@ -1,4 +1,5 @@
-import { canonicalInto, canonicalPooled, type CanonicalValue } from '@mosaik/core'
+import type { CanonicalValue } from '@mosaik/core'
+import { canonicalInto, canonicalPooled } from '@mosaik/core/internal'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { bytesOfKeyText, keyTextOfBytes, writeKeyText } from '../keys/key-text.ts'
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'

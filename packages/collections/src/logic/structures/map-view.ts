@@ -1,4 +1,4 @@
-import { showAs } from '@mosaik/core'
+import { showAs } from '@mosaik/core/internal'
 
 /** The base of the read-only maps that collections hand to programs. A subclass looks like a `Map` in logs. */
 export abstract class MapView<K, V> implements ReadonlyMap<K, V> {

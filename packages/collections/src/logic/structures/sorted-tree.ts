@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 import { eachInSteps } from '../steps.ts'
 import type { Columns } from './cursor.ts'

@@ -1,6 +1,5 @@
-import { canonical, canonicalPooled, isBytes, MosaikError } from '@mosaik/core'
-import type { CanonicalValue, Codec, Datum } from '@mosaik/core'
-import { decodePartly, type Layout } from '@mosaik/core/internal'
+import { canonical, type CanonicalValue, type Codec, type Datum, MosaikError } from '@mosaik/core'
+import { canonicalPooled, decodePartly, isBytes, type Layout } from '@mosaik/core/internal'
 import { copyOf } from './copy.ts'
 import { noteDecoded } from './heap-size.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'

@@ -1,5 +1,5 @@
-import { canonical, decodeCanonical, MosaikError, validateDatum, validateDecoded, withBuffers } from '@mosaik/core'
-import type { CanonicalValue, StandardSchemaV1 } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical, MosaikError, type StandardSchemaV1 } from '@mosaik/core'
+import { validateDatum, validateDecoded, withBuffers } from '@mosaik/core/internal'
 import { copyOf } from './copy.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'
 import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted } from './compare.ts'

@@ -1,5 +1,5 @@
-import { type CanonicalLimits, canonicalPooled, type CanonicalValue } from '@mosaik/core'
-import { decodeCanonicalAt, Encoded, isScalarHead } from '@mosaik/core/internal'
+import type { CanonicalLimits, CanonicalValue } from '@mosaik/core'
+import { canonicalPooled, decodeCanonicalAt, Encoded, isScalarHead } from '@mosaik/core/internal'
 import { appliesCodec, convertsReads, type Element, elementOf, type ElementType, LateType } from './element.ts'
 import type { Schema } from './schema.ts'
 

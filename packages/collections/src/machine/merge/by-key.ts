@@ -1,4 +1,4 @@
-import type { PreparedMerge, Steps } from '@mosaik/raft'
+import type { PreparedMerge, Steps } from '@mosaik/raft/internal'
 import { bytesOfKeyText } from '../../logic/keys/key-text.ts'
 import { isSameWrite, NO_STAMP, packContent, type PackedStamp, type StampTable } from '../../logic/stamps/stamp-table.ts'
 import { LeafCursor } from '../../logic/structures/cursor.ts'

@@ -1,4 +1,4 @@
-import type { MergeCoverages, PreparedMerge, StateMerging, Steps } from '@mosaik/raft'
+import type { MergeCoverages, PreparedMerge, StateMerging, Steps } from '@mosaik/raft/internal'
 import type { StampTable, WriteId } from '../../logic/stamps/stamp-table.ts'
 import type { Stamper } from '../../logic/stamps/stamper.ts'
 import type { Part, ReportMisfit } from '../../logic/values/element.ts'

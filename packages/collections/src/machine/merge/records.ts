@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
-import { canonical, type CanonicalValue, decodeCanonical, isBytes } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { isBytes } from '@mosaik/core/internal'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { bytesOfKeyText, keyTextAt } from '../../logic/keys/key-text.ts'
 import { MAX_OFFSET, type EntryStamp, type WriteId } from '../../logic/stamps/stamp-table.ts'

@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { numberText } from '../../logic/keys/order.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 

@@ -1,14 +1,5 @@
-import {
-  type Broadcast,
-  createBroadcast,
-  createWatch,
-  type Endpoint,
-  type Logger,
-  MosaikError,
-  type PeerId,
-  type UniqueId,
-  type WatchSource,
-} from '@mosaik/core'
+import { createWatch, type Endpoint, type Logger, MosaikError, type PeerId, type UniqueId, type WatchSource } from '@mosaik/core'
+import { type Broadcast, createBroadcast } from '@mosaik/core/internal'
 import type { DiscoveryConfig } from '../../config.ts'
 import { aboutOf, aboutText } from '../../logic/catalog/about.ts'
 import { OwnEntry } from '../../logic/catalog/own-entry.ts'

@@ -1,4 +1,5 @@
-import { compareBytes, type Endpoint, type Logger, MosaikError, type PeerId } from '@mosaik/core'
+import { type Endpoint, type Logger, MosaikError, type PeerId } from '@mosaik/core'
+import { compareBytes } from '@mosaik/core/internal'
 import { type AdmissionRules, isFuture } from '../../logic/catalog/admission.ts'
 import { compareStatementVersions, type EncodedDetails, type Head } from '../../logic/catalog/statement.ts'
 import { decodeDetailsOf, type DecodedHead, decodeHead, verifyHead, type WireHead } from '../../wire/statement.ts'

@@ -1,14 +1,5 @@
-import {
-  backoff,
-  createAllowance,
-  createWatch,
-  isAddress,
-  isPeerId,
-  type PeerId,
-  sleep,
-  splitAddress,
-  type WatchSource,
-} from '@mosaik/core'
+import { createWatch, isAddress, isPeerId, type PeerId, sleep, splitAddress, type WatchSource } from '@mosaik/core'
+import { backoff, createAllowance } from '@mosaik/core/internal'
 import { keyOf } from '../../logic/catalog/statement.ts'
 import { JoinBurst } from '../../logic/join-burst.ts'
 import { RedialBook, type RedialTargets } from '../../logic/redial-book.ts'

@@ -1,5 +1,5 @@
-import { isSecretMismatch, MosaikError } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
+import { MosaikError, type PeerId } from '@mosaik/core'
+import { isSecretMismatch } from '@mosaik/core/internal'
 import type { DiscoveryContext } from '../context.ts'
 
 const CONCURRENCY = 8

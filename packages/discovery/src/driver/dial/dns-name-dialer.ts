@@ -1,5 +1,5 @@
-import { dialAddresses, MosaikError, sleep, splitAddress } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
+import { MosaikError, type PeerId, sleep, splitAddress } from '@mosaik/core'
+import { dialAddresses } from '@mosaik/core/internal'
 import { jittered, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'
 

@@ -1,5 +1,5 @@
-import { deadline, deriveId, MosaikError, sleep } from '@mosaik/core'
-import type { RendezvousSession, UniqueId } from '@mosaik/core'
+import { deriveId, MosaikError, type RendezvousSession, sleep, type UniqueId } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
 import { jittered } from '../../logic/schedule.ts'
 import type { Connector } from './connector.ts'
 import type { DiscoveryContext } from '../context.ts'

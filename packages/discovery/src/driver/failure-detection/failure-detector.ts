@@ -1,4 +1,5 @@
-import { createAllowance, deadline, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { createAllowance, deadline } from '@mosaik/core/internal'
 import { type Head, keyOf } from '../../logic/catalog/statement.ts'
 import { Suspicions, REFUTATION_MS, type ReportedSuspicion } from '../../logic/suspicions.ts'
 import { LOSS_PROTOCOL } from '../../wire/protocols.ts'

@@ -1,17 +1,6 @@
-import {
-  type Allowance,
-  type ByteStream,
-  CloseReasons,
-  createAllowance,
-  createInboundGate,
-  createLink,
-  deadline,
-  type GossipTopic,
-  type GossipVerdict,
-  MosaikError,
-  type PeerId,
-  sleep,
-} from '@mosaik/core'
+import { CloseReasons, createLink, MosaikError, sleep } from '@mosaik/core'
+import type { ByteStream, GossipTopic, GossipVerdict, PeerId } from '@mosaik/core'
+import { type Allowance, createAllowance, createInboundGate, deadline } from '@mosaik/core/internal'
 import type { ReportedSuspicion } from '../../logic/suspicions.ts'
 import { MAX_SUSPICIONS_PER_MESSAGE } from '../../wire/limits.ts'
 import { LOSS_PROTOCOL, lossTopic } from '../../wire/protocols.ts'

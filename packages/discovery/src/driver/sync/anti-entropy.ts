@@ -1,5 +1,5 @@
-import { backoff, sleep } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
+import { type PeerId, sleep } from '@mosaik/core'
+import { backoff } from '@mosaik/core/internal'
 import { JoinBurst } from '../../logic/join-burst.ts'
 import { SyncBackoff, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'

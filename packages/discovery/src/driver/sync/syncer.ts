@@ -1,14 +1,5 @@
-import {
-  abortable,
-  type ByteStream,
-  type CloseReason,
-  CloseReasons,
-  createInboundGate,
-  deadline,
-  MosaikError,
-  type PeerId,
-  sleep,
-} from '@mosaik/core'
+import { type ByteStream, type CloseReason, CloseReasons, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { abortable, createInboundGate, deadline } from '@mosaik/core/internal'
 import type { Statement } from '../../logic/catalog/statement.ts'
 import type { WantedStatement } from '../../logic/sync/delta.ts'
 import { SYNC_PROTOCOL } from '../../wire/protocols.ts'

@@ -1,5 +1,5 @@
-import { singleLine } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
+import { singleLine } from '@mosaik/core/internal'
 import type { About, ReadableName } from '../../types.ts'
 
 /** Maximum length of a label, version or name, in UTF-16 code units. */

@@ -1,5 +1,5 @@
-import { showAs } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
+import { showAs } from '@mosaik/core/internal'
 import { Map as ImmutableMap } from 'immutable'
 import type { Catalog, PeerEntry } from '../../types.ts'
 

@@ -1,6 +1,5 @@
-import { type AbortTracker, closedError, metricsScope, MosaikError } from '@mosaik/core'
-import type { Counter, FunctionId, Histogram, MetricsScope, PeerId } from '@mosaik/core'
-import { onPolicyChange } from '@mosaik/core/internal'
+import { type Counter, type FunctionId, type Histogram, type MetricsScope, MosaikError, type PeerId } from '@mosaik/core'
+import { type AbortTracker, closedError, metricsScope, onPolicyChange } from '@mosaik/core/internal'
 import type { CallerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CALL_ABORTED, CallTally } from '../../logic/tally.ts'

@@ -1,5 +1,5 @@
-import { backoff, type ByteStream, type CloseReason, CloseReasons, type FunctionId, localPair, type PeerId } from '@mosaik/core'
-import { withoutContext } from '@mosaik/core/internal'
+import { type ByteStream, type CloseReason, CloseReasons, type FunctionId, type PeerId } from '@mosaik/core'
+import { backoff, localPair, withoutContext } from '@mosaik/core/internal'
 import { FUNCTIONS_PROTOCOL } from '../../wire/protocol.ts'
 import { type FunctionsContext, textOfThrown } from '../context.ts'
 import { type CallAttempt, OutboundCallLink, type OutboundLinkEvents } from './outbound-link.ts'

@@ -1,4 +1,5 @@
-import { type ByteStream, type CloseReason, CloseReasons, type FunctionId, YoungMap } from '@mosaik/core'
+import { type ByteStream, type CloseReason, CloseReasons, type FunctionId } from '@mosaik/core'
+import { YoungMap } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import { type FunctionFrame, type ProblemFrame, unexpectedFrame, type ValueFrame } from '../../wire/frames.ts'
 import type { FunctionsContext } from '../context.ts'

@@ -1,5 +1,5 @@
-import { type Clock, createFifo, MosaikError } from '@mosaik/core'
-import { ReaderPace } from '@mosaik/core/internal'
+import { type Clock, MosaikError } from '@mosaik/core'
+import { createFifo, ReaderPace } from '@mosaik/core/internal'
 import { STREAMING_WINDOW } from '../../wire/protocol.ts'
 import type { CallSink, OutgoingCall } from './call.ts'
 

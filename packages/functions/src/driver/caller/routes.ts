@@ -1,5 +1,6 @@
 import { type CloseReason, createWatch, type FunctionId, type PeerId, type WatchSource } from '@mosaik/core'
-import { type PeerEntry, type PeerView, sameContent } from '@mosaik/discovery'
+import type { PeerEntry, PeerView } from '@mosaik/discovery'
+import { sameContent } from '@mosaik/discovery/internal'
 import type { CallerSettings } from '../../config.ts'
 import { affinityHash, betterOfTwo, HandlerLoad, ownerOfKey } from '../../logic/choice.ts'
 import { FunctionCloseReasons } from '../../wire/protocol.ts'

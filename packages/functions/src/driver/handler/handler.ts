@@ -1,6 +1,6 @@
-import { createAllowance, createClosing, metricsScope, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
 import type { CloseReason, Counter, Duration, FunctionId, Gauge, MetricsScope, PeerId } from '@mosaik/core'
-import { bindContext, onPolicyChange } from '@mosaik/core/internal'
+import { bindContext, createAllowance, createClosing, metricsScope, onPolicyChange } from '@mosaik/core/internal'
 import { drainTimeout, type HandlerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CallTally } from '../../logic/tally.ts'

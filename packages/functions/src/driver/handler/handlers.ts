@@ -1,5 +1,5 @@
-import { type ByteStream, CloseReasons, createInboundGate, createLink, type FunctionId, MosaikError } from '@mosaik/core'
-import { allPending } from '@mosaik/core/internal'
+import { type ByteStream, CloseReasons, createLink, type FunctionId, MosaikError } from '@mosaik/core'
+import { allPending, createInboundGate } from '@mosaik/core/internal'
 import type { HandlerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import type { FunctionDescription } from '../../types.ts'

@@ -1,4 +1,5 @@
-import { type ByteStream, type CloseReason, CloseReasons, type FunctionId, type PeerId, YoungMap } from '@mosaik/core'
+import { type ByteStream, type CloseReason, CloseReasons, type FunctionId, type PeerId } from '@mosaik/core'
+import { YoungMap } from '@mosaik/core/internal'
 import type { PeerEntry, PeerView } from '@mosaik/discovery'
 import { type CallFrame, type FunctionFrame, unexpectedFrame } from '../../wire/frames.ts'
 import { FunctionCloseReasons, INVALID_INPUT } from '../../wire/protocol.ts'

@@ -1,5 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
-import type { RendezvousTable } from '@mosaik/core'
+import { MosaikError, type RendezvousTable } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { KadDHTInit } from '@libp2p/kad-dht'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'

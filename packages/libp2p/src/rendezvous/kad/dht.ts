@@ -2,17 +2,8 @@ import * as raw from 'multiformats/codecs/raw'
 import { type Connection, type PeerId as Libp2pPeerId, type PeerInfo, start, stop } from '@libp2p/interface'
 import type { KadDHT, kadDHT as KadFactory, KadDHTInit } from '@libp2p/kad-dht'
 import type { Ping } from '@libp2p/ping'
-import {
-  abortable,
-  backoff,
-  createClosing,
-  MosaikError,
-  type RendezvousSession,
-  sleep,
-  toBytes,
-  type UniqueId,
-  type WaitOptions,
-} from '@mosaik/core'
+import { MosaikError, type RendezvousSession, sleep, toBytes, type UniqueId, type WaitOptions } from '@mosaik/core'
+import { abortable, backoff, createClosing } from '@mosaik/core/internal'
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'

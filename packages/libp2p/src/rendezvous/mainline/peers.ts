@@ -1,4 +1,5 @@
-import { backoff, componentLogger, type Logger, type PeerId, sleep } from '@mosaik/core'
+import { type Logger, type PeerId, sleep } from '@mosaik/core'
+import { backoff, componentLogger } from '@mosaik/core/internal'
 import { distance } from '../../dial/logic/dial-order.ts'
 import { logFailure } from '../../guard.ts'
 import type { ServiceHost } from '../../host.ts'

@@ -1,4 +1,4 @@
-import { createFifo, type Fifo } from '@mosaik/core'
+import { createFifo, type Fifo } from '@mosaik/core/internal'
 import { raceSignal } from 'race-signal'
 import type { Pipe } from '../../stream/duplex.ts'
 import type { PipeSource } from '../../stream/pipe-muxer.ts'

@@ -1,4 +1,4 @@
-import { createFifo, singleLine, type Fifo } from '@mosaik/core'
+import { createFifo, type Fifo, singleLine } from '@mosaik/core/internal'
 import { PipeResetError, type DuplexSink, type Pipe } from '../../stream/duplex.ts'
 import { MuxFrameType, MAX_DATA_BYTES, uint32 } from './frames.ts'
 import type { FrameBatch, SendSource } from './sender.ts'

@@ -1,4 +1,4 @@
-import { createFifo, type Fifo } from '@mosaik/core'
+import { createFifo, type Fifo } from '@mosaik/core/internal'
 import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
 /**

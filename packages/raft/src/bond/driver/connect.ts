@@ -1,14 +1,6 @@
-import {
-  type ByteStream,
-  type CloseReason,
-  CloseReasons,
-  createInboundGate,
-  createLink,
-  type Link,
-  MosaikError,
-  networkProof,
-  type PeerId,
-} from '@mosaik/core'
+import { CloseReasons, createLink, MosaikError, networkProof } from '@mosaik/core'
+import type { ByteStream, CloseReason, Link, PeerId } from '@mosaik/core'
+import { createInboundGate } from '@mosaik/core/internal'
 import { decodeFrame, encodeFrame, type StartFrame, bondViolation } from '../wire/frames.ts'
 import { MAX_FRAME_BYTES, BOND_PROTOCOL } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'

@@ -1,5 +1,6 @@
-import { check, createWatch, MosaikError } from '@mosaik/core'
+import { createWatch, MosaikError } from '@mosaik/core'
 import type { CloseReason, GroupId, Logger, PeerId, TicketValidator, WatchSource } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { groupHint } from '../../group-id.ts'
 import { secretOf } from '../../group-key.ts'
 import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, TrafficCounter } from '../types.ts'

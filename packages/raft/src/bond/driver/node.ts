@@ -1,15 +1,5 @@
-import {
-  type CloseReason,
-  CloseReasons,
-  createScope,
-  type GroupId,
-  type Link,
-  MosaikError,
-  type PeerId,
-  type Scope,
-  type Ticket,
-} from '@mosaik/core'
-import { onPolicyChange } from '@mosaik/core/internal'
+import { type CloseReason, CloseReasons, type GroupId, type Link, MosaikError, type PeerId, type Ticket } from '@mosaik/core'
+import { createScope, onPolicyChange, type Scope } from '@mosaik/core/internal'
 import { createPeerRoster, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
 import type { StartFrame } from '../wire/frames.ts'
 import { BOND_PROTOCOL } from '../wire/protocol.ts'

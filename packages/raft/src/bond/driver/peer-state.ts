@@ -1,4 +1,5 @@
-import { backoff, type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
+import { type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
+import { backoff } from '@mosaik/core/internal'
 import { type ExistingBond, resolveSimultaneousDial } from '../logic/simultaneous-dial.ts'
 import { encodeFrame, type StartFrame } from '../wire/frames.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'

@@ -1,4 +1,4 @@
-import { createFifo } from '@mosaik/core'
+import { createFifo } from '@mosaik/core/internal'
 
 /**
  * The next item to send on a bond (the link that all groups of two nodes share).

@@ -1,4 +1,5 @@
-import type { CallSite, PeerId } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
+import type { CallSite } from '@mosaik/core/internal'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Index } from '../../logic/types.ts'
 import type { DriverContext } from '../context.ts'

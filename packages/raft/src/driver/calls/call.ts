@@ -1,4 +1,4 @@
-import type { CallSite } from '@mosaik/core'
+import type { CallSite } from '@mosaik/core/internal'
 import type { Index, Term } from '../../logic/types.ts'
 import type { SealedCommands } from '../../wire/run-codec.ts'
 

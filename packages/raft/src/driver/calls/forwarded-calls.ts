@@ -1,4 +1,5 @@
-import { type CloseReason, CloseReasons, createFifo, type PeerId } from '@mosaik/core'
+import { type CloseReason, CloseReasons, type PeerId } from '@mosaik/core'
+import { createFifo } from '@mosaik/core/internal'
 import { URGENT_LANE, WINDOW, type Lane } from '../../client/wire.ts'
 import { entryCountOf } from '../../logic/entry.ts'
 import { MAX_LEVEL } from '../../logic/level.ts'

@@ -1,4 +1,5 @@
-import { AbortTracker, type CallSite, type Clock, createFifo, MosaikError, type PeerId } from '@mosaik/core'
+import { type Clock, MosaikError, type PeerId } from '@mosaik/core'
+import { AbortTracker, type CallSite, createFifo } from '@mosaik/core/internal'
 import { applyPositionOf } from '../../logic/apply-position.ts'
 import { type CommandsData, entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'

@@ -1,4 +1,5 @@
-import { AbortTracker, type Clock, explained, MosaikError, type Waiter } from '@mosaik/core'
+import { type Clock, MosaikError } from '@mosaik/core'
+import { AbortTracker, explained, type Waiter } from '@mosaik/core/internal'
 import type { DriverContext } from '../context.ts'
 import type { CallLimits } from './call.ts'
 import { ReadFence } from './read-fence.ts'

@@ -1,18 +1,6 @@
-import {
-  type Clock,
-  type Counter,
-  type Gauge,
-  type GroupId,
-  type Histogram,
-  type Labels,
-  type Metrics,
-  metricsScope,
-  type MetricsScope,
-  MosaikError,
-  type NetworkId,
-  type PeerId,
-  shortId,
-} from '@mosaik/core'
+import { MosaikError, shortId } from '@mosaik/core'
+import type { Clock, Counter, Gauge, GroupId, Histogram, Labels, Metrics, MetricsScope, NetworkId, PeerId } from '@mosaik/core'
+import { metricsScope } from '@mosaik/core/internal'
 import type { GroupLabel, TrafficCounter } from '../../bond/types.ts'
 import type { Role } from '../../logic/effects.ts'
 import type { State } from '../../logic/state.ts'

@@ -1,4 +1,5 @@
-import { type Broadcast, type Clock, createBroadcast, createWatch, type PeerId, type WatchSource } from '@mosaik/core'
+import { type Clock, createWatch, type PeerId, type WatchSource } from '@mosaik/core'
+import { type Broadcast, createBroadcast } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransport } from '../../bond/types.ts'
 import type { Configuration } from '../../logic/configuration.ts'

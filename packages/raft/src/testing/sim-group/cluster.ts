@@ -1,5 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
-import type { Duration } from '@mosaik/core'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld, Trace } from '@mosaik/core/testing'
 import { differenceOf, stateOf } from '../machine-state.ts'

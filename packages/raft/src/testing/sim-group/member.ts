@@ -1,5 +1,5 @@
-import { check } from '@mosaik/core'
 import type { Endpoint, PeerId } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { SimDisk } from '@mosaik/core/testing'
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'

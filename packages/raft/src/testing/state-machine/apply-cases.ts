@@ -1,4 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import { differenceOf } from '../machine-state.ts'
 import { AT_ONCE, CODECS, type History, PURE, type TestedMachine, type StateMachineCase } from './harness.ts'
 

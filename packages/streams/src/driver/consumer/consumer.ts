@@ -1,20 +1,15 @@
+import { type CloseReason, CloseReasons, type Codec, type PeerId, type WaitOptions, type Watch } from '@mosaik/core'
 import {
   closedError,
-  type CloseReason,
-  CloseReasons,
-  type Codec,
   createClosing,
   explained,
-  type PeerId,
   showAs,
   singleLine,
   traced,
   waitNames,
-  type WaitOptions,
+  warnOnce,
   warnUnknownOptions,
-  type Watch,
-} from '@mosaik/core'
-import { warnOnce } from '@mosaik/core/internal'
+} from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { ConsumerSettings, StreamDefinitionParts } from '../../config.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'

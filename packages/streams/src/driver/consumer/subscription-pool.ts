@@ -1,4 +1,5 @@
-import { type ByteStream, localPair, type PeerId, type StreamId } from '@mosaik/core'
+import type { ByteStream, PeerId, StreamId } from '@mosaik/core'
+import { localPair } from '@mosaik/core/internal'
 import type { EncodedCriteria } from '../../wire/criteria.ts'
 import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'

@@ -1,16 +1,6 @@
-import {
-  backoff,
-  type ByteStream,
-  type CloseReason,
-  CloseReasons,
-  createLink,
-  type Link,
-  MosaikError,
-  networkProof,
-  type PeerId,
-  type StreamId,
-  type UniqueId,
-} from '@mosaik/core'
+import { CloseReasons, createLink, MosaikError, networkProof } from '@mosaik/core'
+import type { ByteStream, CloseReason, Link, PeerId, StreamId, UniqueId } from '@mosaik/core'
+import { backoff } from '@mosaik/core/internal'
 import { commonCapacity, type Capacity, CreditWindow } from '../../logic/credit-window.ts'
 import type { Lagging } from '../../types.ts'
 import type { EncodedCriteria } from '../../wire/criteria.ts'

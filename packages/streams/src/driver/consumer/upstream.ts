@@ -1,6 +1,7 @@
 import { CloseReasons } from '@mosaik/core'
 import type { CloseReason, PeerId, StreamId } from '@mosaik/core'
-import { type PeerEntry, sameContent } from '@mosaik/discovery'
+import type { PeerEntry } from '@mosaik/discovery'
+import { sameContent } from '@mosaik/discovery/internal'
 import type { ConsumerSettings } from '../../config.ts'
 import type { RetrySchedule } from '../../logic/retry.ts'
 import type { Capacity } from '../../logic/credit-window.ts'

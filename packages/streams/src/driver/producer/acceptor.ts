@@ -1,15 +1,8 @@
-import {
-  type ByteStream,
-  type CloseReason,
-  CloseReasons,
-  createInboundGate,
-  createLink,
-  type Link,
-  MosaikError,
-  networkProof,
-  type PeerId,
-} from '@mosaik/core'
-import type { PeerRequirements, PeerEntry } from '@mosaik/discovery'
+import { CloseReasons, createLink, MosaikError, networkProof } from '@mosaik/core'
+import type { ByteStream, CloseReason, Link, PeerId } from '@mosaik/core'
+import { createInboundGate } from '@mosaik/core/internal'
+import type { PeerEntry } from '@mosaik/discovery'
+import type { PeerRequirements } from '@mosaik/discovery/internal'
 import { readWhere } from '../../wire/criteria.ts'
 import { decodeSubscribe, type Subscribe } from '../../wire/messages.ts'
 import { MAX_SUBSCRIBE_BYTES, PENDING_HANDSHAKES, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'

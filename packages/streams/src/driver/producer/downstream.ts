@@ -1,5 +1,6 @@
 import { type CloseReason, CloseReasons, idFromBytes, type Link, type Logger, type UniqueId } from '@mosaik/core'
-import type { Countable, PeerEntry } from '@mosaik/discovery'
+import type { PeerEntry } from '@mosaik/discovery'
+import type { Countable } from '@mosaik/discovery/internal'
 import { Backlog } from '../../logic/backlog.ts'
 import { type Capacity, CreditWindow } from '../../logic/credit-window.ts'
 import type { Matcher } from '../../logic/criteria.ts'

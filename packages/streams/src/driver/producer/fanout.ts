@@ -1,4 +1,5 @@
-import { type Clock, closedError, type Codec, createSlabAllocator, MosaikError } from '@mosaik/core'
+import { type Clock, type Codec, MosaikError } from '@mosaik/core'
+import { closedError, createSlabAllocator } from '@mosaik/core/internal'
 import type { Lagging, Sent } from '../../types.ts'
 import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
 import type { Downstream } from './downstream.ts'

@@ -1,5 +1,5 @@
-import { CloseReasons, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
-import type { CloseReason, Link, PeerId, UniqueId, Watch } from '@mosaik/core'
+import { type CloseReason, CloseReasons, type Link, type PeerId, type UniqueId, type Watch } from '@mosaik/core'
+import { createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { StreamDefinitionParts, ProducerSettings } from '../../config.ts'
 import type { StreamsContext } from '../context.ts'

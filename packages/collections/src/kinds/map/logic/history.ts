@@ -1,5 +1,5 @@
-import { createFifo, type Fifo } from '@mosaik/core'
-import type { Steps } from '@mosaik/raft'
+import { createFifo, type Fifo } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft/internal'
 import { StoredBytes, storedSizeOf } from '../../../logic/values/stored.ts'
 import { RecordSlab } from './record-slab.ts'
 import type { RemovedEntries } from './removed-entries.ts'

@@ -1,4 +1,5 @@
-import { check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
 import type { KeyRange } from '../types.ts'
 import { keyText } from '../../../logic/keys/key-text.ts'
 

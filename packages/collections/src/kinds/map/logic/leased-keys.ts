@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 
 /** Records which lease each leased key of a Map belongs to. All lease ids have the same length. */

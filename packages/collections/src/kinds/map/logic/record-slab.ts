@@ -1,5 +1,5 @@
-import { canonicalInto, type CanonicalValue } from '@mosaik/core'
-import { decodeCanonicalAt, isScalarHead, MAX_SHORT_TEXT, shortText } from '@mosaik/core/internal'
+import type { CanonicalValue } from '@mosaik/core'
+import { canonicalInto, decodeCanonicalAt, isScalarHead, MAX_SHORT_TEXT, shortText } from '@mosaik/core/internal'
 import { type Reading, type Readings, StoredBytes, storedSizeOf } from '../../../logic/values/stored.ts'
 
 /** A record starts with its flags (u8), and the lengths of its key (u24) and value (u32). */

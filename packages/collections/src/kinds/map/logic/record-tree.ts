@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { NO_STAMP, type PackedStamp } from '../../../logic/stamps/stamp-table.ts'
 import { eachInSteps, STEP_SIZE } from '../../../logic/steps.ts'
 import type { Columns } from '../../../logic/structures/cursor.ts'

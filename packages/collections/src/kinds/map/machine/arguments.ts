@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
-import { type CanonicalValue, isBytes } from '@mosaik/core'
-import type { Layout } from '@mosaik/core/internal'
+import type { CanonicalValue } from '@mosaik/core'
+import { isBytes, type Layout } from '@mosaik/core/internal'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import type { KeyInterval } from '../logic/key-range.ts'
 import { bytesOfKeyText, keyOfText, keyText, keyTextOfBytes } from '../../../logic/keys/key-text.ts'

@@ -1,5 +1,5 @@
 import { finished, inSteps, Unfinished } from '@mosaik/core/internal'
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
 import { CHARGED_BYTES, chargedBytes, MapBounds, type MapLimits, UNLIMITED } from '../logic/bounds.ts'

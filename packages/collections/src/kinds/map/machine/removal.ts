@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import type { PackedStamp } from '../../../logic/stamps/stamp-table.ts'
 import { eachInSteps, isFilterFaster } from '../../../logic/steps.ts'
 import type { KeyTree } from '../../../logic/structures/key-tree.ts'

@@ -1,5 +1,5 @@
-import { canonicalInto, type CanonicalValue } from '@mosaik/core'
-import { Encoded } from '@mosaik/core/internal'
+import type { CanonicalValue } from '@mosaik/core'
+import { canonicalInto, Encoded } from '@mosaik/core/internal'
 import type { PackedStamp } from '../../../logic/stamps/stamp-table.ts'
 import { type Columns, LazyColumns } from '../../../logic/structures/cursor.ts'
 import { Sequence } from '../../../logic/structures/sequence.ts'

@@ -1,5 +1,5 @@
-import { canonicalPooled, check, decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
-import { renderError } from '@mosaik/core/internal'
+import { decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
+import { canonicalPooled, check, renderError } from '@mosaik/core/internal'
 import type { Job } from '../logic/job.ts'
 import { MAX_WAIT_MS } from '../logic/settings.ts'
 import type { RunningJob } from '../types.ts'

@@ -1,5 +1,5 @@
-import { check, type Duration, MosaikError } from '@mosaik/core'
-import { Alarm } from '@mosaik/core/internal'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { Alarm, check } from '@mosaik/core/internal'
 import { Cron } from 'croner'
 import { failureMessage } from '../../../logic/invalid.ts'
 import { MAX_JOB_NAME, type Schedule } from '../logic/job.ts'

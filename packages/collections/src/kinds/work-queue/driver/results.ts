@@ -1,4 +1,5 @@
-import { AbortTracker, MosaikError, type Waiter as Linked } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { AbortTracker, type Waiter as Linked } from '@mosaik/core/internal'
 import { isFinished, type Job } from '../logic/job.ts'
 import type { JobListener } from '../machine/queue.ts'
 import { findJob, type WorkQueueState } from '../machine/state.ts'

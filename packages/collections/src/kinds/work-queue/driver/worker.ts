@@ -1,5 +1,5 @@
-import { check, type Duration, MosaikError } from '@mosaik/core'
-import { Alarm, timeSlice, withoutContext } from '@mosaik/core/internal'
+import { type Duration, MosaikError } from '@mosaik/core'
+import { Alarm, check, timeSlice, withoutContext } from '@mosaik/core/internal'
 import { WORK_LOOP_CLOSE_MS } from '../../../host/handle.ts'
 import { isFinished, type Job } from '../logic/job.ts'
 import type { GivenRetention } from '../../../logic/retention.ts'

@@ -1,4 +1,5 @@
-import type { BackoffPolicy, PeerId } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
+import type { BackoffPolicy } from '@mosaik/core/internal'
 import type { JobState, Repeat } from '../types.ts'
 import { keyText } from '../../../logic/keys/key-text.ts'
 import type { Control } from './controls.ts'

@@ -1,4 +1,5 @@
-import { type BackoffPolicy, check, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
+import { type BackoffPolicy, check } from '@mosaik/core/internal'
 import type { JobOptions, RetryOptions, WorkQueueOptions } from '../types.ts'
 import { givenRetention, type GivenRetention, mergedRetention, type RetentionLimits } from '../../../logic/retention.ts'
 import type { Control } from './controls.ts'

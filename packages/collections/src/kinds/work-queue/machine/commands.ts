@@ -1,6 +1,6 @@
-import { type CanonicalValue, isBytes } from '@mosaik/core'
-import { inSteps } from '@mosaik/core/internal'
-import type { Steps } from '@mosaik/raft'
+import type { CanonicalValue } from '@mosaik/core'
+import { inSteps, isBytes } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft/internal'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import type { Clearance } from '../logic/clearance.ts'
 import {

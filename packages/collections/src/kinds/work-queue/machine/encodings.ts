@@ -1,5 +1,5 @@
-import { canonicalPooled, type CanonicalValue } from '@mosaik/core'
-import { Encoded } from '@mosaik/core/internal'
+import type { CanonicalValue } from '@mosaik/core'
+import { canonicalPooled, Encoded } from '@mosaik/core/internal'
 import type { QueueEntry } from '../logic/job.ts'
 import { entryData, type JobElements } from './job-records.ts'
 

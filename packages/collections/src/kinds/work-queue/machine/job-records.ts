@@ -1,5 +1,5 @@
-import { canonicalPooled, type CanonicalValue, decodeCanonical, type PeerId } from '@mosaik/core'
-import { decodePartly, type Layout } from '@mosaik/core/internal'
+import { type CanonicalValue, decodeCanonical, type PeerId } from '@mosaik/core'
+import { canonicalPooled, decodePartly, type Layout } from '@mosaik/core/internal'
 import { invalidDatum } from '../../../logic/invalid.ts'
 import { type Control, CONTROL_NAMES, type ControlName } from '../logic/controls.ts'
 import {

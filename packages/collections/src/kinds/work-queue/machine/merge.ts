@@ -1,5 +1,5 @@
-import { canonicalPooled } from '@mosaik/core'
-import type { Steps } from '@mosaik/raft'
+import { canonicalPooled } from '@mosaik/core/internal'
+import type { Steps } from '@mosaik/raft/internal'
 import { JobIndex } from '../logic/job-index.ts'
 import { adopted, isControl, isJob, type Job, type QueueEntry, type Schedule } from '../logic/job.ts'
 import { numberText } from '../../../logic/keys/order.ts'

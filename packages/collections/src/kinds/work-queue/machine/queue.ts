@@ -1,4 +1,4 @@
-import type { Steps } from '@mosaik/raft'
+import type { Steps } from '@mosaik/raft/internal'
 import { nextAssignment } from '../logic/assignment.ts'
 import type { Clearance } from '../logic/clearance.ts'
 import { type Control, controlKey } from '../logic/controls.ts'

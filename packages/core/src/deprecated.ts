@@ -1,0 +1,56 @@
+// Internals that releases have exported. They keep working, but programs should not use them.
+export { /** @deprecated */ AbortTracker } from './async/abort-tracker.ts'
+export type { /** @deprecated */ Waiter } from './async/abort-tracker.ts'
+export { /** @deprecated */ createBroadcast } from './async/broadcast.ts'
+export type { /** @deprecated */ Broadcast, /** @deprecated */ BroadcastOptions } from './async/broadcast.ts'
+export { /** @deprecated */ callSite, /** @deprecated */ located, /** @deprecated */ traced } from './async/call-site.ts'
+export type { /** @deprecated */ CallSite } from './async/call-site.ts'
+export { /** @deprecated */ createClosing } from './async/closing.ts'
+export type { /** @deprecated */ Closing } from './async/closing.ts'
+export { /** @deprecated */ createFifo } from './async/fifo.ts'
+export type { /** @deprecated */ Fifo } from './async/fifo.ts'
+export { /** @deprecated */ createMailbox } from './async/mailbox.ts'
+export type { /** @deprecated */ Mailbox, /** @deprecated */ MailboxOptions } from './async/mailbox.ts'
+export { /** @deprecated */ mustAwait } from './async/must-await.ts'
+export { /** @deprecated */ createScope } from './async/scope.ts'
+export type { /** @deprecated */ Scope, /** @deprecated */ ScopeOptions } from './async/scope.ts'
+export { /** @deprecated */ abortable, /** @deprecated */ deadline, /** @deprecated */ explained } from './async/wait.ts'
+export { /** @deprecated */ lazyWatch } from './async/watch.ts'
+export { /** @deprecated */ YoungMap } from './async/young-map.ts'
+export { /** @deprecated */ isBytes } from './check/bytes.ts'
+export { /** @deprecated */ editDistance } from './check/edit-distance.ts'
+export { /** @deprecated */ assert, /** @deprecated */ closedError, /** @deprecated */ otherCopyError } from './check/error.ts'
+export {
+  /** @deprecated */ optionNames,
+  /** @deprecated */ waitNames,
+  /** @deprecated */ warnUnknownOptions,
+} from './check/option-names.ts'
+export type { /** @deprecated */ OptionNames } from './check/option-names.ts'
+export { /** @deprecated */ check, /** @deprecated */ layered } from './check/options.ts'
+export { /** @deprecated */ withBuffers } from './codec/buffers.ts'
+export { /** @deprecated */ canonicalInto, /** @deprecated */ canonicalPooled } from './codec/canonical-encode.ts'
+export { /** @deprecated */ validateDatum, /** @deprecated */ validateDecoded, /** @deprecated */ withoutCopies } from './codec/datum.ts'
+export { /** @deprecated */ createSlabAllocator } from './codec/slab.ts'
+export type { /** @deprecated */ SlabAllocator } from './codec/slab.ts'
+export { /** @deprecated */ compareBytes } from './id/unique-id.ts'
+export { /** @deprecated */ CHUNK_BYTES } from './link/link.ts'
+export { /** @deprecated */ componentLogger, /** @deprecated */ warnWhenLate } from './log/logger.ts'
+export { /** @deprecated */ showAs } from './log/show-as.ts'
+export { /** @deprecated */ singleLine } from './log/single-line.ts'
+export { /** @deprecated */ metricsScope } from './metrics/metrics.ts'
+export {
+  /** @deprecated */ dialAddresses,
+  /** @deprecated */ listenAddresses,
+  /** @deprecated */ readPeerId,
+  /** @deprecated */ readTarget,
+} from './net/address.ts'
+export { /** @deprecated */ createInboundGate } from './net/inbound-gate.ts'
+export type { /** @deprecated */ InboundGate, /** @deprecated */ InboundLimits } from './net/inbound-gate.ts'
+export { /** @deprecated */ localPair } from './net/local-pair.ts'
+export { /** @deprecated */ isSecretMismatch, /** @deprecated */ secretOfTexts } from './net/network-secret.ts'
+export { /** @deprecated */ createTicketCache } from './ticket/validate.ts'
+export type { /** @deprecated */ TicketCache, /** @deprecated */ TicketCacheOptions } from './ticket/validate.ts'
+export { /** @deprecated */ createAllowance } from './time/allowance.ts'
+export type { /** @deprecated */ Allowance } from './time/allowance.ts'
+export { /** @deprecated */ backoff } from './time/backoff.ts'
+export type { /** @deprecated */ BackoffPolicy } from './time/backoff.ts'
