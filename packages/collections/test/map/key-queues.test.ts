@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { KeyQueues } from '../../src/kinds/map/driver/key-queues.ts'
+import { KeyQueues } from '../../src/transactions/key-queues.ts'
 
 it('a writer waits for a transaction that has added the key to its reads, which waits for no one', async () => {
   const queues = new KeyQueues()

@@ -1,12 +1,12 @@
 import type { Prng } from '@mosaik/core'
 import { assert } from '@mosaik/core/internal'
-import { advanceCommit, applyCommitted } from './commit.ts'
+import { advanceCommit, applyCommitted } from './replication/commit.ts'
 import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
-import { onSnapshotInstalled } from './follower.ts'
+import { onSnapshotInstalled } from './replication/follower.ts'
 import { sendHellos } from './hello.ts'
-import { announceRoundTrips, onTransferRequest } from './leader-placement.ts'
-import { advanceTransfer, onLoopStalling } from './leader-transfer.ts'
+import { announceRoundTrips, onTransferRequest } from './election/leader-placement.ts'
+import { advanceTransfer, onLoopStalling } from './election/leader-transfer.ts'
 import { onAllMet, onBackupInstalled } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
 import { recoverNow } from './lineage/recovery.ts'
@@ -22,16 +22,16 @@ import { onBondDown, onBondUp, onPeerGone, onPeerStatus, prefer, setMemoryUse } 
 import { onLeadership, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
-import { broadcastAppend } from './replication.ts'
-import { resetElectionTimer, setElectionTimeout } from './election-timeout.ts'
-import { onSnapshotTaken, proposeMark, pruneLog } from './snapshot.ts'
+import { broadcastAppend } from './replication/replication.ts'
+import { resetElectionTimer, setElectionTimeout } from './election/election-timeout.ts'
+import { onSnapshotTaken, proposeMark, pruneLog } from './snapshot/snapshot.ts'
 import { advanceRules, requestRules } from './rules.ts'
 import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
 
-// This folder implements Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and
-// `follower.ts`. `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a
+// This folder implements Raft as described in Ongaro's thesis. Start with `election/`, `replication/` and
+// `snapshot/`. `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a
 // group without a given configuration, recovers from the loss of a majority, and merges logs that have developed
 // separately.
 

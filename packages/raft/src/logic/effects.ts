@@ -4,7 +4,7 @@ import type { Span } from './entry.ts'
 import type { LogOutline, Lineage } from './lineage/lineage.ts'
 import type { Log } from './log.ts'
 import type { Message } from './messages.ts'
-import type { SnapshotMeta } from './snapshot-meta.ts'
+import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
 
 /** The state that must survive a restart, apart from the log entries. */

@@ -6,7 +6,7 @@ import type { MemoryUse } from './membership/voter-selection.ts'
 import type { Message, Proposal, RoundTrip, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
-import type { SnapshotMeta } from './snapshot-meta.ts'
+import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Index, MemberId } from './types.ts'
 
 /** An input to the core. */

@@ -14,8 +14,8 @@ import {
   trim,
 } from './entry.ts'
 import { type Binding, bindingAfter, bindingOf, UNBOUND } from './lineage/binding.ts'
-import { hashAfter, hashAfterCommand } from './log-hash.ts'
-import type { SnapshotMeta } from './snapshot-meta.ts'
+import { hashAfter, hashAfterCommand } from './snapshot/log-hash.ts'
+import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Cursor, Index, Term } from './types.ts'
 
 interface ConfigurationAt {

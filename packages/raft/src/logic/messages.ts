@@ -3,7 +3,7 @@ import type { Configuration } from './configuration.ts'
 import type { Entry, ProposedData, RunData, Span } from './entry.ts'
 import type { LineageSummary, Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Preference } from './options.ts'
-import type { SnapshotMeta } from './snapshot-meta.ts'
+import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
 /** The fields that every message carries about its sender. The receiver knows the peer id from the bond. */

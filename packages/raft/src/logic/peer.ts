@@ -3,7 +3,7 @@ import type { DiskUse } from './disk-use.ts'
 import { versionOfLevel } from './level.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { HelloMessage } from './messages.ts'
-import { Progress, type WindowLimits } from './progress.ts'
+import { Progress, type WindowLimits } from './replication/progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
 
 /** The part of a peer's announced status that the core needs. */

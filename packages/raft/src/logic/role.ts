@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import type { Role } from './effects.ts'
-import { FAST_ELECTIONS, resetElectionTimer } from './election-timeout.ts'
+import { FAST_ELECTIONS, resetElectionTimer } from './election/election-timeout.ts'
 import { requeueReads } from './read-index.ts'
 import type { State } from './state.ts'
 import type { Term } from './types.ts'

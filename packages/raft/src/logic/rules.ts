@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
-import { appendOwn } from './append.ts'
-import { advanceCommit } from './commit.ts'
+import { appendOwn } from './replication/append.ts'
+import { advanceCommit } from './replication/commit.ts'
 import { probeFollowers } from './membership/follower-health.ts'
 import { missingVoters } from './membership/reachability.ts'
 import type { Peer } from './peer.ts'

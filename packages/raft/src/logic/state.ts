@@ -11,7 +11,7 @@ import type { RoundTrip, VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
 import type { EffectCollector } from './effect-collector.ts'
 import type { Absence, Peer } from './peer.ts'
-import type { SnapshotMeta } from './snapshot-meta.ts'
+import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Cursor, Index, MemberId, Term } from './types.ts'
 
 /** The state that exists only while this member is the leader. */

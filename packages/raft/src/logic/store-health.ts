@@ -1,4 +1,4 @@
-import { byReadiness, offerLeadership } from './leader-transfer.ts'
+import { byReadiness, offerLeadership } from './election/leader-transfer.ts'
 import { isCaughtUp } from './membership/follower-health.ts'
 import type { Peer } from './peer.ts'
 import { becomeFollower } from './role.ts'

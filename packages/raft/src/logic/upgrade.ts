@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
-import { appendOwn } from './append.ts'
-import { advanceCommit } from './commit.ts'
+import { appendOwn } from './replication/append.ts'
+import { advanceCommit } from './replication/commit.ts'
 import { isVoter } from './configuration.ts'
 import { MAX_LEVEL } from './level.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'

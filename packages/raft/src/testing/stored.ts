@@ -1,7 +1,7 @@
 import { decodeCanonical } from '@mosaik/core'
 import { decodeStoredState, type StoredState } from '../driver/store.ts'
 import type { EntryData } from '../logic/entry.ts'
-import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 import type { LogEntry, SnapshotMark } from '../storage/types.ts'
 import { decodeEntryData } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
@@ -10,7 +10,7 @@ import { incarnationShape, struct, type Shape } from '../wire/shape.ts'
 export type { Configuration, Voter } from '../logic/configuration.ts'
 export type { EntryData } from '../logic/entry.ts'
 export type { Lineage } from '../logic/lineage/lineage.ts'
-export type { SnapshotMeta } from '../logic/snapshot-meta.ts'
+export type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 export type { StoredState } from '../driver/store.ts'
 
 export interface StoredSnapshot {

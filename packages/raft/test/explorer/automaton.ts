@@ -1,5 +1,5 @@
 import type { Role } from '../../src/logic/effects.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
 import { hashOf, textOfMember } from './canonical.ts'
 import { type MachineState, textsOf } from './disk.ts'
 import { type Input, Member, type Remains } from './member.ts'

@@ -1,7 +1,7 @@
 import { Log } from '../../src/logic/log.ts'
 import { EffectCollector } from '../../src/logic/effect-collector.ts'
 import { Peer } from '../../src/logic/peer.ts'
-import { Progress } from '../../src/logic/progress.ts'
+import { Progress } from '../../src/logic/replication/progress.ts'
 import type { State } from '../../src/logic/state.ts'
 import type { Member } from './member.ts'
 import { TICK } from './setup.ts'

@@ -1,6 +1,6 @@
 import type { HardState, PersistEffect, RestoredState } from '../../src/logic/effects.ts'
 import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
 import type { LineageId } from '../../src/logic/types.ts'
 
 /** The commands that a state machine has applied. `keys` identifies them by session and number. */

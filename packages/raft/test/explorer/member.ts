@@ -7,7 +7,7 @@ import type { Lineage } from '../../src/logic/lineage/lineage.ts'
 import { needsRecovery } from '../../src/logic/lineage/recovery-timing.ts'
 import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/unmerged.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
 import type { MemberId } from '../../src/logic/types.ts'
 import { validate } from '../logic/validate.ts'
 import {

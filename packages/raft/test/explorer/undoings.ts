@@ -1,4 +1,4 @@
-import { appendOwn } from '../../src/logic/append.ts'
+import { appendOwn } from '../../src/logic/replication/append.ts'
 import type { LineageSummary } from '../../src/logic/lineage/lineage.ts'
 import { lineageSummaryOf } from '../../src/logic/lineage/summary.ts'
 import { isOfOtherLineage, isGoneForGood, missingVoters } from '../../src/logic/membership/reachability.ts'
@@ -7,7 +7,7 @@ import type * as Stuck from '../../src/logic/lineage/recovery-timing.ts'
 import type * as Recovery from '../../src/logic/lineage/recovery.ts'
 import type * as Parting from '../../src/logic/lineage/unmerged.ts'
 import type * as Meeting from '../../src/logic/lineage/merge.ts'
-import type * as Election from '../../src/logic/election.ts'
+import type * as Election from '../../src/logic/election/election.ts'
 import type * as ClaimRules from '../../src/logic/lineage/summary.ts'
 
 /** A former rule that lost or stranded acknowledged commands, reintroduced on top of the current code. */

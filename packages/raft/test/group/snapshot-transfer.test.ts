@@ -6,7 +6,7 @@ import { type ChunkedState, chunkState } from '../../src/driver/snapshot/chunked
 import { type FetchProgress, SnapshotFetcher } from '../../src/driver/snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../../src/driver/snapshot/installer.ts'
 import { SnapshotSender } from '../../src/driver/snapshot/sender.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
 import type { SyncSettings } from '../../src/options.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
 import { decodeSnapshotFrame, type SnapshotFrame } from '../../src/wire/snapshot-frames.ts'

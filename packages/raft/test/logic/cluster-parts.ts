@@ -4,7 +4,7 @@ import type { CommandsData, Entry } from '../../src/logic/entry.ts'
 import { hasMergeName } from '../../src/logic/lineage/unmerged.ts'
 import type { Message } from '../../src/logic/messages.ts'
 import { type CoreOptions, DEFAULT_LIMITS, type Limits, type Preference, type Timing } from '../../src/logic/options.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
 import type { MemberId } from '../../src/logic/types.ts'
 
 const utf8 = new TextEncoder()

@@ -7,7 +7,7 @@ import type { Event } from '../../src/logic/events.ts'
 import { needsRecovery } from '../../src/logic/lineage/recovery-timing.ts'
 import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/unmerged.ts'
 import type { CoreOptions, Timing } from '../../src/logic/options.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
 import type { LineageId, MemberId } from '../../src/logic/types.ts'
 import { validate } from './validate.ts'
 import {

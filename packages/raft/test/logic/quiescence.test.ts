@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
-import { appendOwn } from '../../src/logic/append.ts'
+import { appendOwn } from '../../src/logic/replication/append.ts'
 import { onSighting } from '../../src/logic/lineage/merge.ts'
 import { canQuiesce } from '../../src/logic/quiescence.ts'
 import { Cluster } from './cluster.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { DEFAULT_LIMITS } from '../../src/logic/options.ts'
-import { isSnapshotDue } from '../../src/logic/snapshot.ts'
+import { isSnapshotDue } from '../../src/logic/snapshot/snapshot.ts'
 
 const MIB = 1024 * 1024
 

@@ -12,7 +12,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'read-only-transaction-is-local',
-    file: 'collections/src/host/transactions.ts',
+    file: 'collections/src/transactions/transactions.ts',
     find: 'if (!progress.isConfirmed && !attempt.isStopped) {',
     replacement: 'if (!progress.isConfirmed && !attempt.isStopped && attempt.hasWrites) {',
     invariant: 'reads-are-current',
@@ -20,7 +20,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'chain-trusts-its-basis',
-    file: 'collections/src/kinds/map/driver/draft.ts',
+    file: 'collections/src/transactions/draft.ts',
     find: 'if (own === undefined) this.reads.set(text, stored)',
     replacement: 'if (own === undefined) this.reads.set(text, this.#uncommitted ? this.#entries.tree.get(text) : stored)',
     invariant: 'transactions-are-atomic',
@@ -28,7 +28,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'chain-answers-from-its-basis',
-    file: 'collections/src/host/transactions.ts',
+    file: 'collections/src/transactions/transactions.ts',
     find: '      // Only a commit shows that the value has existed',
     replacement: '      if (!attempt.hasWrites) attempt.result()\n      // Only a commit shows that the value has existed',
     invariant: 'reads-are-current',
@@ -36,7 +36,7 @@ export const MAP_FAULTS: readonly Fault[] = [
   },
   {
     name: 'writes-overtake-a-batch',
-    file: 'collections/src/kinds/map/driver/contention.ts',
+    file: 'collections/src/transactions/contention.ts',
     find: 'this.#replica.log.sendGathered()',
     replacement: '',
     also: [

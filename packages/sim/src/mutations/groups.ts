@@ -4,7 +4,7 @@ import type { Fault } from './mutation.ts'
 export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'learners-count-for-commit',
-    file: 'raft/src/logic/commit.ts',
+    file: 'raft/src/logic/replication/commit.ts',
     find: '  return matches\n',
     replacement:
       '  for (const { id, progress } of s.peers.values())\n    if (progress && !voters.some(({ peerId }) => peerId === id.peerId)) matches.push(progress.match)\n  return matches\n',
@@ -13,7 +13,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'term-opens-without-no-op',
-    file: 'raft/src/logic/election.ts',
+    file: 'raft/src/logic/election/election.ts',
     find: "appendOwn(s, { kind: 'no-op' })",
     replacement: '',
     invariant: 'own-term-commits',
@@ -29,7 +29,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'leader-counts-undurable-entries',
-    file: 'raft/src/logic/commit.ts',
+    file: 'raft/src/logic/replication/commit.ts',
     find: '? s.stored : 0',
     replacement: '? s.log.lastIndex : 0',
     invariant: 'committed-by-a-majority',
@@ -61,7 +61,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'commit-quorum-of-connected-voters',
-    file: 'raft/src/logic/commit.ts',
+    file: 'raft/src/logic/replication/commit.ts',
     find: '  return matches\n',
     replacement: '  return matches.filter((_, i) => voters[i].peerId === s.options.me.peerId || s.peers.has(voters[i].peerId))\n',
     invariant: 'one-voter-at-a-time',
@@ -69,7 +69,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'election-quorum-of-connected-voters',
-    file: 'raft/src/logic/election.ts',
+    file: 'raft/src/logic/election/election.ts',
     find: 'tallyVotes(s.log.configuration.voters.length,',
     replacement:
       'tallyVotes(s.log.configuration.voters.filter(({ peerId }) => peerId === s.options.me.peerId || s.peers.has(peerId)).length,',
@@ -102,7 +102,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'earlier-term-committed-by-count',
-    file: 'raft/src/logic/commit.ts',
+    file: 'raft/src/logic/replication/commit.ts',
     find: ' && s.log.termAt(index) === s.term',
     replacement: '',
     invariant: 'own-term-commits',
@@ -110,7 +110,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'conflicting-entries-kept',
-    file: 'raft/src/logic/follower.ts',
+    file: 'raft/src/logic/replication/follower.ts',
     find: 'truncateLog(s, entry.index)',
     replacement: 'continue',
     invariant: 'logs-match',
@@ -118,7 +118,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'follower-claims-extra-entry',
-    file: 'raft/src/logic/follower.ts',
+    file: 'raft/src/logic/replication/follower.ts',
     find: 'index: Math.max(last, s.commit),',
     replacement: 'index: Math.max(last, s.commit) + 1,',
     invariant: 'writes-succeed-again',
@@ -126,7 +126,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'snapshot-taken-early',
-    file: 'raft/src/logic/commit.ts',
+    file: 'raft/src/logic/replication/commit.ts',
     find: 'emitApply(s, from, index)\n    from = index + 1\n    afterCommit(s, entry)',
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    emitApply(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
@@ -143,7 +143,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'two-votes-in-a-term',
-    file: 'raft/src/logic/election.ts',
+    file: 'raft/src/logic/election/election.ts',
     find: 'sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined)',
     replacement: 'true',
     invariant: 'one-leader-a-term',
@@ -151,7 +151,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'vote-for-outdated-log',
-    file: 'raft/src/logic/election.ts',
+    file: 'raft/src/logic/election/election.ts',
     find: "if (!isUpToDate(m.last, s.log.last)) return 'denied'",
     replacement: '',
     invariant: 'leaders-have-it-all',
@@ -183,7 +183,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'truncates-below-commit',
-    file: 'raft/src/logic/follower.ts',
+    file: 'raft/src/logic/replication/follower.ts',
     find: ' || s.log.termAt(entry.index) === entry.term) continue\n    if (entry.index <= s.log.lastIndex) {\n      if (entry.index <= s.commit) {',
     replacement: ') continue\n    if (entry.index <= s.log.lastIndex) {\n      if (false) {',
     invariant: 'committed-stays',
@@ -191,7 +191,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'previous-entry-not-compared',
-    file: 'raft/src/logic/follower.ts',
+    file: 'raft/src/logic/replication/follower.ts',
     find: 'const known = s.log.termAt(previous.index)',
     replacement: 'const known = s.log.termAt(previous.index) === undefined ? undefined : previous.term',
     invariant: 'logs-match',

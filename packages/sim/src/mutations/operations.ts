@@ -229,7 +229,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     find: 'return s.options.quorum === 1 ||',
     replacement: 'return true ||',
     also: [
-      { file: 'raft/src/logic/commit.ts', find: 'if (options.quorum === 1) return Infinity', replacement: 'return Infinity' },
+      { file: 'raft/src/logic/replication/commit.ts', find: 'if (options.quorum === 1) return Infinity', replacement: 'return Infinity' },
       { file: 'raft/src/logic/lineage/recovery.ts', find: 'if (1 + granters.length < recoveryQuorum(s))', replacement: 'if (false)' },
     ],
     invariant: 'quorum-excludes',

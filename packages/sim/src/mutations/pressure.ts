@@ -46,7 +46,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'latency-shrinks-the-send-window',
-    file: 'raft/src/logic/progress.ts',
+    file: 'raft/src/logic/replication/progress.ts',
     find: 'promptMs + LATENCIES * Math.max(this.#latency, took - this.linkMs)',
     replacement: 'promptMs',
     invariant: 'slow-is-not-broken',
@@ -54,7 +54,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'kept-log-ignores-the-size-of-the-state',
-    file: 'raft/src/logic/snapshot.ts',
+    file: 'raft/src/logic/snapshot/snapshot.ts',
     find: 'CATCH_UP.states * snapshotBytes',
     replacement: '0',
     invariant: 'replicas-catch-up',

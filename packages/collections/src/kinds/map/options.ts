@@ -1,7 +1,7 @@
 import { type Duration, MosaikError, type WaitOptions } from '@mosaik/core'
 import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
-import type { CheckedLifetime } from './driver/draft.ts'
+import type { CheckedLifetime } from '../../transactions/draft.ts'
 import type { GivenLimits } from './driver/limits.ts'
 import type { KeyRange, Lifetime, MapOptions, Version } from '../../types/index.ts'
 

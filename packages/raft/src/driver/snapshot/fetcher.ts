@@ -1,6 +1,6 @@
 import { type Logger, type PeerId, silentLogger } from '@mosaik/core'
 import { compareBytes } from '@mosaik/core/internal'
-import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { hashOf } from '../../wire/chunks.ts'
 import { encodeSnapshotFrame, HASH_BYTES, type SnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { DriverContext } from '../context.ts'

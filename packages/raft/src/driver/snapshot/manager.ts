@@ -1,6 +1,6 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
-import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import {

@@ -1,4 +1,4 @@
-import { EarlySnapshots } from '../../logic/early-snapshots.ts'
+import { EarlySnapshots } from '../../logic/snapshot/early-snapshots.ts'
 import { SessionTrimmer } from '../../logic/session-trimming.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'

@@ -1,6 +1,6 @@
 import { diskTroubleOf } from '@mosaik/core/internal'
 import { majorityOf } from '../../logic/configuration.ts'
-import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
+import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { isVoterPeer, type State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
 import { thrownText } from '../../storage/errors.ts'

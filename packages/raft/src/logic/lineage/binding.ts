@@ -1,5 +1,5 @@
 import type { EntryData } from '../entry.ts'
-import type { Meet, SnapshotMeta } from '../snapshot-meta.ts'
+import type { Meet, SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import type { Index, LineageId } from '../types.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
 

@@ -1,5 +1,5 @@
 import type { Peer } from '../peer.ts'
-import { resetElectionTimer } from '../election-timeout.ts'
+import { resetElectionTimer } from '../election/election-timeout.ts'
 import type { State } from '../state.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
 import { isRecoveryDue, needsRecovery, noteFork } from './recovery-timing.ts'

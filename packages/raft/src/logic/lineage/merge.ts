@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import { appendOwn } from '../append.ts'
+import { appendOwn } from '../replication/append.ts'
 import type { MeetData, YieldData } from '../entry.ts'
 import type { MergeMessage, SightingMessage, Stance } from '../messages.ts'
 import type { Peer } from '../peer.ts'

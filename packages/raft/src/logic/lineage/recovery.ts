@@ -1,5 +1,5 @@
-import { commitTo } from '../commit.ts'
-import { isUpToDate } from '../election.ts'
+import { commitTo } from '../replication/commit.ts'
+import { isUpToDate } from '../election/election.ts'
 import { isOfOtherLineage, mayGatherQuorum, presentMembers } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'

@@ -1,4 +1,4 @@
-import { appendOwn } from '../append.ts'
+import { appendOwn } from '../replication/append.ts'
 import { STAMPS_SESSION } from '../entry.ts'
 import type { State } from '../state.ts'
 

@@ -1,6 +1,6 @@
 import { majorityOf, sameMember, type Voter, withoutVoter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
-import { sendHeartbeats } from '../replication.ts'
+import { sendHeartbeats } from '../replication/replication.ts'
 import type { State } from '../state.ts'
 
 // This file holds the leader's checks of whether a follower is responsive and up to date.

@@ -1,8 +1,8 @@
-import type { EntryData, RunData, Span } from './entry.ts'
-import { forgetFormerVoters } from './membership/absence.ts'
-import { noteVacancy } from './membership/vacancy.ts'
-import type { State } from './state.ts'
-import type { Index } from './types.ts'
+import type { EntryData, RunData, Span } from '../entry.ts'
+import { forgetFormerVoters } from '../membership/absence.ts'
+import { noteVacancy } from '../membership/vacancy.ts'
+import type { State } from '../state.ts'
+import type { Index } from '../types.ts'
 
 /**
  * Appends an entry in this leader's term and returns its index. The entry is replicated in parallel with the local

@@ -1,8 +1,8 @@
-import { isVoter, majorityOf, voterOf } from './configuration.ts'
-import type { AuditMessage } from './messages.ts'
-import type { Peer } from './peer.ts'
-import { type DivergenceCheck, isVoterPeer, type State } from './state.ts'
-import type { Index } from './types.ts'
+import { isVoter, majorityOf, voterOf } from '../configuration.ts'
+import type { AuditMessage } from '../messages.ts'
+import type { Peer } from '../peer.ts'
+import { type DivergenceCheck, isVoterPeer, type State } from '../state.ts'
+import type { Index } from '../types.ts'
 
 /**
  * Checks whether this member's log has diverged from the leader's. `hash` is the leader's hash of its log up to the

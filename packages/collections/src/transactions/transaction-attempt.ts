@@ -3,10 +3,10 @@ import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand, KindMachine } from '../machine/types.ts'
 import type { Write } from '../types/index.ts'
-import type { Contention } from '../kinds/map/driver/contention.ts'
-import { MapDraft, type Turn, type Uncommitted } from '../kinds/map/driver/draft.ts'
+import type { Contention } from './contention.ts'
+import { MapDraft, type Turn, type Uncommitted } from './draft.ts'
 import type { FollowedKeys } from './followed-keys.ts'
-import type { Replica } from './replica.ts'
+import type { Replica } from '../host/replica.ts'
 
 const MAX_MAPS = 512
 /**

@@ -1,11 +1,11 @@
 import type { PeerId } from '@mosaik/core'
 import { campaign, canCampaign } from './election.ts'
-import { isCaughtUp } from './membership/follower-health.ts'
-import { electionDelayFactor } from './options.ts'
-import type { Peer } from './peer.ts'
-import { hasLiveLeader } from './role.ts'
-import { reportSnapshot } from './snapshot.ts'
-import { isVoterPeer, type Leadership, standingOf, type State } from './state.ts'
+import { isCaughtUp } from '../membership/follower-health.ts'
+import { electionDelayFactor } from '../options.ts'
+import type { Peer } from '../peer.ts'
+import { hasLiveLeader } from '../role.ts'
+import { reportSnapshot } from '../snapshot/snapshot.ts'
+import { isVoterPeer, type Leadership, standingOf, type State } from '../state.ts'
 
 /** Starts a leadership transfer (Raft thesis, 3.10). A follower forwards the request to the leader. */
 export function transferLeadership(s: State, to: PeerId | undefined): void {

@@ -1,4 +1,4 @@
-import type { Index } from './types.ts'
+import type { Index } from '../types.ts'
 
 /**
  * Initial size of the send window in bytes. It starts small because the link may be slow, and grows with each timely

@@ -1,8 +1,8 @@
 import type { PeerId } from '@mosaik/core'
-import { majorityOf } from './configuration.ts'
-import { electionDelayFactor } from './options.ts'
-import { standingOf } from './state.ts'
-import type { State } from './state.ts'
+import { majorityOf } from '../configuration.ts'
+import { electionDelayFactor } from '../options.ts'
+import { standingOf } from '../state.ts'
+import type { State } from '../state.ts'
 
 /**
  * Delay between the campaigns of two successive voters in a fast election, in ms.

@@ -1,5 +1,5 @@
-import type { State } from './state.ts'
-import type { Index } from './types.ts'
+import type { State } from '../state.ts'
+import type { Index } from '../types.ts'
 
 // This file measures how far a follower is behind, in *rounds* (Raft thesis, 4.2.1). A round ends when the follower has
 // received the entries that were committed at its start. It thus lasts as long as a call on this follower would.

@@ -1,9 +1,9 @@
 import type { PeerId } from '@mosaik/core'
-import { majorityOf } from './configuration.ts'
+import { majorityOf } from '../configuration.ts'
 import { fitSuccessors, offerLeadership, transferLeadership } from './leader-transfer.ts'
-import { missingVoters } from './membership/reachability.ts'
-import type { RoundTrip } from './messages.ts'
-import { type Leadership, standingOf, type State } from './state.ts'
+import { missingVoters } from '../membership/reachability.ts'
+import type { RoundTrip } from '../messages.ts'
+import { type Leadership, standingOf, type State } from '../state.ts'
 
 // This file moves the leadership to the middle of the voters. A commit takes the leader's round trip to a majority, so
 // a leader in a far region slows down every write. Only one end of a bond can time its heartbeats. Each member

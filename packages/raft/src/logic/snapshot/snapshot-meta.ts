@@ -1,6 +1,6 @@
-import type { Configuration } from './configuration.ts'
-import type { Lineage, LineageFacts } from './lineage/lineage.ts'
-import type { Cursor, Index, LineageId, Term } from './types.ts'
+import type { Configuration } from '../configuration.ts'
+import type { Lineage, LineageFacts } from '../lineage/lineage.ts'
+import type { Cursor, Index, LineageId, Term } from '../types.ts'
 
 /**
  * A record of one merge, stored in a snapshot's metadata. `other` is a lineage that the snapshot's lineage has absorbed

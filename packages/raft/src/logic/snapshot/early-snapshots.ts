@@ -1,5 +1,5 @@
-import { DISK } from './disk-use.ts'
-import type { State } from './state.ts'
+import { DISK } from '../disk-use.ts'
+import type { State } from '../state.ts'
 
 /** The loss that is worth a snapshot: this many bytes, and this share of the state. */
 const MIN_LOSS = { bytes: 1024 * 1024, share: 1 / 4 }

@@ -1,4 +1,4 @@
-import type { Contender } from '../logic/history.ts'
+import type { Contender } from '../kinds/map/logic/history.ts'
 
 /** Maximum number of keys that have a queue. Beyond it the oldest queue is forgotten, which can only cause a conflict. */
 const MAX_QUEUES = 4_096

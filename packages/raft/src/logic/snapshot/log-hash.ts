@@ -1,4 +1,4 @@
-import type { Entry, EntryData, EntryRun } from './entry.ts'
+import type { Entry, EntryData, EntryRun } from '../entry.ts'
 
 // This file computes a running 32-bit hash of the log. The hash detects bugs, not attacks, so one rotation and one
 // multiplication per word are enough.

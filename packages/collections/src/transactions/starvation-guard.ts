@@ -1,13 +1,13 @@
 import type { CallOptions } from '@mosaik/raft'
-import { findKeyText } from '../../../logic/keys/key-text.ts'
-import type { Contender } from '../logic/history.ts'
-import type { MapEntries } from '../machine/entries.ts'
-import type { KeyWrite } from '../machine/arguments.ts'
-import { BATCHER, type MapMethod } from '../machine/commands.ts'
-import type { CollectionCommand } from '../../../machine/types.ts'
-import { HeldWrites } from '../../../host/held-writes.ts'
-import type { Execution } from '../../../host/log.ts'
-import type { Replica } from '../../../host/replica.ts'
+import { findKeyText } from '../logic/keys/key-text.ts'
+import type { Contender } from '../kinds/map/logic/history.ts'
+import type { MapEntries } from '../kinds/map/machine/entries.ts'
+import type { KeyWrite } from '../kinds/map/machine/arguments.ts'
+import { BATCHER, type MapMethod } from '../kinds/map/machine/commands.ts'
+import type { CollectionCommand } from '../machine/types.ts'
+import { HeldWrites } from '../host/held-writes.ts'
+import type { Execution } from '../host/log.ts'
+import type { Replica } from '../host/replica.ts'
 
 /** Maximum time for which a write waits for a transaction, ms. */
 const MAX_HOLD_MS = 2_000

@@ -1,12 +1,12 @@
 import { advanceCommit } from './commit.ts'
-import { countDurable } from './configuration.ts'
-import { tryQuiesce, isFullyReplicated, unquiesce } from './quiescence.ts'
-import type { AppendResponse, HeartbeatResponse } from './messages.ts'
-import type { Peer } from './peer.ts'
+import { countDurable } from '../configuration.ts'
+import { tryQuiesce, isFullyReplicated, unquiesce } from '../quiescence.ts'
+import type { AppendResponse, HeartbeatResponse } from '../messages.ts'
+import type { Peer } from '../peer.ts'
 import type { Progress } from './progress.ts'
-import { confirmRound, currentRound } from './read-index.ts'
-import { isMajorityWith, type Leadership, type State } from './state.ts'
-import type { Cursor } from './types.ts'
+import { confirmRound, currentRound } from '../read-index.ts'
+import { isMajorityWith, type Leadership, type State } from '../state.ts'
+import type { Cursor } from '../types.ts'
 
 /** Most entries that a follower commits on receipt. Applying more would delay its response, and with that the leader. */
 const MAX_EARLY = 16

@@ -1,13 +1,22 @@
+// A transaction is optimistic. Its body runs in an `Attempt`, on one `MapDraft` for each Map, which records what the body
+// reads and writes. A client without a copy fetches each key that the body reads (`FollowedKeys`), and runs it again.
+//
+// The commit is one command with the digests of the reads, and the writes. Every member applies the writes only if the
+// digests still match. Otherwise the transaction has a conflict, and its body runs again.
+//
+// Waiting keeps conflicts rare. The transactions of one node line up at a key in `KeyQueues`, and each may build on the
+// uncommitted writes of the one ahead (`ChainLink`). Nodes take turns at a key through `FairQueues`, and `StarvationGuard`
+// holds back the plain writes that would keep a transaction from ever committing.
 import { MosaikError } from '@mosaik/core'
 import { abortable, type CallSite, check, located, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { Committed } from '../types/index.ts'
-import type { Basis, ChainLink } from '../kinds/map/driver/chain.ts'
-import type { MapDraft, Uncommitted } from '../kinds/map/driver/draft.ts'
-import type { Place } from '../kinds/map/driver/key-queues.ts'
-import type { Delay } from '../kinds/map/driver/fair-queues.ts'
+import type { Basis, ChainLink } from './chain.ts'
+import type { MapDraft, Uncommitted } from './draft.ts'
+import type { Place } from './key-queues.ts'
+import type { Delay } from './fair-queues.ts'
 import { FollowedKeys } from './followed-keys.ts'
-import type { Replica } from './replica.ts'
+import type { Replica } from '../host/replica.ts'
 import { Attempt, type Drafts, type TransactionPart } from './transaction-attempt.ts'
 
 /** Maximum number of unfinished transactions on one replica. Further ones are refused. */

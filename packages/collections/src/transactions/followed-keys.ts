@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/core'
-import type { LocalPart } from './log.ts'
-import type { Replica } from './replica.ts'
+import type { LocalPart } from '../host/log.ts'
+import type { Replica } from '../host/replica.ts'
 
 /** Maximum number of keys that one run of a body fetches, one after the other. */
 const MAX_KEYS = 64

@@ -1,11 +1,11 @@
-import { isVoter } from './configuration.ts'
-import { type Entry, isLongWork, isRun, lastIndexOf, type Span } from './entry.ts'
-import { afterMeet, afterYield, yieldIndexOf } from './lineage/merge.ts'
-import { majorityIndex } from './quorum.ts'
-import { becomeFollower } from './role.ts'
-import { settleSnapshot, takeSnapshot } from './snapshot.ts'
-import type { State } from './state.ts'
-import type { Index } from './types.ts'
+import { isVoter } from '../configuration.ts'
+import { type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../entry.ts'
+import { afterMeet, afterYield, yieldIndexOf } from '../lineage/merge.ts'
+import { majorityIndex } from '../quorum.ts'
+import { becomeFollower } from '../role.ts'
+import { settleSnapshot, takeSnapshot } from '../snapshot/snapshot.ts'
+import type { State } from '../state.ts'
+import type { Index } from '../types.ts'
 
 /** Returns the match index of each voter in the latest configuration, or 0 for a voter that is not connected. */
 function matchesOf(s: State): number[] {
