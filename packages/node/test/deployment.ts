@@ -1,6 +1,7 @@
 /** The deployment that the manual recommends, in the simulated world. It is the default fixture for tests of databases. */
 import type { Endpoint } from '@mosaik/core'
 import type { SimDisk } from '@mosaik/core/testing'
+import { strictLogger } from '../../../tools/test/strict-logger.ts'
 import { CONTAINERS, type Role } from '../../../examples/service/test/manifests.ts'
 import * as mosaik from '../src/index.ts'
 import type { Database, DatabaseOptions, Network } from '../src/index.ts'
@@ -82,7 +83,7 @@ export class Deployment {
     const volume = size === undefined ? undefined : world.disk(name)
     if (size !== undefined) volume?.shape({ size })
     const disk = volume?.mount({ clock: world.clock })
-    const endpoint = await world.endpoint('shop', { logger: false, secretKey: mosaik.secretKey(`key of ${name}`) })
+    const endpoint = await world.endpoint('shop', { logger: strictLogger, secretKey: mosaik.secretKey(`key of ${name}`) })
     const options: Parameters<Library['networkOn']>[1] = {
       discovery: { bootstrap: this.replicas.flatMap(({ endpoint }) => endpoint.addresses) },
       groups: {

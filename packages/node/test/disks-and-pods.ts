@@ -1,4 +1,5 @@
 import { format } from 'node:util'
+import { strictLogger } from '../../../tools/test/strict-logger.ts'
 import { fileLog, type Network, type NetworkOptions, networkOn, secretKey } from '../src/index.ts'
 import { type SimWorld, simWorld } from '../src/testing/index.ts'
 
@@ -36,7 +37,10 @@ export class DisksAndPods<Handles> implements AsyncDisposable {
   ): Promise<void> {
     const { world } = this
     for (const name of names) {
-      const warn = (...parts: unknown[]): void => void this.warnings.push(`${name}: ${format(...parts)}`)
+      const warn = (...parts: unknown[]): void => {
+        strictLogger.warn(...parts)
+        this.warnings.push(`${name}: ${format(...parts)}`)
+      }
       const logger = { debug() {}, info() {}, warn, error: warn }
       const hasDisk = name.startsWith('disk')
       const endpoint = await world.run(world.endpoint('shop', { label: name, logger, ...(hasDisk && { secretKey: secretKey(name) }) }))

@@ -6,6 +6,7 @@ import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'
 import { createGroups } from '@mosaik/raft'
 import type { Groups, JoinOptions } from '@mosaik/raft'
+import { strictLogger } from '../../../../tools/test/strict-logger.ts'
 import { createCollections } from '../../src/index.ts'
 import type { Collection, Collections } from '../../src/index.ts'
 import { inForm, ON_CLIENT, ownClient } from '../forms.ts'
@@ -40,7 +41,7 @@ export class CollectionWorld implements AsyncDisposable {
 
   async node({ logger, retention, memory }: NodeOptions = {}): Promise<Node> {
     const label = `n${this.nodes.length + 1}`
-    return this.#started(await this.sim.endpoint('collections', { label, ...(logger && { logger }) }), retention, memory)
+    return this.#started(await this.sim.endpoint('collections', { label, logger: logger ?? strictLogger }), retention, memory)
   }
 
   async some(count: number, options?: NodeOptions): Promise<Node[]> {

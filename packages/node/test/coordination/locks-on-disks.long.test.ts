@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { defineLocks, type LocksWriter, type Network } from '../../src/index.ts'
 import { DISKS, DisksAndPods, PODS } from '../disks-and-pods.ts'
 
-const Locks = defineLocks('locks', { leaseTimeout: '20s' })
+const Locks = defineLocks('locks')
 const FORMS = {
-  'a database': (node: Network) => node.database('shop').writer(Locks),
-  'standalone Locks': (node: Network) => node.collections.writer(Locks),
+  'a database': (node: Network) => node.database('shop').writer(Locks, { leaseTimeout: '20s' }),
+  'standalone Locks': (node: Network) => node.collections.writer(Locks, { leaseTimeout: '20s' }),
 }
 type Service = DisksAndPods<LocksWriter>
 

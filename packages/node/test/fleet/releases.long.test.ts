@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
+import { previous } from '../../../raft/test/releases/mixed.ts'
+import * as current from '../../src/index.ts'
+import { inDeployment } from '../deployment.ts'
+
+/** The bundle of the previous release has only the layers, so this composes the part of a node that a pod uses. */
+const released = {
+  ...previous,
+  async networkOn(endpoint, options) {
+    const discovery = await previous.createDiscovery(endpoint, options.discovery)
+    const groups = previous.createGroups(discovery, options.groups)
+    const collections = previous.createCollections(groups)
+    return {
+      database: (name, given) => previous.openDatabase(collections, name, given),
+      async close() {
+        for (const layer of [collections, groups, discovery, endpoint]) await layer.close()
+      },
+    }
+  },
+}
+
+it.each(sized(['disk'], ['disk', 'memory']))('replicas on %s and then their clients are upgraded and rolled back under load', (storage) =>
+  inDeployment(
+    async (shop) => {
+      const acknowledged: string[] = []
+      const rolled = new AbortController()
+      const load = async () => {
+        for (; !rolled.signal.aborted; await shop.world.run('100ms')) acknowledged.push(await shop.order())
+      }
+      const roll = async () => {
+        for (const library of [current, released]) {
+          shop.library = library
+          for (const pod of [...shop.pods]) await shop.roll([pod]).then(() => shop.world.run('500ms'))
+        }
+        rolled.abort()
+      }
+      await Promise.all([load(), roll()])
+      await shop.world.run('10s')
+      expect(acknowledged.length).toBeGreaterThan(50)
+      expect(shop.handled.mails.toSorted()).toEqual(acknowledged.toSorted())
+      expect(shop.handled.events).toEqual(acknowledged)
+    },
+    { library: released, ...(storage === 'disk' && { volume: 2 ** 30 }) },
+  ),
+)
