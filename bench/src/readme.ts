@@ -3,7 +3,7 @@ import type { Table } from './table.ts'
 
 const END = '<!-- end -->'
 /** The first column that the README omits. The page shows measurements, and not goals. */
-const FIRST_OMITTED = 'floor'
+const FIRST_OMITTED = 'goal'
 
 /** Returns the page `text` with `table` between the marker `<!-- place -->` and the next end marker. */
 export function withResults(text: string, place: string, { head, rows }: Table, conditions: string): string {

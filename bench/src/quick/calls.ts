@@ -26,7 +26,7 @@ type Rate = (load: Case, ms: number, leadInMs: number) => Promise<number>
 /** Starts a cluster that lives as long as `stack`. Returns undefined if it is not installed. */
 export type Cluster = (row: string, context: Context, stack: AsyncDisposableStack) => Promise<Rate | undefined>
 
-export interface Comparison extends Pick<Row, 'name' | 'floor' | 'goal'> {
+export interface Comparison extends Pick<Row, 'name' | 'goal'> {
   readonly load: Case
   /** The cluster on the other side. */
   readonly peer: string
@@ -36,7 +36,7 @@ export function calls(what: Case['what'], concurrency: number): Case {
   return { name: `${what} ${concurrency}`, what, at: 'leader', concurrency }
 }
 
-export function beside(peer: string, label: string, load: Case, levels: Pick<Row, 'floor' | 'goal'> = {}): Comparison {
+export function beside(peer: string, label: string, load: Case, levels: Pick<Row, 'goal'> = {}): Comparison {
   return { name: `${label}, ${load.concurrency} in flight ÷ ${peer}`, load, peer, ...levels }
 }
 
@@ -115,22 +115,22 @@ export const inMemory: Section = section(
   'groups in memory',
   { ...groups('memory'), [ETCD]: etcd('memory'), [ORIGINAL]: original('group') },
   [
-    beside(ETCD, 'group writes', calls('write', 1_024), { floor: 15, goal: 30 }),
-    beside(ORIGINAL, 'group writes', calls('write', 1_024), { floor: 1.5, goal: 3 }),
-    beside(ETCD, 'group writes', calls('write', 64), { floor: 9, goal: 14 }),
-    beside(ORIGINAL, 'group writes', calls('write', 64), { floor: 1.5, goal: 3 }),
-    beside(ORIGINAL, 'group writes', calls('write', 1), { floor: 0.69, goal: 1.2 }),
-    beside(ETCD, 'strong reads', calls('read', 64), { floor: 22, goal: 40 }),
+    beside(ETCD, 'group writes', calls('write', 1_024), { goal: 30 }),
+    beside(ORIGINAL, 'group writes', calls('write', 1_024), { goal: 3 }),
+    beside(ETCD, 'group writes', calls('write', 64), { goal: 14 }),
+    beside(ORIGINAL, 'group writes', calls('write', 64), { goal: 3 }),
+    beside(ORIGINAL, 'group writes', calls('write', 1), { goal: 1.2 }),
+    beside(ETCD, 'strong reads', calls('read', 64), { goal: 40 }),
   ],
 )
 
 export const onDisk: Section = section('groups on disk', { ...groups('disk'), [ETCD]: etcd('disk') }, [
-  beside(ETCD, 'durable writes', calls('write', 1_024), { floor: 6.2, goal: 20 }),
-  beside(ETCD, 'durable writes', calls('write', 64), { floor: 3.9, goal: 8 }),
+  beside(ETCD, 'durable writes', calls('write', 1_024), { goal: 20 }),
+  beside(ETCD, 'durable writes', calls('write', 64), { goal: 8 }),
 ])
 
 export const mapInserts: Section = section('Map inserts', { [OURS]: ourMap, [ETCD]: etcd('memory'), [ORIGINAL]: original('map') }, [
-  beside(ETCD, 'Map inserts', calls('write', 1_024), { floor: 6, goal: 15 }),
-  beside(ORIGINAL, 'Map inserts', calls('write', 1_024), { floor: 1.5, goal: 3 }),
-  beside(ORIGINAL, 'Map inserts', calls('write', 64), { floor: 1.5, goal: 3 }),
+  beside(ETCD, 'Map inserts', calls('write', 1_024), { goal: 15 }),
+  beside(ORIGINAL, 'Map inserts', calls('write', 1_024), { goal: 3 }),
+  beside(ORIGINAL, 'Map inserts', calls('write', 64), { goal: 3 }),
 ])

@@ -1,4 +1,5 @@
-import type { Launcher } from '../child.ts'
+import { join } from 'node:path'
+import { launcher, type Launcher } from '../child.ts'
 import { canMakeMachines, Machines } from '../machines.ts'
 import { pause } from '../pause.ts'
 import { hasEtcd } from '../peers/etcd.ts'
@@ -20,13 +21,20 @@ const MANY_NODES_MS = 150_000
 export const nodeStart: Section = {
   title: 'one node',
   rows: [
-    { name: 'start until it listens ÷ a bare Node', ours: 'idle', peer: 'bare', unit: 'ms', floor: 5.5, goal: 3.5 },
-    { name: 'idle memory ÷ a bare Node', ours: 'idle RSS', peer: 'bare RSS', unit: 'MiB', floor: 1.9, goal: 1.6 },
+    { name: 'start until it listens ÷ a bare Node', ours: 'idle', peer: 'bare', unit: 'ms', goal: 3.5 },
+    { name: 'the same with `NODE_COMPILE_CACHE` ÷ a bare Node', ours: 'cached', peer: 'bare', unit: 'ms', goal: 3.5 },
+    { name: 'idle memory ÷ a bare Node', ours: 'idle RSS', peer: 'bare RSS', unit: 'MiB', goal: 1.6 },
   ],
   async run(context) {
-    const { launch } = context.current
+    const { entry, launch } = context.current
+    const cached = launcher(entry, ['env', `NODE_COMPILE_CACHE=${join(entry, '../compiled')}`])
+    await startTime(this.title, cached, 'idle') // fills the cache
     const memory = await idleMemory(this.title, launch, context.runs) // first, because it also fills the file cache
-    const trials = select<Trial>(context, { idle: (row) => startTime(row, launch, 'idle'), bare: (row) => startTime(row, launch, 'bare') })
+    const trials = select<Trial>(context, {
+      cached: (row) => startTime(row, cached, 'idle'),
+      idle: (row) => startTime(row, launch, 'idle'),
+      bare: (row) => startTime(row, launch, 'bare'),
+    })
     return new Map([...memory, ...(await alternate(this.title, 5 * context.runs, trials))])
   },
 }
@@ -63,9 +71,7 @@ function idleMemory(row: string, launch: Launcher, runs: number): Promise<Figure
 
 export const firstWrite: Section = {
   title: 'first write',
-  rows: [
-    { name: 'three processes from nothing to the first write ÷ etcd', ours: 'Mosaik', peer: 'etcd', unit: 'ms', floor: 2.5, goal: 1.2 },
-  ],
+  rows: [{ name: 'three processes from nothing to the first write ÷ etcd', ours: 'Mosaik', peer: 'etcd', unit: 'ms', goal: 1.2 }],
   run(context) {
     const trials = select<Trial>(context, {
       Mosaik: (row) => beginning(row, DEFAULT, context.current.launch),
@@ -99,7 +105,7 @@ export const manyNodes: Section = {
   title: '200 nodes',
   rows: [
     { name: '200 nodes started at once, until all know all', ours: 'full', unit: 's', goal: 60 },
-    { name: '200 nodes started at once, repeated handshakes', ours: 'repeated', unit: '', floor: 0 },
+    { name: '200 nodes started at once, repeated handshakes', ours: 'repeated', unit: '', goal: 0 },
   ],
   async run({ current }) {
     if (!canMakeMachines) return new Map()

@@ -51,12 +51,12 @@ export async function measureBuilt(
     })
     lines.push(...rows.map((row) => cells(row, figures)))
   }
-  const head = ['row', 'ours', 'peer', 'ratio', 'floor', 'goal', 'verdict']
+  const head = ['row', 'ours', 'peer', 'ratio', 'goal', 'verdict']
   return { title, head, rows: lines, note: `The run took ${((performance.now() - begun) / 1_000).toFixed(0)} s.` }
 }
 
 function cells(row: Row, figures: Figures): string[] {
-  const { name, unit, floor, goal } = row
+  const { name, unit, goal } = row
   const ours = figures.get(row.ours) ?? []
   const peer = row.peer === undefined ? undefined : (figures.get(row.peer) ?? [])
   const ratio = median(ours.map((value, run) => value / (peer?.[run] ?? NaN)))
@@ -65,13 +65,11 @@ function cells(row: Row, figures: Figures): string[] {
   const limit = (level: number | undefined): string =>
     level === undefined ? '–' : `${unit === '/s' ? '≥' : '≤'} ${level} ${peer === undefined ? unit : ''}`.trim()
   const judged = peer === undefined ? median(ours) : ratio
-  return [name, shown(median(ours)), shown(median(peer ?? [])), figure(ratio), limit(floor), limit(goal), verdict(judged, row)]
+  return [name, shown(median(ours)), shown(median(peer ?? [])), figure(ratio), limit(goal), verdict(judged, row)]
 }
 
-function verdict(value: number, { unit, floor, goal }: Row): string {
+function verdict(value: number, { unit, goal }: Row): string {
   if (Number.isNaN(value)) return 'not measured'
-  const meets = (level: number): boolean => (unit === '/s' ? value >= level : value <= level)
-  if (goal !== undefined && meets(goal)) return 'goal'
-  if (floor !== undefined) return meets(floor) ? 'floor' : '**misses the floor**'
-  return goal === undefined ? '–' : 'misses the goal'
+  if (goal === undefined) return '–'
+  return (unit === '/s' ? value >= goal : value <= goal) ? 'goal' : 'misses the goal'
 }

@@ -6,11 +6,10 @@ import type { Figures } from '../rows/alternate.ts'
 export interface Row {
   readonly name: string
   readonly ours: string
-  /** Without a peer, `floor` and `goal` apply to our figure instead of the ratio. */
+  /** Without a peer, `goal` applies to our figure instead of the ratio. */
   readonly peer?: string
   /** More is better for a rate, and less for every other unit. */
   readonly unit: '/s' | 's' | 'ms' | 'µs' | 'ns' | 'B' | 'MiB' | '%' | ''
-  readonly floor?: number
   readonly goal?: number
 }
 

@@ -13,12 +13,10 @@ const LEAD_IN_MS = 250
 
 export const oneToOne: Section = section(1, [
   { name: 'stream of bytes, 1 → 1 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s' },
-  { name: 'stream of objects, 1 → 1 ÷ NATS', ours: 'objects', peer: 'NATS', unit: '/s', floor: 1.2, goal: 1.5 },
+  { name: 'stream of objects, 1 → 1 ÷ NATS', ours: 'objects', peer: 'NATS', unit: '/s', goal: 1.5 },
 ])
 
-export const fanOut: Section = section(8, [
-  { name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', floor: 1.5, goal: 2 },
-])
+export const fanOut: Section = section(8, [{ name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', goal: 2 }])
 
 /** Starts and warms each flow once. A flow is paused while another one is measured. */
 function section(consumers: number, rows: readonly Row[]): Section {

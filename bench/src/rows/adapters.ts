@@ -61,10 +61,10 @@ async function p50(request: () => Promise<number>, ms: number): Promise<number> 
 const SECTION: Section = {
   title: 'adapters',
   rows: [
-    { name: 'a cache hit, p50 ÷ Redis', ours: 'Mosaik /report', peer: 'Redis /report', unit: 'ms', floor: 1, goal: 1 },
-    { name: 'a session, p50 ÷ Redis', ours: 'Mosaik /me', peer: 'Redis /me', unit: 'ms', floor: 1.2, goal: 1 },
-    { name: 'a rate limit, p50 ÷ Redis', ours: 'Mosaik /ping', peer: 'Redis /ping', unit: 'ms', floor: 2.3, goal: 1.3 },
-    { name: 'a rate limit with `batch: 250`, p50 ÷ Redis', ours: 'batched /ping', peer: 'Redis /ping', unit: 'ms', floor: 1, goal: 1 },
+    { name: 'a cache hit, p50 ÷ Redis', ours: 'Mosaik /report', peer: 'Redis /report', unit: 'ms', goal: 1 },
+    { name: 'a session, p50 ÷ Redis', ours: 'Mosaik /me', peer: 'Redis /me', unit: 'ms', goal: 1 },
+    { name: 'a rate limit, p50 ÷ Redis', ours: 'Mosaik /ping', peer: 'Redis /ping', unit: 'ms', goal: 1.3 },
+    { name: 'a rate limit with `batch: 250`, p50 ÷ Redis', ours: 'batched /ping', peer: 'Redis /ping', unit: 'ms', goal: 1 },
   ],
   async run({ wanted, runs, ms }) {
     await using stack = new AsyncDisposableStack()

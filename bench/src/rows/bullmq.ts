@@ -16,9 +16,7 @@ async function perform(child: Child, task: BullmqTask, jobs: number): Promise<nu
 
 const backlog: Section = {
   title: 'backlog',
-  rows: [
-    { name: 'the time of one job with a million waiting ÷ with 100 000', ours: 'million', peer: 'tenth', unit: 'µs', floor: 2, goal: 1.2 },
-  ],
+  rows: [{ name: 'the time of one job with a million waiting ÷ with 100 000', ours: 'million', peer: 'tenth', unit: 'µs', goal: 1.2 }],
   async run(context) {
     await using stack = new AsyncDisposableStack()
     const beside = async (jobs: number): Promise<() => Promise<number>> => {
@@ -31,7 +29,7 @@ const backlog: Section = {
   },
 }
 
-const BLOCK = { unit: 'ms', floor: 100, goal: 50 } as const
+const BLOCK = { unit: 'ms', goal: 50 } as const
 
 const blocks: Section = {
   title: 'blocks',

@@ -41,8 +41,8 @@ async function sumOf(apps: readonly Child[], task: ShopTask, amount = 0): Promis
 const script: Section = {
   title: 'script',
   rows: [
-    { name: 'a script that adds a job to 200 MB ÷ to an empty database', ours: 'full', peer: 'empty', unit: 'ms', floor: 1.1, goal: 1 },
-    { name: 'the same script ÷ BullMQ', ours: 'full', peer: 'BullMQ', unit: 'ms', floor: 3, goal: 1.5 },
+    { name: 'a script that adds a job to 200 MB ÷ to an empty database', ours: 'full', peer: 'empty', unit: 'ms', goal: 1 },
+    { name: 'the same script ÷ BullMQ', ours: 'full', peer: 'BullMQ', unit: 'ms', goal: 1.5 },
   ],
   async run(context) {
     await using stack = new AsyncDisposableStack()
@@ -70,7 +70,6 @@ const worker: Section = {
       ours: 'full',
       peer: 'empty',
       unit: 'MiB',
-      floor: 1.1,
       goal: 1,
     },
   ],
@@ -88,7 +87,7 @@ const worker: Section = {
   },
 }
 
-const RATE = { unit: '/s', floor: 0.6, goal: 0.9 } as const
+const RATE = { unit: '/s', goal: 0.9 } as const
 const [COPIES, BESIDE] = ['clients with copies', 'replicas beside copies']
 
 const writes: Section = {

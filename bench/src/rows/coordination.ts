@@ -148,10 +148,10 @@ const delivering = (system: System): Turn => new Pipeline(system).rate
 const jobs: Section = section(
   'job rate',
   { [OURS]: warmed(cluster(members('WorkQueue'), delivering)), [BULLMQ]: warmed(warmed(cluster(bullmq, delivering))) },
-  [beside(BULLMQ, 'jobs added and completed', MANY, { floor: 1, goal: 3 })],
+  [beside(BULLMQ, 'jobs added and completed', MANY, { goal: 3 })],
 )
 
-function latencyOf(title: string, ours: Start, row: Pick<Row, 'name' | 'floor' | 'goal'>): Section {
+function latencyOf(title: string, ours: Start, row: Pick<Row, 'name' | 'goal'>): Section {
   return {
     title,
     rows: [{ ...row, ours: OURS, peer: BULLMQ, unit: 'µs' }],
@@ -173,14 +173,14 @@ function latencyOf(title: string, ours: Start, row: Pick<Row, 'name' | 'floor' |
 }
 
 const LATENCY = "p50 from `add` to the handler's start"
-const jobLatency = latencyOf('job latency', members('WorkQueue'), { name: `${LATENCY} ÷ ${BULLMQ}`, floor: 1.5, goal: 0.7 })
+const jobLatency = latencyOf('job latency', members('WorkQueue'), { name: `${LATENCY} ÷ ${BULLMQ}`, goal: 0.7 })
 
 /** BullMQ itself on three replicas, beside the same on Redis. */
 export const BULLMQ_SECTIONS: readonly Section[] = [
   section('rate', { [OURS]: warmed(cluster(startBullmqReplicas, delivering)), [BULLMQ]: warmed(warmed(cluster(bullmq, delivering))) }, [
-    { ...beside(BULLMQ, '', MANY, { floor: 0.4, goal: 1 }), name: 'jobs added and completed, 64 in flight ÷ on Redis' },
+    { ...beside(BULLMQ, '', MANY, { goal: 1 }), name: 'jobs added and completed, 64 in flight ÷ on Redis' },
   ]),
-  latencyOf('latency', startBullmqReplicas, { name: `${LATENCY} ÷ on Redis`, floor: 2.5, goal: 1.3 }),
+  latencyOf('latency', startBullmqReplicas, { name: `${LATENCY} ÷ on Redis`, goal: 1.3 }),
 ]
 
 /** Runs the holders of `locks[n]` in the `n`th caller. Returns the grants per second, and throws if tokens did not grow. */
@@ -219,7 +219,7 @@ function contended({ callers }: System): Turn {
 }
 
 function locking(label: string, holders: number): Comparison {
-  return { name: `lock and unlock, ${label} ÷ ${ETCD}`, load: calls('write', holders), peer: ETCD, floor: 1.5, goal: 5 }
+  return { name: `lock and unlock, ${label} ÷ ${ETCD}`, load: calls('write', holders), peer: ETCD, goal: 5 }
 }
 
 const freeLocks: Section = section(
@@ -237,13 +237,13 @@ function writing(store: StoreName): Cluster {
 }
 
 const counters: Section = section('counters', { [OURS]: writing('increments'), [INSERTS]: warmed(writing('inserts')) }, [
-  beside(INSERTS, '`increment` of one key', MANY, { floor: 0.8, goal: 1 }),
+  beside(INSERTS, '`increment` of one key', MANY, { goal: 1 }),
 ])
 
 const topics: Section = section(
   'topics',
   { [OURS]: warmed(cluster(members('Topic'), delivering)), [JETSTREAM]: warmed(warmed(cluster(jetStream, delivering))) },
-  [MANY, calls('write', 1_024)].map((load) => beside(JETSTREAM, 'topic entries appended and consumed', load, { floor: 2, goal: 10 })),
+  [MANY, calls('write', 1_024)].map((load) => beside(JETSTREAM, 'topic entries appended and consumed', load, { goal: 10 })),
 )
 
 export const coordination: Bench = {

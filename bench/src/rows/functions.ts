@@ -95,15 +95,13 @@ const rates: Section = section(
     [GRPC]: warmed(startGrpc),
   },
   [ORIGINAL, NATS, GRPC].flatMap((peer) =>
-    [1, 64, 1_024].map((concurrency) =>
-      beside(peer, 'calls', calls('write', concurrency), peer === ORIGINAL ? { floor: 1, goal: 2 } : { floor: 1.5, goal: 3 }),
-    ),
+    [1, 64, 1_024].map((concurrency) => beside(peer, 'calls', calls('write', concurrency), peer === ORIGINAL ? { goal: 2 } : { goal: 3 })),
   ),
 )
 
 const latency: Section = {
   title: 'one call',
-  rows: [{ name: `p50 of one call ÷ ${BARE}`, ours: OURS, peer: BARE, unit: 'µs', floor: 1.6, goal: 1.2 }],
+  rows: [{ name: `p50 of one call ÷ ${BARE}`, ours: OURS, peer: BARE, unit: 'µs', goal: 1.2 }],
   async run({ runs, ms, current }) {
     await using stack = new AsyncDisposableStack()
     const trial = async (begin: (start: Start) => Promise<Processes>): Promise<() => Promise<number>> => {
@@ -118,7 +116,7 @@ const latency: Section = {
 
 const slowHandler: Section = {
   title: 'one slow handler',
-  rows: [{ name: `share of one slow handler of four, ${MANY.concurrency} in flight`, ours: OURS, unit: '%', floor: 10, goal: 2 }],
+  rows: [{ name: `share of one slow handler of four, ${MANY.concurrency} in flight`, ours: OURS, unit: '%', goal: 2 }],
   async run({ runs, ms, current }) {
     await using stack = new AsyncDisposableStack()
     const start = starter(this.title, current.launch, stack)

@@ -55,14 +55,13 @@ async function filled(
 const largeValues: Section = {
   title: 'values of 1 kB',
   rows: [
-    { name: 'heap for 100 MB', ours: 'heap', unit: 'MiB', floor: 50, goal: 20 },
+    { name: 'heap for 100 MB', ours: 'heap', unit: 'MiB', goal: 20 },
     { name: '`get` of an object of 1 kB', ours: 'get', unit: 'µs' },
     {
       name: 'resident memory for 500 MB ÷ the values as JSON',
       ours: 'resident',
       peer: 'json',
       unit: 'MiB',
-      floor: 2,
       goal: 1.4,
     },
   ],
@@ -80,8 +79,8 @@ const smallValues: Section = {
     { name: '`get` of an object of 100 B', ours: 'get', unit: 'µs' },
     { name: 'CPU time of a full garbage collection', ours: 'collection', unit: 'ms' },
     { name: 'CPU time of a restart', ours: 'restart', unit: 's' },
-    { name: 'longest stall in a restart', ours: 'restartStall', unit: 'ms', floor: 200, goal: 50 },
-    { name: 'longest stall in a catch-up', ours: 'joinStall', unit: 'ms', floor: 200, goal: 50 },
+    { name: 'longest stall in a restart', ours: 'restartStall', unit: 'ms', goal: 50 },
+    { name: 'longest stall in a catch-up', ours: 'joinStall', unit: 'ms', goal: 50 },
   ],
   run: (context) =>
     filled(context, false, ['get', 'collection'], context.runs, async (first) => {
@@ -96,8 +95,8 @@ const smallValues: Section = {
 const removal: Section = {
   title: 'removal',
   rows: [
-    { name: 'longest stall in `removeRange` of two million keys', ours: 'stall', unit: 'ms', floor: 50 },
-    { name: 'elections during that removal', ours: 'elections', unit: '', floor: 0 },
+    { name: 'longest stall in `removeRange` of two million keys', ours: 'stall', unit: 'ms', goal: 50 },
+    { name: 'elections during that removal', ours: 'elections', unit: '', goal: 0 },
   ],
   async run({ current }) {
     await using first = await holder(current, { isLarge: false, dataDir: false, bootstrap: [], isVoter: true })

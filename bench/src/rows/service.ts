@@ -137,8 +137,8 @@ function section(storage: Storage, rows: readonly Row[]): Section {
   }
 }
 
-/** Returns a row for each peer, with its floor and goal. */
-function beside(label: string, trial: string, unit: Row['unit'], peers: Partial<Record<Side, Pick<Row, 'floor' | 'goal'>>>): Row[] {
+/** Returns a row for each peer, with its goal. */
+function beside(label: string, trial: string, unit: Row['unit'], peers: Partial<Record<Side, Pick<Row, 'goal'>>>): Row[] {
   return Object.entries(peers).map(([peer, limits]) => ({
     name: `${label} ÷ ${peer === 'bare' ? 'the bare program' : peer}`,
     ours: `Mosaik,${trial}`,
@@ -152,22 +152,22 @@ const [HOT, PACED] = ['transactions on one key in memory', `${RATE} calls of \`s
 const SECTIONS = [
   section('memory', [
     ...beside('`set` in memory, 1024 in flight', '1024,set,rate', '/s', {
-      etcd: { floor: 6.5, goal: 10 },
-      'Redis + 2': { floor: 0.6, goal: 1 },
+      etcd: { goal: 10 },
+      'Redis + 2': { goal: 1 },
       Redis: {},
       bare: {},
     }),
     ...beside('strong reads', '64,read,rate', '/s', { etcd: {}, Redis: {} }),
-    ...beside('transactions in memory', '64,transaction,rate', '/s', { etcd: { floor: 3, goal: 6 }, 'Redis + 2': {} }),
-    ...beside(HOT, '64,hot,rate', '/s', { etcd: { floor: 28, goal: 40 } }),
-    { name: `${HOT}, the slowest replica ÷ all`, ours: 'Mosaik,64,hot,slowest', peer: 'Mosaik,64,hot,rate', unit: '/s', floor: 0.2 },
-    ...beside('jobs with `tx.complete` in memory', '64,job,rate', '/s', { Redis: { floor: 1.4, goal: 2.5 } }),
-    ...beside(`${PACED} in memory, CPU time of one`, 'paced,set,cpu', 'µs', { bare: { floor: 2.4, goal: 1.5 } }),
+    ...beside('transactions in memory', '64,transaction,rate', '/s', { etcd: { goal: 6 }, 'Redis + 2': {} }),
+    ...beside(HOT, '64,hot,rate', '/s', { etcd: { goal: 40 } }),
+    { name: `${HOT}, the slowest replica ÷ all`, ours: 'Mosaik,64,hot,slowest', peer: 'Mosaik,64,hot,rate', unit: '/s', goal: 0.2 },
+    ...beside('jobs with `tx.complete` in memory', '64,job,rate', '/s', { Redis: { goal: 2.5 } }),
+    ...beside(`${PACED} in memory, CPU time of one`, 'paced,set,cpu', 'µs', { bare: { goal: 1.5 } }),
     ...beside(`${PACED} in memory, p50`, 'paced,set,p50', 'ms', { etcd: {}, 'Redis + 2': {} }),
     ...beside(`${PACED} in memory, p99`, 'paced,set,p99', 'ms', { etcd: { goal: 0.7 }, 'Redis + 2': {} }),
   ]),
   section('disk', [
-    ...beside('`set` on disk', '64,set,rate', '/s', { etcd: { floor: 3, goal: 5 }, 'Redis + 2': {} }),
+    ...beside('`set` on disk', '64,set,rate', '/s', { etcd: { goal: 5 }, 'Redis + 2': {} }),
     ...beside(`${PACED} on disk, p50`, 'paced,set,p50', 'ms', { etcd: {}, 'Redis + 2': {} }),
   ]),
 ]

@@ -72,10 +72,10 @@ function bytesOf(packets: readonly Packet[]): number {
   return packets.reduce((sum, { size }) => sum + size, 0)
 }
 
-type Line = readonly [row: string, figure: string, floor: string, verdict: string]
+type Line = readonly [row: string, figure: string, goal: string, verdict: string]
 
-function atMost(floor: number, what: string, value: number, unit = ''): Line {
-  return [what, `${figure(value)}${unit}`, `≤ ${floor}${unit}`, value <= floor ? 'floor' : '**misses the floor**']
+function atMost(goal: number, what: string, value: number, unit = ''): Line {
+  return [what, `${figure(value)}${unit}`, `≤ ${goal}${unit}`, value <= goal ? 'goal' : 'misses the goal']
 }
 
 async function simulate(replicas: number, measure: (service: SimulatedService) => Promise<Line[]>): Promise<Line[]> {
@@ -162,7 +162,7 @@ export const simulatedClients: Bench = {
       for (const isLeader of [false, true]) rows.push(...(await simulate(3, (service) => failOver(service, fault, isLeader))))
     return {
       title: this.title,
-      head: ['row', 'figure', 'floor', 'verdict'],
+      head: ['row', 'figure', 'goal', 'verdict'],
       rows,
       note: 'The processes take turns to write 200 bytes. The figures for one call do not include the idle traffic.',
     }
