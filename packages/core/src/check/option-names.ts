@@ -82,6 +82,7 @@ export const waitNames: OptionNames = optionNames<WaitOptions>('a wait', { signa
 
 function advice(kind: OptionNames, name: string): string {
   if (Object.hasOwn(kind.instead, name)) return `write ${kind.instead[name]}`
+  if (name === 'store' && kind.names.has('storage')) return 'did you mean storage?' // `restore` is more similar
   const known = [...kind.names.keys()]
   const similar = known.find((other) => isSimilar(name, other))
   if (similar !== undefined) return `did you mean ${similar}?`

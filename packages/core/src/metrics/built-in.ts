@@ -158,6 +158,8 @@ const COUNTERS = {
   'groups.raft.calls.gathered': 'Calls whose commands were proposed in one batch with those of other calls.',
   'groups.raft.reads.gathered': 'Strong queries that shared one leadership check with other queries of the same event-loop iteration.',
   'groups.raft.ignored': 'Raft messages dropped because they were outdated, invalid or of an unknown kind.',
+  'groups.rules.supported': "The rulesVersion of this member's state machine.",
+  'groups.rules.version': 'Version of the rules that the group follows.',
   'groups.snapshots.taken': 'Snapshots that this member took.',
   'groups.snapshots.failed': 'Failed attempts to save a snapshot.',
   'groups.snapshots.installed': 'Snapshots of other members that this member installed.',

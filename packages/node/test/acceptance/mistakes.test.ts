@@ -48,7 +48,7 @@ it('names unknown options wherever options are taken, once', async () => {
       'streams.consume has no option "maxConsumers"; maxConsumers is an option of streams.produce',
       'an object of types has no option "version"; write it in the third argument: (name, {}, { version: … })',
       'the definition of a collection has no option "secrets"; did you mean secret?',
-      'collections.writer and collections.reader has no option "store"; valid options: storage, preference, retention, replicas, quorum, existing, leaseTimeout, copy',
+      'collections.writer and collections.reader has no option "store"; did you mean storage?',
       'consensus has no option "electionTimeOut"; did you mean electionTimeout?',
       'retention has no option "entry"; valid options: entries, bytes, resubmitBytes',
       `group ${group.id.slice(0, 10)}: a wait has no option "timeout"; write signal: AbortSignal.timeout(ms)`,

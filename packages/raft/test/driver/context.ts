@@ -15,6 +15,7 @@ export function stubContext<Context extends DriverContext = DriverContext>(
     view: new MemberView(env.clock),
     leadership: {},
     wake: () => {},
+    onAbandoned: () => {},
     readiness: { phase: 'ready' },
   }
   return Object.defineProperties(common, Object.getOwnPropertyDescriptors(parts)) as unknown as Context

@@ -19,6 +19,7 @@ const SKIPPED = new Set([
   'prng',
   'out',
   'now',
+  'uptime',
   'ignored',
   'heard',
   'pinnedFor',

@@ -57,7 +57,7 @@ export const UNDOINGS: readonly Undoing[] = [
     'lineage/recovery',
     joinWhoeverLeads,
   ),
-  undoing('two-whole-disks-never-elect-again', 'one of two servers leaves', 'election', ({ canCampaign }: typeof Election) => ({
+  undoing('two-whole-disks-never-elect-again', 'one of two servers leaves', 'election/election', ({ canCampaign }: typeof Election) => ({
     canCampaign: (s) => canCampaign(s) && standingOf(s) === 'voter',
   })),
   undoing(

@@ -13,8 +13,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'map-insert-returns-new-value',
     file: 'collections/src/kinds/map/machine/commands.ts',
-    find: 'entries.put(text(k), v, true, ending)',
-    replacement: '(entries.put(text(k), v, true, ending), v)',
+    find: "entries.put(text(k), v, 'plain', ending)",
+    replacement: "(entries.put(text(k), v, 'plain', ending), v)",
     invariant: 'as-a-plain-one',
     seed: 9,
   },

@@ -60,8 +60,8 @@ export const MAP_FAULTS: readonly Fault[] = [
   {
     name: 'transaction-wins-a-merge',
     file: 'collections/src/kinds/map/machine/commands.ts',
-    find: 'else entries.put(text, value, false, ending)',
-    replacement: 'else entries.put(text, value, true, ending)',
+    find: "else entries.put(text, value, 'conditional', ending)",
+    replacement: "else entries.put(text, value, 'plain', ending)",
     invariant: 'conflicts-are-reported',
     seed: 3,
   },
