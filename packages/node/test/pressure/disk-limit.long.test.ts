@@ -123,7 +123,9 @@ it('one voter whose volume is smaller than the usual log keeps up, and stops gro
     const all = [await start('a'), await start('b'), await start('c', { size: 1_500_000 })]
     const [files] = all.map(({ node }) => node.database('shop').writer(Files))
     expect(await fill(world, (n, value) => files.insert(n % 5, value), 150)).toBeUndefined()
-    expect((await fill(world, (n, value) => files.insert(n, value))).message).toContain(`the disk of the voter ${all[2].node.local.id}`)
+    // A refusal may end as soon as an early snapshot has shortened the log, so the writes continue until one lasts.
+    const insist = (n, value) => files.insert(n, value).catch(() => world.run('5s').then(() => files.insert(n, value)))
+    expect((await fill(world, insist)).message).toContain(`the disk of the voter ${all[2].node.local.id}`)
     expect(all[2].node.metrics.text()).toMatch(/^mosaik_groups_disk_shortage\S* 2/m)
     all[2].volume.shape({ size: 4_000_000 })
     await world.run('15s')
