@@ -53,7 +53,7 @@ it('the commands of docs/installing.md install @mosaik/streams without Raft, and
 
 it('a stack trace leads to code with its names, below the name of its source file', async () => {
   const stack = await fromArchive.run('node', '--eval', "try { require('mosaik').groupKey('') } catch (error) { console.log(error.stack) }")
-  const [, url, line] = /at groupKey \((.*):(\d+):\d+\)/.exec(stack)
+  const [, url, line] = /\bgroupKey \((.*):(\d+):\d+\)/.exec(stack)
   const lines = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line))
   expect(lines.at(-1)).toContain('uniqueId(checkSecret(secret))')
   expect(lines.findLast((each) => each.startsWith('//#region'))).toBe('//#region packages/raft/src/group-key.ts')
