@@ -56,7 +56,7 @@ it('a stack trace leads to code with its names, below the name of its source fil
   const [, url, line] = /\bgroupKey \((.*):(\d+):\d+\)/.exec(stack)
   const lines = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line))
   expect(lines.at(-1)).toContain('uniqueId(checkSecret(secret))')
-  expect(lines.findLast((each) => each.startsWith('//#region'))).toBe('//#region packages/raft/src/group-key.ts')
+  expect(lines.findLast((each) => each.startsWith('// '))).toBe('// packages/raft/src/group-key.ts')
 })
 
 it.each([0o700, 0o777])('an executable caches its compiled code only where no other user can write: mode %d', async (mode) => {
