@@ -88,7 +88,8 @@ export function initialStateOf(file: Uint8Array, host: MachineHost, groupId: Gro
 }
 
 function groupsIn(file: Uint8Array): readonly (ListedGroup & { readonly items: Uint8Array })[] {
-  const bytes = decompress(decompress(Buffer.from(file))) // copied, since the caller may reuse its buffer
+  // The file is copied, since the caller may reuse its buffer. A user may have compressed a compressed backup again.
+  const bytes = decompress(decompress(Buffer.from(file)))
   if (!beginsAsBackup(bytes, FILE)) {
     const why = bytes.length === 0 ? 'is empty' : 'was not written by group.backup() or "mosaik backup"'
     throw new MosaikError('ERR_INVALID_DATUM', `${FILE} ${why}; give another file`)
