@@ -50,7 +50,8 @@ export async function keepTicket(
     const current = await publish(Math.min(lifetime / 4, ATTEMPT_MS), signal).catch((cause: unknown) => {
       throw new Error(renderError(cause).message)
     })
-    if (current.id === previous.id) throw new Error('the function of keepTicket has returned the same ticket again')
+    if (current.id === previous.id)
+      throw new Error('the function of keepTicket has returned the same ticket again; issue a new one in each call')
     ticket.set(current)
     discovery.removeTicket(previous.id)
   }
