@@ -14,7 +14,7 @@ it(
     await world.database()
     const counts = (await world.client()).writer(Counts, REMOTE)
     const fetch = (megabytes) => outcome(counts.fetchMany(Array(megabytes).fill('k'.repeat(1_000_000))))
-    expect(await Promise.all([17, 12, 12, 12].map(fetch))).toEqual(['ERR_TOO_LARGE', 'done', 'done', 'done'])
+    expect(await Promise.all([34, 2, 33].map(fetch))).toEqual(['ERR_TOO_LARGE', 'done', 'done'])
   }),
 )
 

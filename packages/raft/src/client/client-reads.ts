@@ -1,10 +1,12 @@
-import { type CanonicalValue, type Clock, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
+import { type CanonicalValue, type Clock, MosaikError } from '@mosaik/core'
 import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/internal'
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
-import { fitsWindow, type Outcome, type Request, WINDOW } from './wire.ts'
+import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type Request, WINDOW } from './wire.ts'
 
 const MAX_READS = 65_536
+/** A large question travels alone, so it may fill a message. */
+const MAX_ASKED_BYTES = MAX_REQUEST_BYTES - WINDOW.callBytes
 
 interface Read extends Waiter<Read>, PromiseWithResolvers<CanonicalValue> {
   readonly id: number
@@ -46,10 +48,10 @@ export class ClientReads {
         `${MAX_READS} strong queries to this group are already pending; await some of them before making more`,
       )
     const { length } = canonicalPooled(question)
-    if (length > MAX_MESSAGE_BYTES)
+    if (length > MAX_ASKED_BYTES)
       throw new MosaikError(
         'ERR_TOO_LARGE',
-        `the keys of the read have ${length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; fetch fewer keys in one call`,
+        `the keys of the read have ${length} bytes, and a client sends at most ${MAX_ASKED_BYTES}; fetch fewer keys in one call`,
       )
     const terms = { signal, deadline: this.#clock.monotonic() + timeout, bytes: length + WINDOW.callBytes, after: this.#abandoned.highest }
     const read: Read = { ...Promise.withResolvers(), id: this.#next++, question, ...terms, earlier: undefined, later: undefined }
