@@ -8,7 +8,10 @@ import type { CollectionLog } from './log.ts'
 /** Fractions of the memory limit. The node warns when its usage reaches `warn`, and again only after it has been below `calm`. */
 const SHARES = { calm: 0.7, warn: 0.8 }
 
-/** What a collection may keep only for convenience: a `share` of the limit from the warning on, and `bytes` while writes are refused. */
+/**
+ * What a collection may keep only for convenience: from the warning on a `share` of the limit, but at most half of the room that other
+ * data leaves, and `bytes` while writes are refused.
+ */
 const SPARE = { share: 1 / 16, bytes: 64 * 1024 }
 const CANNOT_GROW = ' cannot grow: '
 
@@ -128,11 +131,12 @@ export class MemoryBudget {
     return this.#used.heap - counted.heap + state.memory.heapBytes + inHeap >= heap ? `their share of the heap (${mib(heap)})` : undefined
   }
 
-  /** Returns how many bytes a collection of `log` may spend on data that it can drop early, such as completed jobs. */
-  spareBytes(log: CollectionLog): number {
+  /** Returns how many bytes a collection of `log` may spend on data that it can drop early, such as completed jobs. It has `held` now. */
+  spareBytes(log: CollectionLog, held: number): number {
     if (this.isFull(log)) return SPARE.bytes
     const part = this.#nearer
-    return this.#shareOf(part) < SHARES.warn ? Infinity : SPARE.share * this.#limits[part]
+    if (this.#shareOf(part) < SHARES.warn) return Infinity
+    return Math.min(SPARE.share * this.#limits[part], Math.max(SPARE.bytes, (this.#limits[part] - this.#used[part] + held) / 2))
   }
 
   /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full, or overwrite while no snapshot fits. */

@@ -188,6 +188,21 @@ it.each([
   }),
 )
 
+it('completed jobs take at most half of the room that other data has left', () =>
+  inDeployment(
+    async (shop) => {
+      await shop.leaveRoom(450_000)
+      const { db } = shop.workers[0]
+      const [jobs, log] = [db.writer(defineWorkQueue('jobs'), NO_COPY), db.writer(defineMap('log'))]
+      for (let n = 0; n < 10; n++) await jobs.add(text(40))
+      jobs.work(() => {})
+      await shop.world.run('5s')
+      expect([await outcome(log.insert('more', text(200))), await outcome(log.insert('again', 1))]).toEqual(['written', 'written'])
+      expect((await jobs.fetchCounts()).completed).toBeGreaterThan(0)
+    },
+    { memoryLimit: sized(2 ** 23, undefined) },
+  ))
+
 it('a full node keeps the completed jobs of a retention that the program has set', () =>
   play(async ({ world, node }) => {
     const jobs = node.database('shop').writer(defineWorkQueue('jobs', {}, { retention: { bytes: 2 ** 21 } }))

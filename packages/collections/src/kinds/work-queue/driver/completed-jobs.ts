@@ -18,8 +18,8 @@ export function shedCompletedJobs(replica: MemberReplica<WorkQueueState<unknown,
   let hasWarned = false
   const review = (): void => {
     if (isRemoving || !replica.isLeading || queue.retention[1] !== DEFAULT_RETENTION[1] || !queue.hasLevel2) return
-    const spare = replica.host.memory.spareBytes(replica.log)
     let bytes = queue.index.bytes.completed + ENTRY_BYTES * queue.index.count('completed')
+    const spare = replica.host.memory.spareBytes(replica.log, bytes)
     if (bytes <= spare) return
     const ids: string[] = []
     for (const job of queue.index.byOrder.values(stateLabel('completed'))) {
