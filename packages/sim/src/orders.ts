@@ -33,6 +33,8 @@ interface OrderingMember {
   readonly clock: Clock
   readonly mayWrite: boolean
   isRunning(): boolean
+  /** Called when a handler begins and ends. */
+  handles?(isHandling: boolean): void
 }
 
 type Violate = (rule: keyof typeof ORDER_RULES, what: string) => void
@@ -78,6 +80,8 @@ export class OrderLoad {
   async #order(db: Database, member: OrderingMember): Promise<void> {
     const [placed, effects, tenant, mails] = [db.writer(Placed), db.writer(Effects), db.writer(Tenant), db.writer(Mails)]
     const worker = mails.work(async (job) => {
+      member.handles?.(true)
+      using _ = { [Symbol.dispose]: () => member.handles?.(false) }
       await sleep(member.clock, this.#draw.pick([0, 100]))
       await db.transaction((tx) => {
         tx.in(effects).increment(job.id)

@@ -133,7 +133,8 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   protected joinOrders(database: Database): void {
     const { name, mayWrite, proc } = this
-    this.#sim.orders?.join(database, { name, mayWrite, clock: proc.endpoint.clock, isRunning: () => this.isOpen })
+    const handles = (isHandling: boolean): void => void (proc.handledUntil = isHandling ? Infinity : this.#sim.now)
+    this.#sim.orders?.join(database, { name, mayWrite, handles, clock: proc.endpoint.clock, isRunning: () => this.isOpen })
   }
 
   #openStandalone(collections: Collections): Collection<unknown> {

@@ -134,6 +134,8 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
  * peers do not respond, closing the group's links takes another 2 s, and closing the node's links takes 2 s more.
  */
 export const LEAVE_MS = 6_000
+/** Time that a close gives the running handlers of jobs, in ms. */
+const HANDLERS_MS = 4_000
 
 /** Makes a process leave gracefully, and resolves when it has left. */
 export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise<void> {
@@ -141,7 +143,8 @@ export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise
   proc.state = 'leaving'
   const since = sim.now
   await proc.top.close()
-  const took = sim.now - since
+  // The group begins to close when the running handlers have ended, or their time is over.
+  const took = sim.now - since - Math.min(HANDLERS_MS, Math.max(0, proc.handledUntil - since))
   if (took > LEAVE_MS)
     sim.fail(
       'everything-settles',

@@ -57,6 +57,8 @@ export class MemberProcess {
   runsSince: number
   /** Total time for which the process has been paused, in ms. */
   pausedMs = 0
+  /** When the last handler of a job has ended, or `Infinity` while one runs. */
+  handledUntil = 0
   /** Resolves when the process has ended. */
   readonly over: Promise<void>
   #end!: () => void
