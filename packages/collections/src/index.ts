@@ -21,6 +21,7 @@
  * @module
  */
 export { createCollections, openDatabase } from './collections.ts'
+export { defineProcedure } from './database/procedures.ts'
 export type { Collections, OpenOptions } from './types/collections.ts'
 export type {
   CollectionInfo,

@@ -40,6 +40,7 @@ export {
   defineMap,
   defineOnce,
   definePriorityQueue,
+  defineProcedure,
   defineRegister,
   defineSet,
   defineTopic,

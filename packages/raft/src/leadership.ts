@@ -1,6 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { FeedSource } from './client/types.ts'
 import type { MemoryUse } from './logic/membership/voter-selection.ts'
+import type { ProcedureHandler, ProcedureRouter } from './procedures/types.ts'
 
 /** A node's memory limit and how much of it is used. A leader prefers voters that have free memory. */
 export interface NodeMemory {
@@ -108,6 +109,10 @@ export interface GroupLeadership<Command> {
   onQuestion?(question: Uint8Array): Promise<Items>
   /** @internal Serves the group's clients. Without it, the group has none. */
   feeds?: FeedSource
+  /** @internal Returns the handler of a procedure, if this member has it. */
+  procedureNamed?(name: string): ProcedureHandler | undefined
+  /** @internal */
+  readonly route: ProcedureRouter
   /** Sends a *note* to another member: a message that bypasses the log, and may be lost. */
   send(peer: PeerId, note: Uint8Array): void
   /** Receives each note, whose bytes are valid only during the call. It must throw `ERR_PROTOCOL` for a malformed one. */

@@ -17,6 +17,7 @@ import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './hos
 import { addressText, type CollectionAddress, identityOf, listCollections, type Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
 import { addressOfDefinition, checkNameInDatabase } from './options.ts'
+import { DatabaseProcedures } from './procedures.ts'
 import { answerQuestion } from './questions.ts'
 import { SlotReplicas } from './slot-replicas.ts'
 import { DatabaseTransactions } from './transaction.ts'
@@ -68,6 +69,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   readonly #replica: Replica<DatabaseState>
   readonly #slotReplicas: SlotReplicas
   readonly #transactions: DatabaseTransactions
+  readonly #procedures: DatabaseProcedures
   readonly #closeTasks = new CloseTasks(this.endpoint)
 
   constructor(name: string, options: DatabaseOptions, init: DatabaseInit) {
@@ -82,6 +84,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#slotReplicas = new SlotReplicas(host, this.#guards)
     this.#transactions = new DatabaseTransactions(host)
     limitHistoryAge(host.root, host.root.machine.state.history)
+    this.#procedures = new DatabaseProcedures(this, host)
     if (!isOnMember(host.root)) return
     host.root.group.leadership.onQuestion = (question) => answerQuestion(host, this.#slotReplicas, question)
     void new DatabaseFeeds(host, host.root)
@@ -89,6 +92,9 @@ export class NodeDatabase extends OpenHandles implements Database {
 
   get host(): DatabaseHost {
     return this.#host
+  }
+  get procedures(): DatabaseProcedures {
+    return this.#procedures
   }
   get group(): CollectionGroup {
     return this.#host.group

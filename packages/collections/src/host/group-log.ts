@@ -54,6 +54,9 @@ export class GroupLog extends GatheringLog implements CollectionLog {
   get isOnline(): boolean {
     return this.group.isOnline
   }
+  get route(): CollectionLog['route'] {
+    return this.group.leadership.route
+  }
   get missing(): string | undefined {
     return this.group.status().missing
   }

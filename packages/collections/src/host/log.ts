@@ -1,5 +1,6 @@
 import { type CanonicalValue, type Clock, type GroupId, MosaikError, type PeerId, sleep, type WatchSource } from '@mosaik/core'
 import type { CallOptions, Group, LineageId } from '@mosaik/raft'
+import type { ProcedureRouter } from '@mosaik/raft/internal'
 import type { CollectionCommand, CollectionReply } from '../machine/types.ts'
 import type { CollectionGroup, Version } from '../types/collection.ts'
 
@@ -45,6 +46,7 @@ export interface ClientSide {
   readonly error: Error | undefined
   /** Whether the replicas refuse writes that add data. */
   readonly isFull: boolean
+  readonly hasCopies: boolean
   /** An estimate of the replicated time, ms. */
   readonly now: number
   /** Whether the collections that the client has opened at its start have arrived, and no copy is dropped. */
@@ -109,6 +111,7 @@ export interface CollectionLog {
   gather(send: () => void): void
   /** Calls the function of `gather` now, if it is still due. */
   sendGathered(): void
+  readonly route: ProcedureRouter
   close(): Promise<void>
 }
 

@@ -10,6 +10,8 @@ import { conditionsOf } from '../group.ts'
 import { MAX_LEVEL } from '../logic/level.ts'
 import type { Cursor, Index, LineageId, Term } from '../logic/types.ts'
 import { CALL_OPTION_NAMES } from '../options.ts'
+import { ProcedureRoute } from '../procedures/route.ts'
+import type { ProcedureRouter } from '../procedures/types.ts'
 import { steerGroup } from '../steer.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, JoinOptions } from '../types.ts'
 import { type CallTerms, ClientCalls } from './client-calls.ts'
@@ -35,6 +37,8 @@ const LINEAGE_MS = { gone: 2_000, always: 30_000 }
 const SEARCH_MS = 1_000
 /** Time without a leader after which a client warns, ms. */
 const WARN_MS = 10_000
+/** A frame has all that one iteration of its replica has applied, so this bound only stops a stream that never ends its message. */
+const MAX_FRAME_BYTES = 2 ** 30
 const CLOSE_MS = 500
 const TIMEOUT = { default: 15_000 }
 const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to another replica' }
@@ -209,6 +213,9 @@ export class GroupClient {
     await steerGroup(peers.endpoint, { member, group, key, action, to, signal })
   }
 
+  readonly route: ProcedureRouter = (name, start) =>
+    new ProcedureRoute({ target: this.#init, view: this.view, name, start, nearest: () => this.replica }).callee
+
   /** Sends what is due at the end of this iteration of the event loop. */
   wake(): void {
     if (this.#isFlushDue) return
@@ -282,6 +289,8 @@ export class GroupClient {
       const entry = target ?? (await this.#choice.next(sink.prefersFollower, leader, signal))
       signal.throwIfAborted()
       const link: ReplicaLink = new ReplicaLink(this.#init, entry, {
+        action: 'use',
+        maxBytes: MAX_FRAME_BYTES,
         welcomed: (named) => {
           leader = named
           if (target === undefined && this.#shouldAvoid(link, named)) link.end(Moved)
@@ -453,7 +462,11 @@ export class GroupClient {
     this.#leaderlessTicks = this.#status?.leader === null ? this.#leaderlessTicks + 1 : 0
     if (++link.silentTicks > GRACE_TICKS && now - link.heardAt > limit(SILENT_MS))
       link.end({ ...CloseReasons.Timeout, detail: 'it does not respond' })
-    else if (this.#leaderlessTicks > limit(LEADERLESS_TICKS)) link.end({ ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' })
+    else if (
+      this.#leaderlessTicks > limit(LEADERLESS_TICKS) ||
+      (this.#leaderlessTicks > LEADERLESS_TICKS.min && this.#choice.hasNewConnection)
+    )
+      link.end({ ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' })
     else if (this.#shouldAvoid(link, this.leader)) link.end(Moved)
     else if (this.#ticks % REVIEW_TICKS === 0 && this.leader !== undefined && this.#isAtRest) void this.#review(link, this.leader)
   }

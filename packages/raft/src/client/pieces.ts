@@ -1,6 +1,7 @@
-import { canonical, type CanonicalValue, decodeCanonical, type Link } from '@mosaik/core'
+import { canonical, type CanonicalValue, decodeCanonical, type Link, MosaikError } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
 import { malformed } from '../wire/shape.ts'
+import type { CalleeMessage, CallerMessage } from '../procedures/wire.ts'
 import type { Outcome, ReplicaFrame, Request, Welcome } from './wire.ts'
 
 // A message travels in pieces, so that a client sees progress on a narrow link, and so that a *control message* can overtake it.
@@ -10,16 +11,18 @@ const PIECE_BYTES = 64 * 1024
 const [HAS_MORE, IS_CONTROL] = [1, 2]
 export const CLIENT_LINK = { maxMessageBytes: (PIECE_BYTES + 1) as number } as const
 
-type Message = ReplicaFrame | Welcome | readonly Request[] | readonly Outcome[]
+export type PiecedMessage = ReplicaFrame | Welcome | readonly Request[] | readonly Outcome[] | CallerMessage | CalleeMessage
 
-/** Sends messages of any size. It keeps the link's own queue short, because nothing overtakes that one. */
+/** Sends messages of up to `maxBytes`. It keeps the link's own queue short, because nothing overtakes that one. */
 export class PieceSender {
   readonly #link: Link
+  readonly #maxBytes: number
   readonly #waiting = createFifo<Uint8Array>()
   #waitingBytes = 0
   #isLinkFull = false
 
-  constructor(link: Link, onRoom?: () => void) {
+  constructor(link: Link, onRoom?: () => void, maxBytes: number = Infinity) {
+    this.#maxBytes = maxBytes
     this.#link = link
     link.onReady = () => {
       this.#isLinkFull = false
@@ -32,9 +35,11 @@ export class PieceSender {
     return this.#waitingBytes + this.#link.queuedBytes
   }
 
-  /** Returns the message's size. */
-  send(message: Message, isControl: boolean = false): number {
+  /** Returns the message's size. Throws `ERR_TOO_LARGE`. */
+  send(message: PiecedMessage, isControl: boolean = false): number {
     const bytes = canonical(message as CanonicalValue)
+    if (bytes.length > this.#maxBytes)
+      throw new MosaikError('ERR_TOO_LARGE', `the message has ${bytes.length} bytes, and the limit is ${this.#maxBytes}; split the call`)
     for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
       const piece = Buffer.allocUnsafe(1 + Math.min(PIECE_BYTES, bytes.length - at))
       piece[0] = (at + PIECE_BYTES < bytes.length ? HAS_MORE : 0) | (isControl ? IS_CONTROL : 0)

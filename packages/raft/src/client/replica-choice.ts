@@ -42,6 +42,8 @@ export class ReplicaChoice {
   /** The candidates of the last choice or review, and whether that review has found a new one. */
   #considered = new Set<PeerId>()
   #hasNewcomer = false
+  /** The connections at the last choice. */
+  #connected: { has(peerId: PeerId): boolean } = new Set()
 
   constructor(discovery: Discovery, group: GroupId) {
     this.#discovery = discovery
@@ -56,10 +58,17 @@ export class ReplicaChoice {
     return failed.length === 0 ? 'it is connecting to a replica' : `no replica serves this client (${failed.slice(0, 3).join('; ')})`
   }
 
+  /** Whether a member has connected since the last choice, as at the end of a partition. */
+  get hasNewConnection(): boolean {
+    const connections = this.#discovery.endpoint.connections.value
+    return this.#members().some(({ peerId }) => connections.has(peerId) && !this.#connected.has(peerId))
+  }
+
   /** Resolves with the member to try next. It is a near one, and with `isSpread` preferably not `leader`. */
   async next(isSpread: boolean, leader: PeerId | undefined, signal: AbortSignal): Promise<PeerEntry> {
     for (;;) {
       const entry = (await this.#nextHealthy(isSpread, leader, signal)) ?? (await this.#nextFailed(signal))
+      this.#connected = this.#discovery.endpoint.connections.value
       if (entry !== undefined) return entry
     }
   }

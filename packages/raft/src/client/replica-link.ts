@@ -6,7 +6,7 @@ import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { type GroupKey, secretOf } from '../group-key.ts'
 import { bytes } from '../wire/shape.ts'
 import { encodeSteerRequest, steerProof } from '../wire/steering.ts'
-import { CLIENT_LINK, joinPieces, PieceSender } from './pieces.ts'
+import { CLIENT_LINK, joinPieces, type PiecedMessage, PieceSender } from './pieces.ts'
 import { CLIENT_PROTOCOL, type Outcome, type ReplicaFrame, type Request, type Welcome } from './wire.ts'
 
 export interface LinkTarget {
@@ -16,16 +16,20 @@ export interface LinkTarget {
   readonly validators: readonly TicketValidator[]
 }
 
-export interface LinkListener {
+export interface LinkListener<In> {
+  /** What the link is for: a client's `use` of the group, or the calls of a procedure. */
+  readonly action: 'use' | 'call'
+  /** Maximum size of a message in each direction. */
+  readonly maxBytes: number
   /** Called when the member has proved that it has the group's key. */
   welcomed(leader: PeerId | undefined): void
-  received(frame: ReplicaFrame): void
+  received(message: In): void
   /** Called with the outcomes of urgent calls, which overtake the frames. */
   receivedControl(outcomes: readonly Outcome[]): void
 }
 
-/** One attempt of a client to be served by one member. */
-export class ReplicaLink {
+/** One attempt of a node to be served by one member. */
+export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = ReplicaFrame> {
   readonly peerId: PeerId
   /** Resolves with the reason when the attempt has ended. */
   readonly ended: Promise<CloseReason>
@@ -38,7 +42,7 @@ export class ReplicaLink {
   #link: Link | undefined
   #sender: PieceSender | undefined
 
-  constructor(target: LinkTarget, entry: PeerEntry, listener: LinkListener) {
+  constructor(target: LinkTarget, entry: PeerEntry, listener: LinkListener<In>) {
     const { signal } = this.#ending
     this.peerId = entry.peerId
     this.heardAt = target.peers.clock.monotonic()
@@ -48,8 +52,8 @@ export class ReplicaLink {
     )
   }
 
-  send(requests: readonly Request[], isControl: boolean = false): void {
-    if (requests.length > 0) this.#sender?.send(requests, isControl && this.hasControl)
+  send(message: Out, isControl: boolean = false): void {
+    if (message.length > 0) this.#sender?.send(message, isControl && this.hasControl)
   }
 
   end(reason: CloseReason): void {
@@ -64,7 +68,7 @@ export class ReplicaLink {
     await this.#link?.close(CloseReasons.Success, timeoutMs)
   }
 
-  async #open({ peers, group, key, validators }: LinkTarget, entry: PeerEntry, listener: LinkListener): Promise<void> {
+  async #open({ peers, group, key, validators }: LinkTarget, entry: PeerEntry, listener: LinkListener<In>): Promise<void> {
     const { endpoint, clock } = peers
     const { signal } = this.#ending
     peers.watchTickets(validators, entry.peerId, signal, ({ message }) => this.end(refusal('this client refuses the replica', message)))
@@ -76,12 +80,12 @@ export class ReplicaLink {
       this.end(reason.code === GroupCloseReasons.NotAllowed.code ? refusal('the replica refuses this client', reason.detail) : reason),
     )
     const parties = { networkId: endpoint.networkId, caller: endpoint.id, member: this.peerId }
-    const instruction = { group, action: 'use', to: undefined } as const
+    const instruction = { group, action: listener.action, to: undefined } as const
     link.send(encodeSteerRequest({ ...instruction, proof: steerProof(secretOf(key), instruction, parties) }))
-    this.#sender = new PieceSender(link)
+    this.#sender = new PieceSender(link, undefined, listener.maxBytes)
     let isWelcome = false
-    const join = joinPieces<unknown>(Infinity, (message, isControl) => {
-      if (isWelcome) return isControl ? listener.receivedControl(message as Outcome[]) : listener.received(message as ReplicaFrame)
+    const join = joinPieces<unknown>(listener.maxBytes, (message, isControl) => {
+      if (isWelcome) return isControl ? listener.receivedControl(message as Outcome[]) : listener.received(message as In)
       const [proof, leader, revision = 0] = message as Welcome
       const expected = steerProof(secretOf(key), { ...instruction, action: 'serve' }, parties)
       if (!isSameProof(bytes(proof, 'proof'), expected)) return this.end(GroupCloseReasons.InvalidProof)

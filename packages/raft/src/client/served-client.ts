@@ -294,6 +294,6 @@ function isUrgent([, lane]: Outcome): boolean {
   return lane === URGENT_LANE
 }
 
-function failureOf(error: unknown): ReplicaError {
+export function failureOf(error: unknown): ReplicaError {
   return [MosaikError.is(error) ? error.code : 'ERR_PROTOCOL', String((error as Error).message).toWellFormed()]
 }

@@ -8,6 +8,7 @@ import { CLIENT_LINK } from '../client/pieces.ts'
 import { ServedClient } from '../client/served-client.ts'
 import { CLIENT_PROTOCOL } from '../client/wire.ts'
 import { secretOf } from '../group-key.ts'
+import { ServedCaller } from '../procedures/served-caller.ts'
 import type { SnapshotSource } from '../types.ts'
 import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
 import {
@@ -34,6 +35,8 @@ const OPEN = { total: 16, perPeer: 4 }
 const SYNC_MS = 5_000
 /** Maximum number of clients that one member serves, and of those that are proving their key. Further ones are refused. */
 const MAX_CLIENTS = 1_000
+/** Maximum number of links on which this node serves procedures. A leader has one for each client of any member. */
+const MAX_CALLERS = 16_384
 
 /**
  * Serves the administrative requests that other nodes make with `steerGroup` and `readGroupState`. A request can
@@ -45,6 +48,7 @@ export class AdminServer {
   readonly #memberOf: (group: GroupId) => GroupMember | undefined
   readonly #gate = createInboundGate(OPEN)
   readonly #clientGate = createInboundGate({ total: MAX_CLIENTS, perPeer: 64 })
+  readonly #callerGate = createInboundGate({ total: MAX_CALLERS, perPeer: 256 })
   readonly #links = new Set<Link>()
 
   constructor(discovery: Discovery, memberOf: (group: GroupId) => GroupMember | undefined) {
@@ -90,22 +94,33 @@ export class AdminServer {
     leave()
   }
 
-  /** Begins to serve a client, or returns the reason for refusing it. */
+  /** Begins to serve a client or the caller of a procedure, or returns the reason for refusing it. */
   async #welcome(link: Link): Promise<CloseReason | undefined> {
     const request = decodeSteerRequest(await link.receive())
     const member = this.#memberOf(request.group)
     const feeds = member?.leadership.feeds
-    if (member === undefined || feeds === undefined || request.action !== 'use') return GroupCloseReasons.GroupNotFound
+    if (member === undefined || feeds === undefined || (request.action !== 'use' && request.action !== 'call'))
+      return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
     if (refusal !== undefined) return refusal
     if (member.shutdown.hasBegun || member.refusal !== undefined)
       return because(GroupCloseReasons.Departed, member.refusal ?? 'it is closing')
-    if (member.calls.forwarded.clients.size >= MAX_CLIENTS)
-      return because(CloseReasons.TooManyRequests, `it already serves ${MAX_CLIENTS} clients; add replicas, or run fewer clients`)
     const { key, networkId, me } = member.env
     const proof = steerProof(secretOf(key), { ...request, action: 'serve' }, { networkId, caller: link.peerId, member: me })
+    if (request.action === 'call') return this.#serveCaller(link, member, proof)
+    if (member.calls.forwarded.clients.size >= MAX_CLIENTS)
+      return because(CloseReasons.TooManyRequests, `it already serves ${MAX_CLIENTS} clients; add replicas, or run fewer clients`)
     const client = new ServedClient(link, member, feeds, proof)
     this.#watchTickets(link, member, (reason) => client.end(reason))
+    return undefined
+  }
+
+  #serveCaller(link: Link, member: GroupMember, proof: Uint8Array): CloseReason | undefined {
+    const leave = this.#callerGate.enter(link.peerId)
+    if (leave === undefined) return CloseReasons.TooManyRequests
+    void link.closed.then(leave)
+    void new ServedCaller(link, member, proof)
+    this.#watchTickets(link, member, (reason) => link.abort(reason))
     return undefined
   }
 

@@ -1,5 +1,5 @@
 import type { Clock, CloseReason, GroupId, LocalProcesses, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
-import type { Discovery } from '@mosaik/discovery'
+import type { Discovery, PeerContext } from '@mosaik/discovery'
 import type { Bonds, GroupLabel, GroupTransport } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { Core } from '../logic/core.ts'
@@ -61,6 +61,7 @@ export interface MemberEnvironment {
   readonly memory: () => NodeMemory
   /** Whether the node has `VISITOR_TAG`. Its copy of the state must not bring back data that an operator has wiped. */
   readonly isVisitor: boolean
+  readonly peers: PeerContext
   readonly catalog: Discovery['catalog']
   /** The node's groups that are ready. Each member keeps its own entry. */
   readonly ready: Map<GroupId, Readonly<State>>

@@ -8,6 +8,8 @@ import { seesOtherLineage } from '../logic/lineage/disks.ts'
 import { quorumSilenceOf } from '../logic/membership/reachability.ts'
 import type { State } from '../logic/state.ts'
 import type { GroupLeadership } from '../leadership.ts'
+import { ProcedureRoute } from '../procedures/route.ts'
+import type { ProcedureRouter } from '../procedures/types.ts'
 import { FieldWriter } from '../wire/bytes.ts'
 import type { CallLanes } from './calls/call-lanes.ts'
 import type { DriverContext } from './context.ts'
@@ -32,6 +34,7 @@ export class MemberLeadership implements GroupLeadership<unknown> {
   onFirstSend?: (command: unknown) => void
   onQuestion?: NonNullable<GroupLeadership<unknown>['onQuestion']>
   feeds?: NonNullable<GroupLeadership<unknown>['feeds']>
+  procedureNamed?: NonNullable<GroupLeadership<unknown>['procedureNamed']>
   readonly #context: LeadershipContext
   /**
    * Set while this leader is closed. The commands of `append` have a client `session` of their own, because the member's
@@ -60,6 +63,12 @@ export class MemberLeadership implements GroupLeadership<unknown> {
 
   get memberGrace(): number {
     return this.#context.env.settings.timing.memberGrace
+  }
+
+  readonly route: ProcedureRouter = (name, start) => {
+    const { env, view } = this.#context
+    const target = { peers: env.peers, group: env.groupId, key: env.key, validators: env.settings.validators }
+    return new ProcedureRoute({ target, view, name, start, nearest: () => env.me }).callee
   }
 
   beforeFlush(task: () => void): void {

@@ -8,4 +8,5 @@ export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from '../clie
 export { CLIENT_PROTOCOL } from '../client/wire.ts'
 export { MAX_LEVEL, RELEASES } from '../logic/level.ts'
 export type { Coverage, MergeCoverages, MergingStateMachine, PreparedMerge, StateMerging, Steps } from '../merging.ts'
+export type { ProcedureHandler, ProcedureRouter } from '../procedures/types.ts'
 export type { GroupDescription } from '../types.ts'

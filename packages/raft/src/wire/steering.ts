@@ -17,8 +17,8 @@ export const ASK_PROTOCOL = '/mosaik/ask/1.0'
 /** A question may hold a command, so it has a link's highest limit. */
 export const MAX_QUESTION_BYTES: number = 16 * 1024 * 1024
 export const STEER_ACTIONS = ['transfer', 'recover', 'upgrade'] as const
-/** A client proves its key with `use`, and its replica with `serve`. */
-const READ_ACTIONS = ['read', 'read-stale', 'use', 'serve'] as const
+/** A client proves its key with `use`, the caller of a procedure with `call`, and their replica with `serve`. */
+const READ_ACTIONS = ['read', 'read-stale', 'use', 'call', 'serve'] as const
 
 /** Close reason for a leadership transfer whose target is an observer. */
 export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })

@@ -114,6 +114,12 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   get isFull(): boolean {
     return this.#client.isFull
   }
+  get hasCopies(): boolean {
+    return this.#holdings.prefersFollower
+  }
+  get route(): CollectionLog['route'] {
+    return this.#client.route
+  }
   get now(): number {
     return this.#holdings.now
   }

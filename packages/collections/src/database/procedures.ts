@@ -1,0 +1,133 @@
+import { type CanonicalValue, MosaikError } from '@mosaik/core'
+import { check, closedError, deadline, renderError, withoutContext } from '@mosaik/core/internal'
+import type { CallOptions, LineageId } from '@mosaik/raft'
+import type { ProcedureHandler, ProcedureRouter } from '@mosaik/raft/internal'
+import type { Database } from '../types/database.ts'
+import type { DatabaseHost } from './host.ts'
+
+type Starter = Parameters<typeof defineProcedure<CanonicalValue, CanonicalValue>>[1]
+/** A reply, with the version that the state of its node had. */
+type VersionedReply = readonly [lineage: LineageId | null, index: number, reply: CanonicalValue]
+
+/** The procedures whose code this process has loaded. */
+const DEFINED = new Map<string, Starter>()
+const NO_TIMER = { after: () => () => {} }
+const RUNS_HERE =
+  'no replica of the database %s has the procedure %s, so this client runs it on copies of its own, which is slower; ' +
+  'upgrade the replicas, or load the same library in their program'
+
+/**
+ * Defines a *procedure*: code of a library that runs where the data is. Every replica in this process then serves it. Put a version
+ * into `name`, and raise it when requests or replies change. `start` runs at a node's first call, and returns the handler.
+ *
+ * The result takes a database, and returns the function that calls the procedure: at the leader, or at another replica if the leader
+ * lacks it. If no replica has it, a client runs it itself. A call runs at most once. It rejects with `ERR_OFFLINE` if it was not sent,
+ * and with `ERR_UNKNOWN` if its reply is missing. When it resolves, this node's copies include all that the handler has seen.
+ * The `timeout` of a call may be `Infinity`.
+ */
+export function defineProcedure<Request extends CanonicalValue, Reply extends CanonicalValue>(
+  name: string,
+  start: (
+    db: Database,
+    node: {
+      /** Aborts when this node stops running the procedure. Close its handles then. */
+      readonly signal: AbortSignal
+      /** Returns the bytes that this node's collections take, and their limit. */
+      readonly memory: () => { readonly used: number; readonly limit: number }
+    },
+  ) => (request: Request, signal: AbortSignal) => Reply | Promise<Reply>,
+): (db: Database) => (request: Request, options?: CallOptions) => Promise<Reply> {
+  check.callback('start', start ?? null)
+  DEFINED.set(check.text('name', name, { min: 1, max: 256 }), start as unknown as Starter)
+  return (db) => {
+    const procedures = (db as { readonly procedures?: DatabaseProcedures } | undefined)?.procedures
+    if (procedures === undefined) throw new MosaikError('ERR_INVALID_OPTION', `the procedure ${name} needs network.database(name)`)
+    procedures.bound.set(name, (node) => start(db, node) as unknown as ReturnType<Starter>)
+    return async (request, options) => (await procedures.call(name, request, check.options('options', options))) as Reply
+  }
+}
+
+/** Calls and runs the procedures of one database on this node. */
+export class DatabaseProcedures {
+  /** The procedures that were given this database. They may come from another copy of this package, and have a wrapper of the database. */
+  readonly bound: Map<string, (node: Parameters<Starter>[1]) => ReturnType<Starter>> = new Map()
+  readonly #db: Database
+  readonly #host: DatabaseHost
+  readonly #routes = new Map<string, ReturnType<ProcedureRouter>>()
+  /** On a replica, the handlers that all callers share. */
+  readonly #served = new Map<string, ProcedureHandler>()
+  readonly #warned = new Set<string>()
+
+  constructor(db: Database, host: DatabaseHost) {
+    const { group } = host.log
+    this.#db = db
+    this.#host = host
+    if (group !== undefined)
+      group.leadership.procedureNamed = (name) => (this.bound.has(name) || DEFINED.has(name) ? this.#serve(name) : undefined)
+  }
+
+  call(name: string, request: CanonicalValue, options: CallOptions): Promise<CanonicalValue> {
+    const { endpoint, log } = this.#host
+    const timeout = options.timeout === Infinity ? Infinity : check.duration('timeout', options.timeout, { default: 15_000 })
+    this.#host.signal.throwIfAborted()
+    const route = this.#routes.get(name) ?? withoutContext(() => this.#route(name))
+    let isSent = false
+    const late = (): Error =>
+      isSent
+        ? new MosaikError('ERR_UNKNOWN', `the procedure ${name} may or may not have run: ${log.missing ?? `no reply within ${timeout} ms`}`)
+        : new MosaikError('ERR_OFFLINE', `the procedure ${name} has not run: ${log.missing ?? 'no replica has accepted the call'}`)
+    const send = async (signal: AbortSignal): Promise<CanonicalValue> => {
+      while (route.value === undefined) await route.until((callee) => callee !== undefined, { signal })
+      signal.throwIfAborted()
+      isSent = true
+      const [lineage, index, reply] = (await route.value.call(request, signal)) as VersionedReply
+      await this.#catchUp(lineage, index, signal)?.catch(() => Promise.reject(late()))
+      return reply
+    }
+    return deadline(timeout === Infinity ? NO_TIMER : endpoint.clock, timeout, send, late, options)
+  }
+
+  #catchUp(lineage: LineageId | null, index: number, signal: AbortSignal): Promise<unknown> | undefined {
+    const { log, root } = this.#host
+    if (log.client?.hasCopies === false || (lineage === log.lineage && index <= log.applied)) return undefined
+    // A client gets a frame at once only if it asks for one.
+    if (log.client !== undefined || lineage !== log.lineage) return log.read({ signal })
+    return root.until(() => lineage !== log.lineage || index <= log.applied, { signal })
+  }
+
+  #route(name: string): ReturnType<ProcedureRouter> {
+    const { log, root } = this.#host
+    const route = log.route(name, (ended) => {
+      if (log.client === undefined) return this.#serve(name)
+      if (!this.#warned.has(name)) root.logger.warn(RUNS_HERE, root.publicName, name)
+      this.#warned.add(name)
+      return this.#start(name, ended)
+    })
+    this.#routes.set(name, route)
+    return route
+  }
+
+  #serve(name: string): ProcedureHandler {
+    if (!this.#served.has(name)) this.#served.set(name, this.#start(name, this.#host.signal))
+    return this.#served.get(name) as ProcedureHandler
+  }
+
+  #start(name: string, ended: AbortSignal): ProcedureHandler {
+    const { log, memory, root } = this.#host
+    const node = { signal: ended, memory: () => memory.usage ?? { used: root.machine.bytes, limit: Infinity } }
+    let handler: ReturnType<Starter> | undefined
+    const run = async (request: CanonicalValue, signal: AbortSignal): Promise<VersionedReply> => {
+      try {
+        if (ended.aborted) throw closedError('the database')
+        handler ??= this.bound.get(name)?.(node) ?? (DEFINED.get(name) as Starter)(this.#db, node)
+        const reply = await handler(request, signal)
+        return [log.lineage ?? null, log.applied, reply]
+      } catch (error) {
+        if (MosaikError.is(error) || signal.aborted) throw error
+        root.logger.error('the procedure %s has failed: %o', name, error)
+        throw new MosaikError('ERR_HANDLER_FAILED', `the procedure ${name} has failed: ${renderError(error).message}`)
+      }
+    }
+    return (request, signal) => withoutContext(run, request, signal)
+  }
+}
