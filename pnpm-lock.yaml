@@ -402,6 +402,9 @@ importers:
 
   apps/mosaik:
     dependencies:
+      '@mosaik/adapters':
+        specifier: workspace:^
+        version: link:../../packages/adapters
       '@mosaik/cli':
         specifier: workspace:^
         version: link:../../packages/cli

@@ -24,6 +24,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   'bullmq-jobs': () => import('./roles/bullmq-jobs.ts'),
   'bullmq-replica': () => import('./roles/bullmq-replica.ts'),
   'bullmq-script': () => import('./roles/bullmq-script.ts'),
+  'bullmq-worker': () => import('./roles/bullmq-worker.ts'),
   'etcd-locks': () => import('./roles/etcd-locks.ts'),
   'jetstream-log': () => import('./roles/jetstream-log.ts'),
 }

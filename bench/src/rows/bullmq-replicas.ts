@@ -8,11 +8,11 @@ export async function startBullmqReplicas(
   { current }: Context,
   stack: AsyncDisposableStack,
   count: number = 3,
-): Promise<{ callers: Child[]; pids: number[] }> {
+): Promise<{ callers: Child[]; pids: number[]; ports: readonly number[] }> {
   const ports = await freePorts(count)
   const children = ports.map((port) => stack.adopt(current.launch(row, 'bullmq-replica', { ports, port }), (child) => child.stop()))
   const roles = await Promise.all(children.map((child) => child.next<{ isLeader: boolean }>('joined')))
   const callers = [true, false].flatMap((wanted) => children.filter((_, i) => roles[i]?.isLeader === wanted))
   await Promise.all(callers.map((child) => child.next('ready')))
-  return { callers, pids: callers.map(({ pid }) => pid) }
+  return { callers, ports, pids: callers.map(({ pid }) => pid) }
 }

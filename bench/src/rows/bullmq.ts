@@ -1,4 +1,5 @@
 import type { Child } from '../child.ts'
+import { hasRedis, RedisServer } from '../peers/redis.ts'
 import { measureBuilt } from '../quick/quick.ts'
 import { type Section, select } from '../quick/section.ts'
 import type { BullmqTask } from '../roles/bullmq-replica.ts'
@@ -12,6 +13,25 @@ const JOBS = 100_000
 async function perform(child: Child, task: BullmqTask, jobs: number): Promise<number> {
   child.tell({ type: 'task', task, jobs })
   return (await child.next<{ value: number }>('done', 1_800_000)).value
+}
+
+const fleet: Section = {
+  title: 'fleet',
+  rows: [{ name: 'jobs of 10 ms with ten worker clients ÷ on Redis', ours: 'clients', peer: 'Redis', unit: '/s' }],
+  async run(context) {
+    await using stack = new AsyncDisposableStack()
+    const among = async (options: Record<string, unknown>): Promise<() => Promise<number>> => {
+      const workers = Array.from({ length: 10 }, () =>
+        stack.adopt(context.current.launch(this.title, 'bullmq-worker', options), (child) => child.stop()),
+      )
+      for (const worker of workers) await worker.next('ready')
+      await perform(workers[0] as Child, 'cycle', 10_000)
+      return () => perform(workers[0] as Child, 'cycle', 1_000)
+    }
+    const clients = await among({ ports: (await startBullmqReplicas(this.title, context, stack)).ports })
+    const Redis = hasRedis && (await among({ redis: stack.use(await RedisServer.start()).port }))
+    return await alternate(this.title, context.runs, select(context, { clients, Redis }))
+  },
 }
 
 const backlog: Section = {
@@ -53,7 +73,7 @@ export const bullmqBench: Bench = {
   isBuilt: true,
   servers: ['redis-server'],
   run(settings, nats) {
-    const sections = [...BULLMQ_SECTIONS, backlog, blocks]
+    const sections = [...BULLMQ_SECTIONS, fleet, backlog, blocks]
     return measureBuilt(this.title, sections, { ...settings, ms: Math.round(settings.ms / 4), only: settings.rows }, nats)
   },
 }

@@ -19,17 +19,20 @@ import { QueueHost } from './bullmq/driver/host.ts'
 import { isThenable } from './shared/thenable.ts'
 
 export interface BullmqOptions {
-  /** Name of the Map that holds all queues. A second Map, with `.workers` appended, lists the workers. Default `bullmq`. */
+  /** Name of the Map that holds all queues. Two small Maps have `.workers` and `.receipts` appended. Default `bullmq`. */
   name?: string
   /** How long a producer's call waits while the database completes none. A worker's calls wait until it closes. Default 15 s. */
   timeout?: Duration
-  /** Memory of all queues from which new jobs, logs and data reject with `ERR_FULL`. Default: only the node's `memoryLimit`. */
+  /** Limit for the memory of all queues. Near it, new jobs reject with `ERR_FULL`. Default: only the replicas' `memoryLimit`. */
   maxBytes?: number
 }
 
 const OPTIONS = optionNames<BullmqOptions>('bullmqBackend', { name: true, timeout: true, maxBytes: true })
 
-/** Returns the argument for BullMQ's `setDefaultBackendFactory`. Throws `ERR_INVALID_OPTION`. */
+/**
+ * Returns the argument for BullMQ's `setDefaultBackendFactory`. The replicas of a program that calls this also run BullMQ's rules for
+ * other processes. Throws `ERR_INVALID_OPTION`.
+ */
 export function bullmqBackend(db: Database | PromiseLike<Database>, options?: BullmqOptions): BackendFactory {
   const given = check.options('options', options)
   const { name } = defineMap(given.name ?? 'bullmq')
@@ -41,7 +44,7 @@ export function bullmqBackend(db: Database | PromiseLike<Database>, options?: Bu
     warnUnknownOptions(opened.endpoint.logger, OPTIONS, options)
     return new QueueHost(opened, { name, timeout, maxBytes })
   }
-  // Without a promise, the Maps open before the caller can await `network.ready()`.
+  // Without a promise, a wrong argument throws at once.
   const host = isThenable(db) ? Promise.resolve(db).then(open) : Promise.resolve(open(db))
   host.catch(() => {}) // every call reports it
   return (queue, settings, role) =>

@@ -37,8 +37,8 @@ const KEPT = {
     2083, // after a fork, the earlier of two runs of a job ends last
     3179, // a merge brings the completion of a running job, and frees its key
     5099, // a client dials a dead replica while another one returns
+    5299, // a partition heals just after a client has returned to a replica without a leader
   ],
-  bullmq: [55], // one side logs a row of a job, and the merge keeps the other side's record of it
   database: [
     5259, // a client that prefers a follower reaches only the leaders of two lineages
     7586, // the only voter commits after a long pause, and is then merged into the child of its own lineage
@@ -129,7 +129,7 @@ it('fleets are played in both forms', () => {
 it.each([
   ['network', []],
   ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
-  ['bullmq', ['flows', 'completions', 'handed jobs', 'scheduled jobs', 'merges']],
+  ['bullmq', ['flows', 'completions', 'killed leaders', 'scheduled jobs', 'merges']],
   ['groups', GATHERED],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],

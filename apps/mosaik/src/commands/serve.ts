@@ -24,6 +24,7 @@ export const serve: ProgramCommand<ServeOptions> = {
     const { networkId, names, peers, listen, networkSecretText, collectionSecret: secret } = options
     if (networkId === undefined) throw invalidOption('no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID')
     const setup = options.setup === undefined ? undefined : await loadSetup(options.setup)
+    const { bullmqBackend } = await import('@mosaik/adapters/bullmq') // the other commands start faster without it
     const screen = createScreen(output, options)
     // With the option `bootstrap`, the node listens on the port that the others dial, as an application does.
     const { network, metricsUrl } = await connect({ client: false, bootstrap: peers, discovery: { bootstrap: [] } })
@@ -34,6 +35,7 @@ export const serve: ProgramCommand<ServeOptions> = {
       if (isOpen && given.secret === undefined && [given.requireTicket ?? []].flat().length === 0) logger.warn(OPEN, name)
       return network.database(name, given)
     })
+    for (const db of databases) bullmqBackend(db) // this replica runs BullMQ's rules for its clients
     await setup?.start?.(network)
     if (network.groups.describe().some(({ store }) => !store.durable))
       logger.warn('this replica keeps its data only in memory; set MOSAIK_DATA_DIR')

@@ -1,9 +1,11 @@
+import { defineMap } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { bullmqBackend } from '../../src/bullmq.ts'
 import { onService } from '../service.ts'
 import { emitted, jobsOf, programOn } from './program.ts'
 
 const DATA = 'x'.repeat(3_000)
+const LARGE = DATA.repeat(40)
 
 async function fill(queue) {
   for (let added = 0; ; added += 20) {
@@ -24,22 +26,73 @@ it.each(['replica', 'client'])('a queue at the memory limit drains on a %s, besi
     expect(error).toMatchObject({ code: 'ERR_FULL', message: expect.stringContaining('memoryLimit') })
     expect(logged.join()).not.toContain('removeOnComplete')
     await queue.upsertJobScheduler('nightly', { pattern: '0 0 2 1 *' })
+    expect(error.message).toMatch(/bull:mail has \d+ waiting jobs \(0.[89] MiB\), 0 finished jobs \(0.0 MiB\) and \d+ events/)
     const refusals = new Set()
     const handler = async (job) => {
-      const calls = [queue.add('more', {}), job.updateProgress(1), job.log('row'), queue.upsertJobScheduler('new', { every: 1e9 })]
+      const calls = [
+        queue.add('more', LARGE),
+        job.updateProgress(1),
+        job.log('row'),
+        queue.upsertJobScheduler('new', { every: 1e9 }, { data: LARGE }),
+      ]
       refusals.add((await Promise.allSettled(calls)).map(({ reason }) => reason?.code).join())
       return 'a result'
     }
     await emitted(program.worker(handler, { concurrency: 10 }), 'completed', added)
-    expect([...refusals]).toEqual(['ERR_FULL,,ERR_FULL,ERR_FULL'])
+    expect([...refusals]).toEqual(['ERR_FULL,,,ERR_FULL'])
 
     await pass(5_000)
-    for (const _ of [1, 2]) await expect(queue.add('more', {})).rejects.toMatchObject({ code: 'ERR_FULL' })
+    for (const _ of [1, 2]) await expect(queue.add('more', LARGE)).rejects.toMatchObject({ code: 'ERR_FULL' })
     expect(logged.filter((line) => line.includes('removeOnComplete'))).toHaveLength(1)
     expect(await queue.clean(-Infinity, 0, 'completed')).toHaveLength(added)
     await pass(100)
-    await queue.add('more', {})
+    await queue.add('more', LARGE)
   })(),
+)
+
+it(
+  'an active job logs, updates and adds a child although other data has filled the memory, up to a bound',
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes }) => {
+    const program = programOn(nodes[0])
+    const queue = program.queue()
+    const [, waiting] = await queue.addBulk(jobsOf(2))
+    await program.db.writer(defineMap('other')).set('all', new Uint8Array(2 ** 20))
+    const job = await program.worker(null).getNextJob('token')
+    const parent = { id: job.id, queue: queue.qualifiedName }
+    await Promise.all([
+      job.log('row'),
+      job.updateData('new'),
+      queue.add('child', {}, { parent }),
+      program.flows().add({ name: 'child', queueName: 'other', opts: { parent } }),
+    ])
+    for (const call of [() => queue.add('new', {}), () => waiting.log('row'), () => job.log(LARGE)])
+      await expect(call()).rejects.toMatchObject({ code: 'ERR_FULL' })
+  }),
+)
+
+it.each([1, 12])('the events of %d queues give way to new jobs', (count) =>
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes, pass }) => {
+    const program = programOn(nodes[0])
+    for (let n = 0; n < count; n++) {
+      const [queue, events] = [program.queue(`q${n}`), program.events(`q${n}`)]
+      program.worker(async () => DATA.repeat(10), { removeOnComplete: { count: 0 } }, queue.name)
+      await events.waitUntilReady()
+      for (let i = 0; i < 48 / count; i++) await Promise.all([queue.add('job', {}), emitted(events, 'completed')])
+      await pass(1_500)
+    }
+    await program.queue().add('job', LARGE.repeat(6))
+  })(),
+)
+
+it(
+  'lists more jobs than one step takes, in both directions, and refuses a flow that cannot fit',
+  onService({ replicas: 1 }, async ({ nodes }) => {
+    const queue = programOn(nodes[0]).queue()
+    const ids = (await queue.addBulk(jobsOf(10_010))).map(({ id }) => id)
+    expect(await queue.getRanges(['waiting'], 2, -3, true)).toEqual(ids.slice(2, -2))
+    expect(await queue.getRanges(['waiting'], 0, -1, false)).toEqual(ids.toReversed())
+    await expect(queue.backend.addFlow(Array(30_000).fill({ jobData: {} }))).rejects.toThrow('with addBulk')
+  }),
 )
 
 it(
@@ -114,6 +167,9 @@ it(
     expect(stored.length).toBeGreaterThanOrEqual(50)
     expect(stored.length).toBeLessThan(250)
     expect(stored.at(-1)[1]).toEqual(['event', 'waiting', 'jobId', '501'])
+    for (let i = 0; i < 150; i++) await other.backend.publishEvent({ event: 'own' }, 10)
+    expect([...program.map.range({ prefix: 'bull:a/event/' })].length).toBeLessThan(110)
+    expect(other.keys.wait).toBe('bull:a:wait')
   }),
 )
 

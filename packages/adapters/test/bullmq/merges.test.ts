@@ -102,3 +102,11 @@ it.each([0, 1])('keeps the jobs that one side has added while side %d has oblite
     },
   })(),
 )
+
+it.each([0, 1])('keeps the row that side %d has logged, whichever record of the job the merge keeps', (logger) =>
+  merging({
+    before: (side) => side.queue().add('job', {}),
+    apart: async (side, n) => await (await side.queue().getJob('1'))[n === logger ? 'log' : 'updateProgress']('row'),
+    after: async (side) => expect(await side.queue().getJobLogs('1')).toEqual({ logs: ['row'], count: 1 }),
+  })(),
+)

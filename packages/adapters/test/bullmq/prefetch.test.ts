@@ -26,10 +26,27 @@ it(
     expect(await queue.getActiveCount()).toBe(4)
 
     const pausing = program.worker(() => proceed.promise, { concurrency: 4 })
-    await new Promise((resolve) => pausing.once('active', () => resolve(pausing.pause(true))))
-    await pass(1_100)
+    await new Promise((resolve) => pausing.on('active', ({ id }) => id === '7' && resolve(pausing.pause(true))))
+    await pass(10)
     const waiting = await queue.getWaiting()
-    expect(waiting.map(({ id, attemptsStarted }) => [Number(id), attemptsStarted])).toEqual([6, 7, 8, 9, 10].map((id) => [id, 0]))
+    expect(waiting.map(({ id, attemptsStarted }) => [Number(id), attemptsStarted])).toEqual([8, 9, 10].map((id) => [id, 0]))
     proceed.resolve()
   }),
+)
+
+it.each([1, 3])('a worker whose concurrency is lowered to %d keeps the order, and has the whole rate limit', (concurrency) =>
+  onService({ replicas: 3 }, async ({ nodes, pass }) => {
+    const program = programOn(nodes[1])
+    const [queue, order] = [program.queue(), []]
+    const worker = program.worker(async ({ id }) => void order.push(Number(id)), {
+      concurrency: 20,
+      limiter: { max: 12, duration: 60_000 },
+    })
+    await worker.waitUntilReady()
+    worker.concurrency = concurrency
+    await queue.addBulk(jobsOf(20))
+    await pass(500)
+    expect(order).toEqual(Array.from({ length: 12 }, (_, i) => i + 1))
+    expect(await queue.getActiveCount()).toBe(0)
+  })(),
 )

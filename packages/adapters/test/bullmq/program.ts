@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events'
-import { type Database, defineMap, type Network } from '@mosaik/node'
+import { type Database, defineMap, type MapWriter, type Network } from '@mosaik/node'
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq'
 import { onTestFinished } from 'vitest'
 import { bullmqBackend, type BullmqOptions } from '../../src/bullmq.ts'
@@ -9,10 +9,13 @@ export function programOn(node: Network, options?: BullmqOptions) {
   const db: Database = node.database('app')
   const backend = bullmqBackend(db, options)
   const connection = {}
+  let map: MapWriter<string, string> | undefined
   const closed = <T extends { close(force?: boolean): Promise<void> }>(each: T): T => (onTestFinished(() => void each.close(true)), each)
   return {
     db,
-    map: db.writer(defineMap<string, string>(options?.name ?? 'bullmq')),
+    get map() {
+      return (map ??= db.writer(defineMap<string, string>(options?.name ?? 'bullmq')))
+    },
     queue: (name = 'mail') => closed(new Queue(name, { connection }, backend)),
     events: (name = 'mail') => closed(new QueueEvents(name, { connection }, backend)),
     flows: () => closed(new FlowProducer({ connection }, backend)),

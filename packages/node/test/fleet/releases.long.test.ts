@@ -1,24 +1,8 @@
 import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
-import { previous } from '../../../raft/test/releases/mixed.ts'
 import * as current from '../../src/index.ts'
 import { inDeployment } from '../deployment.ts'
-
-/** The bundle of the previous release has only the layers, so this composes the part of a node that a pod uses. */
-const released = {
-  ...previous,
-  async networkOn(endpoint, options) {
-    const discovery = await previous.createDiscovery(endpoint, options.discovery)
-    const groups = previous.createGroups(discovery, options.groups)
-    const collections = previous.createCollections(groups)
-    return {
-      database: (name, given) => previous.openDatabase(collections, name, given),
-      async close() {
-        for (const layer of [collections, groups, discovery, endpoint]) await layer.close()
-      },
-    }
-  },
-}
+import { released } from '../released.ts'
 
 it.each(sized(['disk'], ['disk', 'memory']))('replicas on %s and then their clients are upgraded and rolled back under load', (storage) =>
   inDeployment(

@@ -28,6 +28,8 @@ export interface Release extends Definers {
   readonly messages: typeof messages
   /** State machines of collections: the functions of `machines/index.ts`. */
   readonly machines?: unknown
+  /** From 0.7.0 on. */
+  readonly bullmqBackend?: (db: collections.Database) => unknown
 }
 
 /** Third-party packages are those of the workspace, each seen from a package that depends on it. */

@@ -1,11 +1,23 @@
-import { EventEmitter, once } from 'node:events'
+// The part of a backend that stands in for a connection to Redis: its names, its calls, its waits and its end.
+import { EventEmitter, once, setMaxListeners } from 'node:events'
 import type { IQueueBackend, WorkerOptions } from 'bullmq'
-import type { QueueEvent } from '../logic/events.ts'
-import type { QueueState } from '../logic/queue-state.ts'
-import { workDueAt } from '../logic/reads.ts'
-import { type RuleTerms, isOutage } from './batches.ts'
+import type { ArgumentsOf, ResultOf, RuleName } from '../logic/calls.ts'
+import { eventsIn } from '../logic/events.ts'
+import { isOutage } from '../wire.ts'
 import type { QueueHost } from './host.ts'
-import { WorkerOffer } from './offer.ts'
+
+/** The names in `queue.keys`. The first is empty. */
+const KEY_NAMES =
+  ' active wait waiting-children paused id delayed prioritized stalled-check completed failed stalled repeat limiter meta events pc marker de'.split(
+    ' ',
+  )
+
+/** Each job of a worker may listen to the signal. */
+function newInterruption(): AbortController {
+  const controller = new AbortController()
+  setMaxListeners(0, controller.signal)
+  return controller
+}
 
 /** BullMQ recognizes a lost connection by this message, and then tries again without an `error` event. */
 function lostConnection(cause?: unknown): Error {
@@ -20,26 +32,22 @@ export interface ConnectionInit {
   readonly isWorker: boolean
 }
 
-/** The part of a backend that stands in for a connection to Redis: its names, its calls, its waits and its end. */
 export class QueueConnection extends EventEmitter {
   readonly minimumBlockTimeout = 0.001
   readonly qualifiedName: string
-  readonly keys: IQueueBackend['keys'] = {}
   closing: Promise<void> | undefined
   protected readonly init: ConnectionInit
   /** The name under which a worker holds its locks. */
   protected holder = ''
-  protected offer: WorkerOffer | undefined
-  /** Resolves with the function that removes this connection from the list of workers. */
-  #listing: Promise<() => Promise<unknown>> | undefined
+  #listing: Promise<void> | undefined
   #isListed = false
   readonly #closed = new AbortController()
   readonly #running = new Set<Promise<unknown>>()
-  #blocking = new AbortController()
+  #blocking = newInterruption()
   #isReady = false
   /** The id that `$` stands for. */
   #eventsFrom: Promise<string> | undefined
-  readonly #patiently: RuleTerms = { isPatient: () => !this.isInterrupted }
+  readonly #isPatient = (): boolean => !this.isInterrupted
 
   constructor(init: ConnectionInit) {
     super()
@@ -47,18 +55,21 @@ export class QueueConnection extends EventEmitter {
     this.init = init
     this.qualifiedName = `${options.prefix ?? 'bull'}:${name}`
     if (!isWorker) return
-    this.#withHost((host) => {
-      this.holder = host.newId()
-      host.workers.set(this.holder, (this.offer = new WorkerOffer(host, this.qualifiedName, this.holder)))
-    })
+    this.#withHost((host) => (this.holder = host.newId()))
     void this.setName(this.clientName(options.name ? `:w:${options.name}` : ''))
   }
 
+  get keys(): IQueueBackend['keys'] {
+    const keys: IQueueBackend['keys'] = {}
+    for (const name of KEY_NAMES) keys[name] = this.toKey(name)
+    return keys
+  }
+
   /** Runs a rule on this queue. A worker's call waits out an outage, because BullMQ would pause for 15 s after an error. */
-  protected call<R>(rule: (q: QueueState, host: QueueHost) => R, terms?: RuleTerms): Promise<R> {
+  protected call<N extends RuleName>(rule: N, ...args: ArgumentsOf<N>): Promise<ResultOf<N>> {
     if (this.closing !== undefined) return Promise.reject(lostConnection())
     const { isWorker } = this.init
-    const call: Promise<R> = this.#run(rule, isWorker ? { ...this.#patiently, ...terms } : terms).then(
+    const call: Promise<ResultOf<N>> = this.#run(rule, args, isWorker).then(
       (result) => (this.#running.delete(call), result),
       (error: unknown) => {
         this.#running.delete(call)
@@ -69,8 +80,8 @@ export class QueueConnection extends EventEmitter {
     return call
   }
 
-  #run<R>(rule: (q: QueueState, host: QueueHost) => R, terms: RuleTerms | undefined): Promise<R> {
-    return this.init.host.then((host) => host.batches.run(this.qualifiedName, (q) => rule(q, host), terms))
+  #run<N extends RuleName>(rule: N, args: ArgumentsOf<N>, isPatient: boolean): Promise<ResultOf<N>> {
+    return this.init.host.then((host) => host.batches.run(rule, this.qualifiedName, args, isPatient ? this.#isPatient : undefined))
   }
 
   /** If the database cannot be opened, the calls report that. */
@@ -82,7 +93,7 @@ export class QueueConnection extends EventEmitter {
   async waitUntilReady(): Promise<void> {
     if (this.#isReady) return
     const host = await this.init.host
-    if (!host.batches.hasCommitted) await this.#run(() => {}, this.init.name === '' ? undefined : this.#patiently)
+    if (!host.batches.hasReplied) await this.#run('metaOf', [], this.init.name !== '')
     await this.#listing
     await this.#eventsFrom?.catch(() => {})
     if (!this.#isReady) this.emit('ready')
@@ -97,11 +108,12 @@ export class QueueConnection extends EventEmitter {
     this.#closed.abort()
     await this.disconnect()
     if (!force) await Promise.allSettled(this.#running)
-    const withdrawn = this.offer?.withdraw()
-    if (!force) await withdrawn
-    this.#withHost((host) => host.workers.delete(this.holder) && host.review())
-    const unlisted = this.#listing?.then((unlist) => unlist())
-    if (!force) await unlisted
+    if (this.init.isWorker) this.#withHost(({ held }) => held.removeAllOf(this.holder))
+    if (!force && this.#listing !== undefined)
+      await this.init.host.then(
+        (host) => host.listSettled(),
+        () => {},
+      )
     this.emit('close')
   }
 
@@ -111,18 +123,17 @@ export class QueueConnection extends EventEmitter {
 
   async disconnectBlocking(): Promise<void> {
     this.#blocking.abort()
-    void this.offer?.withdraw()
     this.#withHost(({ batches }) => batches.isIdle || batches.expire())
   }
 
   async reconnectBlocking(): Promise<void> {
-    if (this.isInterrupted && this.closing === undefined) this.#blocking = new AbortController()
+    if (this.isInterrupted && this.closing === undefined) this.#blocking = newInterruption()
   }
 
   async setName(name: string): Promise<void> {
     // QueueEvents calls this first, and must see all that happens after its construction.
     if (!this.init.isWorker) this.#lastEventId().catch(() => {})
-    this.#listing ??= this.init.host.then((host) => host.announce(name, this.#closed.signal)).catch(() => async () => {})
+    this.#listing ??= this.init.host.then((host) => host.list(name, this.#closed.signal)).catch(() => {})
     await this.#listing
     this.#isListed = true
   }
@@ -132,8 +143,8 @@ export class QueueConnection extends EventEmitter {
     return this.#blocking.signal.aborted
   }
 
-  protected get hasPendingCalls(): boolean {
-    return this.#running.size > 0
+  protected get interruption(): AbortSignal {
+    return this.#blocking.signal
   }
 
   /** Resolves when this connection is in the list of workers, or is interrupted. */
@@ -143,7 +154,7 @@ export class QueueConnection extends EventEmitter {
 
   /** Bull Board shows only the lines that have an `addr`. */
   async getClientList(): Promise<string[]> {
-    const names = await (await this.init.host).listings()
+    const names = await (await this.init.host).request({ type: 'names' })
     return [names.map((name, i) => `id=${i} addr=mosaik name=${name}`).join('\n')]
   }
 
@@ -161,7 +172,7 @@ export class QueueConnection extends EventEmitter {
   }
 
   #lastEventId(): Promise<string> {
-    return (this.#eventsFrom ??= this.call((q) => q.events.lastId, this.#patiently).catch((error: unknown) => {
+    return (this.#eventsFrom ??= this.#run('lastEventId', [], true).catch((error: unknown) => {
       this.#eventsFrom = undefined
       throw isOutage(error) ? lostConnection(error) : error
     }))
@@ -171,30 +182,18 @@ export class QueueConnection extends EventEmitter {
     if (this.isInterrupted) throw lostConnection()
     const after = id === '$' ? await this.#lastEventId() : id
     const host = await this.init.host
-    let events: QueueEvent[] = []
-    const dueAt = (): number => {
-      if (events.length === 0) events = host.peek(this.qualifiedName)?.events.after(after) ?? []
-      return events.length > 0 ? -Infinity : Infinity
-    }
-    await host.wait(dueAt, ms > 0 ? ms : Infinity, this.#blocking.signal)
+    const request = { type: 'events', queue: this.qualifiedName.toWellFormed(), after } as const
+    const events = eventsIn(await host.wait(request, ms > 0 ? ms : Infinity, this.interruption), after)
     return events.length > 0 ? [[this.toKey('events'), events]] : null
   }
 
   async waitForJob(seconds: number): Promise<{ member: string; score: number } | null> {
     if (this.isInterrupted) throw lostConnection()
     const host = await this.init.host
-    const dueAt = (): number => {
-      const q = host.isClosing ? undefined : host.peek(this.qualifiedName)
-      if (q === undefined) return Infinity
-      return this.offer?.isAnswered(q) === true ? -Infinity : workDueAt(q)
-    }
-    await host.wait(dueAt, seconds * 1_000, this.#blocking.signal).catch(() => {}) // the request for a job reports the error
+    const [ms, request] = [seconds * 1_000, { type: 'turn', queue: this.qualifiedName.toWellFormed(), holder: this.holder }] as const
+    if (host.isClosing) await host.rest(ms, this.interruption)
+    else await host.wait(request, ms, this.interruption).catch(() => {}) // the request for a job reports the error
     // A score in the future keeps a closing worker from taking a job.
     return this.isInterrupted ? { member: '0', score: Infinity } : null
-  }
-
-  /** Waits for `ms`, or until the worker closes. */
-  protected async rest(ms: number): Promise<void> {
-    await (await this.init.host).wait(() => Infinity, ms, this.#blocking.signal)
   }
 }

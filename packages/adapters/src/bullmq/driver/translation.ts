@@ -1,8 +1,8 @@
+// Converts between BullMQ's values and those of the rules.
+import { MosaikError } from '@mosaik/core'
 import type { JobJson, KeepJobs, ParentKeyOpts } from 'bullmq'
 import { type NewJob, RefusalCode } from '../logic/records.ts'
 import type { AttemptFailure, JobCopy, JobOutcome, TakeReply } from '../logic/working.ts'
-
-// Converts between BullMQ's values and those of the rules.
 
 /** What the message of a refusal names. `command` is the name of BullMQ's script. */
 export interface RefusedCall {
@@ -37,19 +37,28 @@ export function accepted<T>(result: T | RefusalCode, subject: RefusedCall): Excl
   throw result === RefusalCode.HasFailedChild ? Object.assign(error, { name: 'UnrecoverableError' }) : error
 }
 
+/** Returns a time or a duration as a number. Throws if it is not finite, since no job could be ordered by it. */
+export function finiteTime(name: string, value: unknown): number {
+  if (Number.isFinite(Number(value))) return Number(value)
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `${name} is ${String(value)}; it must be a finite number of milliseconds, so check the date or the sum behind it`,
+  )
+}
+
 export function newJobOf(job: JobJson, id: string | undefined, { addToWaitingChildren }: ParentKeyOpts = {}): NewJob {
   const { name, data, opts, timestamp, parent } = job
   const rule = opts.deduplication
   return {
     id: id ? String(id) : undefined,
     body: { name: String(name), data: (data ?? '{}').toWellFormed(), opts: JSON.stringify(opts) },
-    timestamp,
-    delay: Number(opts.delay ?? 0),
-    priority: Number(opts.priority ?? 0),
+    timestamp: finiteTime('timestamp', timestamp),
+    delay: finiteTime('delay', opts.delay ?? 0),
+    priority: Number(opts.priority) || 0,
     lifo: Boolean(opts.lifo) || undefined,
     parent: parent && { ...parent, id: String(parent.id) },
     scheduler: job.repeatJobKey,
-    deduplication: rule?.id ? { ...rule, id: String(rule.id) } : undefined,
+    deduplication: rule?.id ? { ...rule, id: String(rule.id), ttl: finiteTime('deduplication.ttl', rule.ttl ?? 0) } : undefined,
     waitsForChildren: addToWaitingChildren,
   }
 }
@@ -75,16 +84,18 @@ export function jobJsonOf(job: JobCopy): JobJson {
   return json as JobJson
 }
 
-/** Returns the list that BullMQ expects of a request for a job. */
+/** Returns the list that BullMQ expects of a request for a job. It names no end of a delay, at which all workers would ask. */
 export function nextJobReply(taken: TakeReply | undefined): unknown[] {
   if (taken === undefined) return []
-  const { job, limitedFor = 0, dueAt = 0 } = taken
-  return job === undefined ? [null, 0, limitedFor, dueAt] : [jobJsonOf(job), job.id, 0, 0]
+  const { job, limitedFor = 0 } = taken
+  return job === undefined ? [null, 0, limitedFor, 0] : [jobJsonOf(job), job.id, 0, 0]
 }
 
 export function keepOf(rule: boolean | number | KeepJobs | undefined): JobOutcome['keep'] {
   if (typeof rule === 'number') return { count: rule }
-  return typeof rule === 'object' ? { ...rule } : { count: rule ? 0 : -1 }
+  if (typeof rule !== 'object') return { count: rule ? 0 : -1 }
+  // JSON turns NaN into null, which as an age would remove every job.
+  return Object.fromEntries(Object.entries({ ...rule }).filter(([, value]) => !Number.isNaN(value)))
 }
 
 export function attemptFailureOf({ failedReason, stacktrace }: Readonly<Record<string, unknown>> = {}): AttemptFailure {

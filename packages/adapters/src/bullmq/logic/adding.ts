@@ -39,7 +39,7 @@ export function createJob(q: QueueState, id: string, given: NewJob): StoredJob {
   if (given.waitsForChildren === true) {
     q.place(job, 'waiting-children', timestamp)
     q.emit('waiting-children', { jobId: id })
-  } else if (delay > 0) postpone(q, job, timestamp, delay)
+  } else if (delay > 0) postpone(q, job, timestamp + (given.skew ?? 0), delay)
   else enqueueByLifo(q, job, undefined, given.lifo)
   const parent: JobInQueue | undefined = parentOf(q, given)
   if (given.parent !== undefined && parent !== undefined) attach(q, job, given.parent, parent)
@@ -81,7 +81,7 @@ export function endMark(q: QueueState, deduplicationId: string, holder: string |
   const successor = takeSuccessor(q, deduplicationId)
   if (successor === undefined) return
   const generated = String(++q.head.lastId)
-  const { id } = createJob(q, q.job(successor.id) === undefined ? successor.id : generated, { ...successor, timestamp: q.now })
+  const { id } = createJob(q, q.job(successor.id) === undefined ? successor.id : generated, { ...successor, timestamp: q.now, skew: 0 })
   setMark(q, deduplicationId, { id })
 }
 
@@ -119,6 +119,7 @@ function deduplicate(q: QueueState, id: string, given: NewJob): string | undefin
   } else if (replaces) return mark.id
   else if (rule.extend && (rule.ttl ?? 0) > 0) setMark(q, rule.id, { ...mark, until })
   report(mark.id, id)
-  if (rule.reschedule && !given.waitsForChildren && holder?.state === 'delayed') postpone(q, holder, given.timestamp, given.delay)
+  if (rule.reschedule && !given.waitsForChildren && holder?.state === 'delayed')
+    postpone(q, holder, given.timestamp + (given.skew ?? 0), given.delay)
   return mark.id
 }

@@ -1,5 +1,5 @@
 import { MosaikError } from '@mosaik/core'
-import { QueueState, type RuleContext } from './queue-state.ts'
+import { type Caller, QueueState, type RuleContext } from './queue-state.ts'
 import { FORMAT } from './records.ts'
 import { type Source, TextStore } from './store.ts'
 
@@ -22,6 +22,8 @@ export class QueuesDraft implements RuleContext {
   readonly now: number
   readonly newId: () => string
   readonly queues: Map<string, QueueState> = new Map()
+  caller: Caller = { skew: 0, rivalsOf: () => 0 }
+  maxEventBytes: number = Infinity
   readonly #purpose: Purpose
 
   constructor(source: Source, now: number, newId: () => string, purpose: Purpose) {
@@ -44,6 +46,10 @@ export class QueuesDraft implements RuleContext {
     if (this.#purpose === 'calls' && queue.head.repair !== undefined) throw new RepairNeeded(name)
     this.queues.set(name, queue)
     return queue
+  }
+
+  get isWritten(): boolean {
+    return this.queues.values().some(({ isWritten }) => isWritten)
   }
 
   /** Completes the writes of `store`. */

@@ -31,8 +31,8 @@ export function promote(q: QueueState, id: string): RefusalCode | undefined {
 }
 
 /** Lets the first jobs of a state wait again, without their priority, as on Redis. Returns whether there may be more. */
-export function moveToWait(q: QueueState, state: FinishedState | 'delayed', count: number, until: number): boolean {
-  const jobs = q.upTo(state, until, count)
+export function moveToWait(q: QueueState, state: FinishedState | 'delayed', count: number, until: number | undefined): boolean {
+  const jobs = q.upTo(state, until === undefined ? q.now : until + q.context.caller.skew, count)
   for (const job of jobs) {
     if (state !== 'delayed') reopen(q, job)
     q.place(job, 'wait')
@@ -80,21 +80,21 @@ export function addLogRow(q: QueueState, job: StoredJob, row: string, kept: numb
   return trimLog(q, job, kept)
 }
 
-/** Sets settings, and removes those that are undefined. Returns the number that were added or removed. */
-export function setMeta(q: QueueState, values: readonly (readonly [name: string, value: string | undefined])[]): number {
+/** Sets settings, and removes those that are null. Returns the number that were added or removed. */
+export function setMeta(q: QueueState, values: readonly (readonly [name: string, value: string | null])[]): number {
   const { meta } = q.head
-  const changes = values.filter(([name, value]) => meta[name] !== value)
-  const count = changes.filter(([name, value]) => value === undefined || meta[name] === undefined).length
+  const changes = values.filter(([name, value]) => (meta[name] ?? null) !== value)
+  const count = changes.filter(([name, value]) => value === null || meta[name] === undefined).length
   for (const [name, value] of changes) {
     q.touch()
-    if (value === undefined) delete meta[name]
+    if (value === null) delete meta[name]
     else meta[name] = value
   }
   return count
 }
 
 export function setPaused(q: QueueState, isPaused: boolean): void {
-  setMeta(q, [['paused', isPaused ? '1' : undefined]])
+  setMeta(q, [['paused', isPaused ? '1' : null]])
   q.emit(isPaused ? 'paused' : 'resumed')
 }
 

@@ -1,5 +1,5 @@
 import { PIECE, type QueueHead } from './records.ts'
-import { sortable, type TextStore } from './store.ts'
+import { bytesOf, sortable, type TextStore } from './store.ts'
 
 /** An event as Redis has it: an id, and a list of names and values. */
 export type QueueEvent = [id: string, fields: string[]]
@@ -7,6 +7,8 @@ export type QueueEvent = [id: string, fields: string[]]
 /** Maximum number of events in one entry, and the length of their values from which an entry takes no more. */
 const CHUNK = { events: 100, length: 64 * 1024 }
 const DEFAULT_KEPT = 10_000
+/** A reader gets no further entry once it has this many, or this length. That is more than a few transactions write. */
+const PAGE = { entries: 1_000, length: 4 * 1024 * 1024 }
 
 /** The events of a queue. The events of one transaction share entries, whose keys have the id of the last one and their number. */
 export class EventLog {
@@ -38,24 +40,30 @@ export class EventLog {
     return id
   }
 
-  /** Returns the next events after the one with this id. */
-  after(id: string): QueueEvent[] {
-    const order = orderOf(id)
-    const chunks = this.#store.scan(this.#prefix, { after: `${this.#prefix}${order}~` }).take(8)
-    return [...chunks.flatMap(([, text]) => JSON.parse(text) as QueueEvent[]).filter(([each]) => orderOf(each) > order)]
+  /** The memory that the stored events take. */
+  get bytes(): number {
+    return this.#size().bytes
   }
 
-  /** Removes old events, as long as `kept` remain. Returns their number. */
+  /** Returns the next entries that have events after the one with this id. `eventsIn` reads them. */
+  entriesAfter(id: string): string[] {
+    const texts: string[] = []
+    let length = 0
+    for (const [, text] of this.#store.scan(this.#prefix, { after: `${this.#prefix}${orderOf(id)}~` }))
+      if (texts.push(text) >= PAGE.entries || (length += text.length) >= PAGE.length) break
+    return texts
+  }
+
+  /** Removes a piece of the old events, as long as `kept` remain. Returns their number. */
   trim(kept: number): number {
-    const head = this.#head
-    this.#storeChunk()
-    const before = head.events
-    for (const [key] of this.#store.scan(this.#prefix).take(PIECE)) {
-      if (head.events - countOf(key) < kept) break
-      head.events -= countOf(key)
-      this.#store.remove(key)
-    }
-    return before - head.events
+    return this.#removeWhile((key) => this.#head.events - countOf(key) >= kept)
+  }
+
+  /** Removes a piece of the events from before the time `before` and this transaction, down to `maxBytes`. Returns their number. */
+  shrink(maxBytes: number, before: number = Infinity): number {
+    if (this.bytes <= maxBytes) return 0
+    const end = this.#prefix + sortable(before)
+    return this.#removeWhile((key) => this.bytes > maxBytes && key < end && !this.#store.writes.has(key))
   }
 
   /** Makes the head account for a stored entry. */
@@ -65,21 +73,51 @@ export class EventLog {
     Object.assign(head, { events: head.events + countOf(key), eventAt: Math.max(head.eventAt, time), turn: Math.max(head.turn, turn) })
   }
 
-  flush(): void {
+  flush(maxBytes: number): void {
     const kept = Number(this.#head.meta['opts.maxLenEvents'] ?? DEFAULT_KEPT)
     this.#storeChunk()
-    if (this.#head.events >= kept + CHUNK.events && this.#head.repair === undefined) this.trim(kept)
+    if (this.#head.repair !== undefined) return
+    if (this.#head.events >= kept + CHUNK.events) this.trim(kept)
+    this.shrink(maxBytes)
+  }
+
+  #removeWhile(isSpare: (key: string) => boolean): number {
+    const head = this.#head
+    this.#storeChunk()
+    const [before, size] = [head.events, this.#size()]
+    for (const entry of this.#store.scan(this.#prefix).take(PIECE)) {
+      if (!isSpare(entry[0])) break
+      head.events -= countOf(entry[0])
+      size.bytes = Math.max(0, size.bytes - bytesOf(entry))
+      this.#store.remove(entry[0])
+    }
+    return before - head.events
+  }
+
+  #size(): NonNullable<QueueHead['eventSize']> {
+    const head = this.#head
+    if (head.eventSize !== undefined && head.turn < head.eventSize.until) return head.eventSize
+    const bytes = this.#store.scan(this.#prefix).reduce((sum, entry) => sum + bytesOf(entry), 0)
+    return (head.eventSize = { bytes, until: head.turn + 10 * (head.events + CHUNK.events) })
   }
 
   #storeChunk(): void {
     const events = this.#chunk
     const last = events.at(-1)
     if (last === undefined) return
-    this.#store.set(`${this.#prefix}${orderOf(last[0])}/${this.#write}/${events.length}`, JSON.stringify(events))
+    const entry = [`${this.#prefix}${orderOf(last[0])}/${this.#write}/${events.length}`, JSON.stringify(events)] as const
+    this.#size().bytes += bytesOf(entry)
+    this.#store.set(...entry)
     this.#head.events += events.length
     this.#chunk = []
     this.#length = 0
   }
+}
+
+/** Returns the events of these entries that follow the one with the id `after`. */
+export function eventsIn(entries: readonly string[], after: string): QueueEvent[] {
+  const order = orderOf(after)
+  return entries.flatMap((text) => JSON.parse(text) as QueueEvent[]).filter(([id]) => orderOf(id) > order)
 }
 
 function numbersOf(id: string): [time: number, turn: number] {

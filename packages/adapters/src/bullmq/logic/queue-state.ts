@@ -7,10 +7,21 @@ const TOMBSTONE_MS = 7 * 86_400_000
 
 export type Table = 'marker' | 'job' | 'body' | 'id' | 'place' | 'log' | 'edge' | 'dedup' | 'successor' | 'scheduler' | 'metrics' | 'event'
 
+/** What the rules know of the process whose call they run. */
+export interface Caller {
+  /** The time by which its wall clock is behind `RuleContext.now`, in ms. */
+  readonly skew: number
+  /** Returns the number of other workers that wait for a job of a queue, or have just asked for one. */
+  rivalsOf(queue: string, holder: string): number
+}
+
 /** The transaction in which the rules run. */
 export interface RuleContext {
   readonly store: TextStore
-  /** The caller's wall-clock time, in whole ms. */
+  readonly caller: Caller
+  /** The size from which a queue's oldest events are removed. */
+  readonly maxEventBytes: number
+  /** The wall-clock time of the node that runs the rules, in whole ms. */
   readonly now: number
   /** Returns a text that no other call returns, on any node. */
   newId(): string
@@ -44,7 +55,7 @@ export class QueueState {
     this.#store = context.store
     this.#prefix = `${keyPart(name)}/`
     this.#write = context.newId()
-    const head = this.#store.source.guard(`${this.#prefix}head`)
+    const head = this.#store.guard(`${this.#prefix}head`)
     this.head = head === undefined ? emptyHead() : (JSON.parse(head) as QueueHead)
     this.events = new EventLog(this.#store, this.prefix('event'), this.head, this.#write)
   }
@@ -124,7 +135,15 @@ export class QueueState {
     for (const [key] of keys) this.remove(key)
     if (keys.length >= PIECE) return false
     const { turn, eventAt } = this.head
-    Object.assign(this.head, emptyHead(), { turn, eventAt, limiter: undefined, offer: undefined, sweepAt: undefined, trash: undefined })
+    Object.assign(this.head, emptyHead(), {
+      turn,
+      eventAt,
+      eventSize: undefined,
+      limiter: undefined,
+      offer: undefined,
+      sweepAt: undefined,
+      trash: undefined,
+    })
     return (this.isWritten = this.#isErased = true)
   }
 
@@ -132,7 +151,7 @@ export class QueueState {
   writeBack(): void {
     for (const job of this.#unsaved) this.#store.set(this.key('job', job.uid), JSON.stringify(job))
     this.#unsaved.clear()
-    this.events.flush()
+    this.events.flush(this.context.maxEventBytes)
   }
 
   /** Ends the transaction's changes to this queue. */

@@ -1,32 +1,91 @@
+// The rules that only read. `rules.ts` defines the term.
+import { markOf } from './adding.ts'
 import { logKey } from './editing.ts'
-import { edgeCount, edgesOf } from './flows.ts'
+import { edgeCount, edgesOf, jobWithKey } from './flows.ts'
 import type { QueueState } from './queue-state.ts'
-import { type EdgeKind, type FinishedState, type JobMetrics, type Scheduler, type QueuedState, STATES, type StoredJob } from './records.ts'
+import {
+  type EdgeKind,
+  type FinishedState,
+  type JobMetrics,
+  type Scheduler,
+  type QueuedState,
+  stateNamed,
+  type StoredJob,
+} from './records.ts'
 import { sortable } from './store.ts'
-import { isHalted, limitedFor } from './working.ts'
+import { copyOfJob, type JobCopy, limitedFor } from './working.ts'
 
-/** Returns the state that BullMQ means by a name. No job is in its state `paused`. */
-export function stateNamed(name: string): QueuedState | undefined {
-  return name === 'waiting' ? 'wait' : STATES.find((state) => state === name)
+export { schedulerOf } from './slots.ts'
+export { isMaxed } from './working.ts'
+
+/** Maximum number of ids that one step lists for one state. */
+const MAX_LISTED = 10_000
+
+export function metaOf(q: QueueState): Record<string, string> {
+  return q.head.meta
 }
 
-/** Selects items by index, as Redis does: both ends are included, and a negative one counts from the end. */
-function span<T>(items: IteratorObject<T>, count: number, start: number, end: number): T[] {
+export function lastEventId(q: QueueState): string {
+  return q.events.lastId
+}
+
+export function jobWithId(q: QueueState, id: string): JobCopy | undefined {
+  const job = q.job(id)
+  return job && copyOfJob(q, job)
+}
+
+export function stateOf(q: QueueState, id: string): QueuedState | undefined {
+  return q.job(id)?.state
+}
+
+/** Returns BullMQ's code for how a job has ended, with its result or its reason. */
+export function endOf(q: QueueState, id: string): [number, string] {
+  const job = q.job(id)
+  if (job === undefined) return [-1, `Missing key for job ${q.name}:${id}. isFinished`]
+  if (job.state === 'completed') return [1, job.returnvalue as string]
+  return job.state === 'failed' ? [2, job.failedReason as string] : [0, '']
+}
+
+export function deduplicatedTo(q: QueueState, deduplicationId: string): string | null {
+  return markOf(q, deduplicationId)?.id ?? null
+}
+
+/** Reads a range of indexes as Redis does: both ends are included, and a negative one counts from the end. */
+function boundsOf(count: number, start: number, end: number): { readonly from: number; readonly length: number } {
   const from = start < 0 ? Math.max(0, count + start) : start
-  const length = Math.min(end < 0 ? count + end : end, count - 1) - from + 1
+  return { from, length: Math.min(end < 0 ? count + end : end, count - 1) - from + 1 }
+}
+
+function span<T>(items: IteratorObject<T>, count: number, start: number, end: number): T[] {
+  const { from, length } = boundsOf(count, start, end)
   return length > 0 ? [...items.drop(from).take(length)] : []
 }
 
-export function idsInState(q: QueueState, state: QueuedState | undefined, start: number, end: number, isAscending: boolean): string[] {
-  if (state === undefined) return []
-  const places = span(q.scan('place', [state], { reverse: !isAscending }), q.count(state), start, end)
-  const ids = places.map(([, uid]) => (q.jobWithUid(uid) as StoredJob).id)
-  // These two are lists on Redis, which BullMQ reverses itself.
-  return isAscending && (state === 'wait' || state === 'active') ? ids.reverse() : ids
+/** A range of the jobs of one state. With `after`, its indexes count from that place. */
+export interface IdRange {
+  readonly state: QueuedState | undefined
+  readonly start: number
+  readonly end: number
+  readonly isAscending: boolean
+  readonly after?: string | undefined
+}
+
+/** Makes one step of listing each range. Returns its first ids, and the range that remains. */
+export function listIds(q: QueueState, ranges: readonly IdRange[]): { ids: string[]; rest: IdRange | undefined }[] {
+  return ranges.map(({ state, start, end, isAscending, after }) => {
+    const { from, length } = boundsOf(state === undefined ? 0 : q.count(state), start, end)
+    if (state === undefined || !(length > 0)) return { ids: [], rest: undefined }
+    const places = [...q.scan('place', [state], { after, reverse: !isAscending }).drop(from).take(Math.min(length, MAX_LISTED))]
+    const rest = { state, start: 0, end: length - MAX_LISTED - 1, isAscending, after: places.at(-1)?.[0] }
+    return {
+      ids: places.map(([, uid]) => (q.jobWithUid(uid) as StoredJob).id),
+      rest: places.length === MAX_LISTED && rest.end >= 0 ? rest : undefined,
+    }
+  })
 }
 
 /** Counts the jobs of a state whose `at` is from `from` to below `to`. */
-export function countBetween(q: QueueState, state: QueuedState, from: number, to: number): number {
+function countBetween(q: QueueState, state: QueuedState, from: number, to: number): number {
   const prefix = q.prefix('place', state)
   const end = prefix + sortable(to)
   let count = 0
@@ -37,11 +96,24 @@ export function countBetween(q: QueueState, state: QueuedState, from: number, to
   return count
 }
 
-export function countNamed(q: QueueState, name: string, dueBefore: number | undefined): number {
+function countNamed(q: QueueState, name: string, dueBefore: number | undefined): number {
   const state = stateNamed(name)
   if (name === 'repeat') return q.scan('scheduler').reduce((count) => count + 1, 0)
   if (state === 'delayed' && dueBefore !== undefined) return countBetween(q, state, -Infinity, dueBefore)
   return state === undefined ? 0 : q.count(state)
+}
+
+export function countStates(q: QueueState, names: readonly string[], dueBefore?: number): number[] {
+  return names.map((name) => countNamed(q, name, dueBefore))
+}
+
+export function countPriorities(q: QueueState, priorities: readonly number[]): number[] {
+  return priorities.map((each) => (each === 0 ? q.count('wait') : countBetween(q, 'prioritized', each, each + 1)))
+}
+
+export function countEdges(q: QueueState, id: string, kinds: readonly EdgeKind[]): number[] {
+  const job = q.job(id)
+  return kinds.map((kind) => (job === undefined ? 0 : edgeCount(job, kind)))
 }
 
 export function logOf(q: QueueState, id: string, start: number, end: number, isAscending: boolean): { logs: string[]; count: number } {
@@ -52,16 +124,26 @@ export function logOf(q: QueueState, id: string, start: number, end: number, isA
   return { logs, count: rows.length }
 }
 
-export function pageOfEdges(
+export interface EdgePage {
+  readonly edges: [child: string, value: string][]
+  readonly total: number
+  /** The children themselves, if they were asked for. */
+  readonly jobs: JobCopy[]
+}
+
+export function pagesOfEdges(
   q: QueueState,
   id: string,
-  kind: EdgeKind,
-  start: number,
-  end: number,
-): { edges: [string, string][]; total: number } {
+  pages: readonly (readonly [EdgeKind, start: number, end: number])[],
+  withJobs: boolean = false,
+): EdgePage[] {
   const job = q.job(id)
-  const total = job === undefined ? 0 : edgeCount(job, kind)
-  return { edges: job === undefined ? [] : span(edgesOf({ q, job }, kind), total, start, end), total }
+  return pages.map(([kind, start, end]) => {
+    const total = job === undefined ? 0 : edgeCount(job, kind)
+    const edges = job === undefined ? [] : span(edgesOf({ q, job }, kind), total, start, end)
+    const children = withJobs ? edges.flatMap(([child]) => jobWithKey(q, child) ?? []) : []
+    return { edges, total, jobs: children.map((child) => copyOfJob(child.q, child.job)) }
+  })
 }
 
 export function jobMetricsOf(q: QueueState, state: FinishedState, start: number, end: number): [string[], string[], number] {
@@ -79,10 +161,4 @@ export function listSchedulers(q: QueueState, start: number, end: number, isAsce
 export function rateLimitTtl(q: QueueState, given: number | undefined): number {
   const max = given || Number(q.head.meta['max'] ?? 0)
   return max ? limitedFor(q, max) : limitedFor(q, 0) || -2
-}
-
-/** Returns the time at which a worker should ask for a job. Delayed jobs become waiting ones even in a paused queue. */
-export function workDueAt(q: QueueState): number {
-  if (!isHalted(q) && q.count('wait') + q.count('prioritized') > 0) return -Infinity
-  return q.first('delayed')?.at ?? Infinity
 }

@@ -3,12 +3,19 @@
 
 /** The version of the layout. A release refuses a queue with a greater one. */
 export const FORMAT = 1
-/** Maximum number of jobs or entries that one step of a large operation handles. */
+/** The size of a piece. `rules.ts` defines the term. */
 export const PIECE = 250
+/** The length of the data from which a piece takes no further job. */
+export const PIECE_LENGTH: number = 1024 * 1024
 
 export const STATES = ['active', 'delayed', 'completed', 'wait', 'prioritized', 'failed', 'waiting-children'] as const
 export type QueuedState = (typeof STATES)[number]
 export type FinishedState = 'completed' | 'failed'
+
+/** Returns the state that BullMQ means by a name. No job is in its state `paused`. */
+export function stateNamed(name: string): QueuedState | undefined {
+  return name === 'waiting' ? 'wait' : STATES.find((state) => state === name)
+}
 
 /** An *edge* leads from a parent to a child. Its kind says what the parent knows of that child. */
 export const EDGE_KINDS = ['processed', 'ignored', 'failed', 'unprocessed'] as const
@@ -39,14 +46,6 @@ export interface Taker {
   readonly limiter: { readonly max: number; readonly duration: number } | undefined
 }
 
-/** A worker's standing request for the next job. It lets `add` start that job in the same transaction. */
-export interface Offer {
-  readonly taker: Taker
-  readonly until: number
-  /** The job that `add` has handed over. */
-  readonly uid?: string
-}
-
 /** The one entry of a queue that every transaction reads, and that every write changes. */
 export interface QueueHead {
   format: number
@@ -62,9 +61,12 @@ export interface QueueHead {
   /** The number of stored events, and the time of the last one. */
   events: number
   eventAt: number
+  /** The size of the stored events, and the turn at which it is measured again, since release 0.7 does not update it. */
+  eventSize?: { bytes: number; until: number } | undefined
   /** The present window of the rate limit. */
   limiter?: { used: number; until: number } | undefined
-  offer?: Offer | undefined
+  /** Only release 0.7 reads and writes this. */
+  offer?: unknown
   /** The time of the next search for stalled jobs. */
   sweepAt?: number
   /** Ranges of keys that were too large to remove in one step. */
@@ -141,6 +143,8 @@ export interface NewJob {
   readonly id?: string | undefined
   readonly body: JobBody
   readonly timestamp: number
+  /** What must be added to `timestamp` for the time of the rules. See `Caller`. */
+  readonly skew?: number
   readonly delay: number
   readonly priority: number
   readonly lifo?: boolean | undefined

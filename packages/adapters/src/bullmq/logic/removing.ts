@@ -88,8 +88,9 @@ export function purge(q: QueueState, progress: Purge): { readonly ids: string[];
   const ids: string[] = []
   for (const [i, state] of progress.states.entries()) {
     const isTimed = state === 'completed' || state === 'failed' || state === 'waiting-children'
+    const skew = state === 'waiting-children' ? 0 : q.context.caller.skew
     for (const job of q.jobs(state, { after })) {
-      if (left === 0 || (isTimed && job.at > until) || (state === 'wait' && job.turn > lastTurn)) break
+      if (left === 0 || (isTimed && job.at > until + skew) || (state === 'wait' && job.turn > lastTurn)) break
       if (budget-- === 0) return { ids, rest: { states: progress.states.slice(i), after, left, until, lastTurn } }
       left--
       after = q.placeKey(job)

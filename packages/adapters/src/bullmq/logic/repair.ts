@@ -53,7 +53,11 @@ const PASSES: readonly Pass[] = [
   { table: 'edge', visit: countEdge },
   overJobs(restorePlace),
   { table: 'place', begin: (head) => (head.counts = {}), visit: countPlace },
-  { table: 'event', begin: (head) => (head.events = 0), visit: (q, [key, text]) => q.events.recount(key, text) },
+  {
+    table: 'event',
+    begin: (head) => Object.assign(head, { events: 0, eventSize: undefined }),
+    visit: (q, [key, text]) => q.events.recount(key, text),
+  },
 ]
 
 /** Makes one step of a queue's repair. */

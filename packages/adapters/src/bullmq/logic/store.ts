@@ -1,7 +1,9 @@
+import { MosaikError } from '@mosaik/core'
+
 export type TextEntry = readonly [key: string, text: string]
 
 export interface ScanOptions {
-  /** Selects only the keys above this one. */
+  /** Selects only the keys that the scan reaches after this one. */
   readonly after?: string | undefined
   readonly reverse?: boolean
 }
@@ -9,8 +11,6 @@ export interface ScanOptions {
 /** One state of an ordered map of texts. */
 export interface Source {
   get(key: string): string | undefined
-  /** Like `get`, and the commit fails if the value has changed by then. */
-  guard(key: string): string | undefined
   scan(prefix: string, options: ScanOptions): Iterable<TextEntry>
 }
 
@@ -39,17 +39,35 @@ export function numberOfSortable(text: string): number {
   return Number.parseInt(text, 36) - 2 ** 52
 }
 
+/** Returns roughly the memory that an entry takes in a Map. */
+export function bytesOf([key, text]: TextEntry): number {
+  return key.length + Buffer.byteLength(text) + 40
+}
+
+/** Returns the first two parts of a key, which name a queue and one of its tables. */
+function tableOf(key: string): string {
+  return key.slice(0, key.indexOf('/', key.indexOf('/') + 1) + 1)
+}
+
+/** Maximum number of lookups in one transaction. It keeps a call that is too large from blocking the leader. */
+const MAX_LOOKUPS = 250_000
+
 /** A source, and the writes that one transaction makes to it. */
 export class TextStore {
   readonly source: Source
   /** A removal is undefined. */
   readonly writes: Map<string, string | undefined> = new Map()
+  /** The values that must be unchanged at the commit. */
+  readonly guards: Map<string, string | undefined> = new Map()
   /** The time to live of the written entries that have one, ms. */
   readonly ttls: Map<string, number> = new Map()
   /** The length of all written texts. */
   length = 0
-  /** The keys that have been set, in order. */
-  readonly #sorted: string[] = []
+  /** The number of keys that were looked up in the source, and of the entries that its scans have passed. */
+  lookups = 0
+  scanned = 0
+  /** The keys that have been set, by table. Only a scan sorts them. */
+  readonly #tables = new Map<string, { readonly keys: string[]; isSorted: boolean }>()
   /** For each prefix, a scan of the source that has passed only entries which the writes hide. */
   readonly #fronts = new Map<string, { readonly rest: Iterator<TextEntry>; entry: TextEntry | undefined }>()
 
@@ -58,12 +76,28 @@ export class TextStore {
   }
 
   get(key: string): string | undefined {
-    return this.writes.has(key) ? this.writes.get(key) : this.source.get(key)
+    if (this.writes.has(key)) return this.writes.get(key)
+    if (++this.lookups > MAX_LOOKUPS)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `the call reads more than ${MAX_LOOKUPS} entries; ask for a page, or remove the children of a flow first`,
+      )
+    return this.source.get(key)
+  }
+
+  /** Reads a key of the source, and makes the commit depend on its value. */
+  guard(key: string): string | undefined {
+    return this.guards.set(key, this.source.get(key)).get(key)
   }
 
   set(key: string, text: string, ttl?: number): void {
-    const index = this.#indexOf(key)
-    if (this.#sorted[index] !== key) this.#sorted.splice(index, 0, key)
+    const name = tableOf(key)
+    const table = this.#tables.get(name)
+    if (table === undefined) this.#tables.set(name, { keys: [key], isSorted: true })
+    else {
+      table.keys.push(key)
+      table.isSorted = false
+    }
     this.writes.set(key, text)
     this.length += text.length
     if (ttl === undefined) this.ttls.delete(key)
@@ -75,12 +109,17 @@ export class TextStore {
     else this.writes.set(key, undefined)
   }
 
-  /** Yields the entries whose keys begin with `prefix`. It leaves out those that are removed or added during the scan. */
+  /**
+   * Yields the entries whose keys begin with `prefix`. It leaves out those that are removed or added during the scan. A scan of
+   * several tables finds no written entry.
+   */
   *scan(prefix: string, { after, reverse = false }: ScanOptions = {}): Generator<TextEntry> {
-    const own = this.#sorted.slice(this.#indexOf(after === undefined ? prefix : `${after}\0`), this.#indexOf(`${prefix}\uffff\uffff`))
+    const end = `${prefix}\uffff\uffff`
+    const own = reverse ? this.#keysBetween(prefix, after ?? end) : this.#keysBetween(after === undefined ? prefix : `${after}\0`, end)
     // `own` is a stack, whose top is the next key.
     if (!reverse) own.reverse()
     for (const entry of this.#unwritten(prefix, after, reverse)) {
+      this.scanned++
       while (own.length > 0 && (own.at(-1) as string) < entry[0] !== reverse) yield* this.#written(own.pop() as string)
       if (!this.writes.has(entry[0])) yield entry
     }
@@ -114,13 +153,21 @@ export class TextStore {
     return text === undefined ? [] : [[key, text]]
   }
 
-  #indexOf(key: string): number {
-    let [low, high] = [0, this.#sorted.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#sorted[middle] as string) < key) low = middle + 1
-      else high = middle
-    }
-    return low
+  #keysBetween(from: string, to: string): string[] {
+    const table = this.#tables.get(tableOf(from))
+    if (table === undefined) return []
+    const keys = table.isSorted ? table.keys : table.keys.sort()
+    table.isSorted = true
+    return keys.slice(indexOf(keys, from), indexOf(keys, to)).filter((key, i, all) => key !== all[i - 1])
   }
+}
+
+function indexOf(sorted: readonly string[], key: string): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((sorted[middle] as string) < key) low = middle + 1
+    else high = middle
+  }
+  return low
 }

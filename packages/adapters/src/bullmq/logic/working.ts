@@ -1,9 +1,17 @@
 import { endMark } from './adding.ts'
 import { edgeCount, hasEdge, tellParent } from './flows.ts'
 import { endDelay, enqueue, enqueueByLifo, isLocked, postpone } from './moves.ts'
-import { collectHanded, endOffer, handedJob } from './offers.ts'
 import type { QueueState } from './queue-state.ts'
-import { type FinishedState, type JobBody, type JobMetrics, PIECE, RefusalCode, type StoredJob, type Taker } from './records.ts'
+import {
+  type FinishedState,
+  type JobBody,
+  type JobMetrics,
+  PIECE,
+  PIECE_LENGTH,
+  RefusalCode,
+  type StoredJob,
+  type Taker,
+} from './records.ts'
 import { dropJob } from './removing.ts'
 import { schedulerOf } from './slots.ts'
 
@@ -15,11 +23,10 @@ export const NO_TOKEN = '0'
 /** A job as it was at one call. */
 export type JobCopy = Readonly<StoredJob> & JobBody
 
-/** The job for a worker, or else the time in ms for which a rate limit holds it back, or the time at which a delay ends. */
+/** The job for a worker, or else the time in ms for which a rate limit holds it back. */
 export interface TakeReply {
   readonly job?: JobCopy
   readonly limitedFor?: number
-  readonly dueAt?: number
 }
 
 export function copyOfJob(q: QueueState, job: StoredJob): JobCopy {
@@ -30,8 +37,14 @@ export function isMaxed(q: QueueState): boolean {
   return q.count('active') >= Number(q.head.meta['concurrency'] ?? Infinity)
 }
 
-export function isHalted(q: QueueState): boolean {
+function isHalted(q: QueueState): boolean {
   return q.head.meta['paused'] !== undefined || isMaxed(q)
+}
+
+/** Returns the number of waiting jobs that may start now, if no rate limit holds them back. */
+export function countStartable(q: QueueState): number {
+  const places = Number(q.head.meta['concurrency']) - q.count('active') || Infinity
+  return isHalted(q) ? 0 : Math.min(places, q.count('wait') + q.count('prioritized'))
 }
 
 /** Returns the time until the window of the rate limit ends, if it has had `max` jobs, and else 0. */
@@ -40,27 +53,29 @@ export function limitedFor(q: QueueState, max: number): number {
   return used >= max ? Math.max(0, until - q.now) : 0
 }
 
+/** The queue's rate limit replaces that of a worker. */
+function limitOf(q: QueueState, own: Taker['limiter']): Taker['limiter'] {
+  const { max, duration } = q.head.meta
+  return max === undefined ? own : { max: Number(max), duration: Number(duration) }
+}
+
 function endDueDelays(q: QueueState): void {
   for (const job of q.upTo('delayed', q.now)) endDelay(q, job)
 }
 
 /** Starts the next job. Returns undefined if the queue has none that waits or is delayed. */
-export function take(q: QueueState, taker: Taker): TakeReply | undefined {
-  const handed = collectHanded(q, taker)
-  if (handed !== undefined) return { job: copyOfJob(q, handed) }
+function take(q: QueueState, taker: Taker): TakeReply | undefined {
   endDueDelays(q)
-  const { max, duration } = q.head.meta
-  const limit = max === undefined ? taker.limiter : { max: Number(max), duration: Number(duration) }
+  const limit = limitOf(q, taker.limiter)
   const pause = limitedFor(q, limit?.max ?? Infinity)
   if (pause > 0 || isHalted(q)) return { limitedFor: pause }
   const job = q.first('wait') ?? q.first('prioritized')
-  if (job === undefined) return q.count('delayed') === 0 ? undefined : { dueAt: (q.first('delayed') as StoredJob).at }
+  if (job === undefined) return q.count('delayed') === 0 ? undefined : {}
   if (limit !== undefined && job.deferredFailure === undefined) {
     const window = q.head.limiter
     if (window !== undefined && window.until > q.now) window.used++
     else q.head.limiter = { used: 1, until: q.now + Math.floor(Math.abs(limit.duration)) }
   }
-  endOffer(q, taker.holder) // this job may fill the worker's last place
   if (taker.token !== NO_TOKEN) job.lock = { token: taker.token, until: q.now + taker.lockDuration, holder: taker.holder }
   if (taker.name) job.processedBy = taker.name
   job.processedOn = q.now
@@ -71,43 +86,47 @@ export function take(q: QueueState, taker: Taker): TakeReply | undefined {
   return { job: copyOfJob(q, job) }
 }
 
-/** The reply to the request that has this token. */
-export type TokenReply = readonly [token: string, taken: TakeReply]
-
-/** Makes a request for each token, until one gets no job. */
-export function takeSeveral(q: QueueState, taker: Taker, tokens: Iterable<string>): TokenReply[] {
-  const replies: TokenReply[] = []
-  for (const token of tokens) {
+/**
+ * Makes the worker's request, and one for each of its `next` tokens as far as its share of the jobs reaches. If no job is left, a
+ * further reply says so, since a round trip for that would delay the jobs.
+ */
+export function takeSeveral(q: QueueState, taker: Taker, next: readonly string[]): TakeReply[] {
+  const replies: TakeReply[] = []
+  const share = countStartable(q) / (1 + q.context.caller.rivalsOf(q.name, taker.holder))
+  let length = 0
+  for (const token of [taker.token, ...next]) {
     const taken = take(q, { ...taker, token }) ?? {}
-    replies.push([token, taken])
-    if (taken.job === undefined) break
+    replies.push(taken)
+    // After a scheduler's job, the worker makes another call first.
+    if (taken.job === undefined || taken.job.scheduler !== undefined) return replies
+    if (replies.length >= share || (length += taken.job.data.length) >= PIECE_LENGTH) break
   }
-  return replies
+  return countStartable(q) > 0 ? replies : [...replies, take(q, taker) ?? {}]
 }
 
-/** Returns jobs that their worker has not started to the front of the queue, in their order. */
-export function giveBack(q: QueueState, copies: readonly JobCopy[]): void {
-  for (const { uid, lock } of copies.toReversed()) {
-    const job = q.jobWithUid(uid)
-    if (job === undefined || unlock(job, lock?.token ?? NO_TOKEN) !== undefined) continue
+/** Names a worker's hold on an active job. */
+export type Hold = readonly [uid: string, token: string]
+
+export function holdOf({ uid, lock }: StoredJob): Hold {
+  return [uid, lock?.token ?? NO_TOKEN]
+}
+
+/** Returns the job, unless the hold has ended. */
+export function heldJob(q: QueueState, [uid, token]: Hold): StoredJob | undefined {
+  const job = q.jobWithUid(uid)
+  return job?.state === 'active' && holdOf(job)[1] === token ? job : undefined
+}
+
+/** Returns jobs that their worker has not started to the front of the queue, in their order, and refunds the rate limit. */
+export function giveBack(q: QueueState, holds: readonly Hold[], limiter: Taker['limiter']): void {
+  const window = q.head.limiter
+  const began = (window?.until ?? Infinity) - Math.abs(limitOf(q, limiter)?.duration ?? 0)
+  for (const job of holds.toReversed().flatMap((hold) => heldJob(q, hold) ?? [])) {
+    if (window !== undefined && job.deferredFailure === undefined && (job.processedOn as number) >= began) window.used--
+    job.lock = undefined
     job.started--
     enqueue(q, job, 'active', true)
   }
-}
-
-/** Starts the next job for the worker that has left an offer. */
-export function handOver(q: QueueState): void {
-  const { offer } = q.head
-  if (offer === undefined || offer.uid !== undefined || offer.until < q.now) return
-  const job = take(q, offer.taker)?.job
-  if (job !== undefined) q.head.offer = { ...offer, uid: job.uid }
-}
-
-/** Ends a worker's offer, and gives back the job that it has brought. */
-export function withdrawOffer(q: QueueState, holder: string): void {
-  const job = handedJob(q, holder)
-  if (job !== undefined) giveBack(q, [copyOfJob(q, job)])
-  endOffer(q, holder)
 }
 
 /** Returns whether the caller still holds the job. */
@@ -146,7 +165,7 @@ export function finish(
   token: string,
   outcome: JobOutcome,
   next: Taker | undefined,
-): TakeReply | undefined | RefusalCode {
+): { readonly taken: TakeReply | undefined; readonly finishedOn: number } | RefusalCode {
   const { state, attempts = 0 } = outcome
   const isCompleted = state === 'completed'
   if (isCompleted && edgeCount(job, 'unprocessed') > 0) return RefusalCode.HasPendingChildren
@@ -165,7 +184,7 @@ export function finish(
   if (outcome.maxDataPoints) measure(q, state, outcome.maxDataPoints)
   const taken = next && take(q, next)
   if (taken === undefined && q.count('wait') + q.count('active') + q.count('prioritized') === 0) q.emit('drained')
-  return taken
+  return { taken, finishedOn: q.now }
 }
 
 function retain(q: QueueState, job: StoredJob, { state, keep: { count = -1, age, limit } }: JobOutcome): void {
@@ -204,7 +223,7 @@ export function delayActive(
   const refusal = unlock(job, token)
   if (refusal !== undefined) return refusal
   Object.assign(job, how.failure, { made: job.made + Number(how.isAttempt) })
-  postpone(q, job, how.from, how.delay)
+  postpone(q, job, how.from + q.context.caller.skew, how.delay)
   const taken = next && take(q, next)
   return taken?.job && taken
 }

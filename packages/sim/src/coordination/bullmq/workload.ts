@@ -22,7 +22,7 @@ const COUNTS = [
   'jobs',
   'flows',
   'completions',
-  'handed jobs',
+  'runs with programs on replicas',
   'stalled jobs',
   'scheduled jobs',
   'repairs',
@@ -38,7 +38,7 @@ type JobJson = Parameters<Backend['addJob']>[0]
 
 const QUEUES = ['mail', 'report'] as const
 const WORKER = { lockDuration: 4_000, stalledInterval: 3_000, maxStalledCount: 1_000, removeOnComplete: { count: 4 } }
-/** Only a worker whose tokens begin with a UUID leaves offers. */
+/** Only a worker whose tokens begin with a UUID takes several jobs at once. */
 const WORKER_ID = '00000000-0000-0000-0000-000000000000'
 const EVERY_MS = 5_000
 /** The time for which all processes choose the same `jobId`, ms. It is long enough for both sides of a fork to meet in it. */
@@ -61,8 +61,9 @@ interface Fate {
 }
 
 class BullmqWorkload implements KindWorkload<Entries> {
-  readonly needsCopy = true
   readonly #run: Run
+  /** Whether the replicas run producers and workers too. Otherwise they are like `mosaik serve`. */
+  readonly #isEverywhere: boolean
   readonly #fates = new Map<string, Fate>()
   readonly #checked = new Set<string>()
   /** The attempts that have not reported while their process ran. */
@@ -74,14 +75,17 @@ class BullmqWorkload implements KindWorkload<Entries> {
 
   constructor(run: Run) {
     this.#run = run
+    this.#isEverywhere = run.draw.under('roles').chance(0.3)
+    run.count('runs with programs on replicas', Number(this.#isEverywhere))
   }
 
-  open(open: Opener): Entries {
-    return open(defineMap<string, string>('bullmq'))
+  open(open: Opener, copy: boolean): Entries {
+    return open(defineMap<string, string>('bullmq'), { copy })
   }
 
   start(member: Member): void {
     const factory = bullmqBackend(member.network.database('shop'))
+    if (!member.isClient && !this.#isEverywhere) return
     const open = (name: string, isWorker: boolean): Backend =>
       factory(name, { connection: {}, ...WORKER }, { withBlockingConnection: isWorker })
     const queues = QUEUES.map((name) => open(name, false))
@@ -163,7 +167,7 @@ class BullmqWorkload implements KindWorkload<Entries> {
         this.#attempts.add(attempt)
         job = await this.#process(member, worker, job, token)
         if (member.state !== 'closed') this.#attempts.delete(attempt)
-        // This job is likely to meet the worker's offer.
+        // This job arrives while the worker joins the line.
         if (!job && member.isRunning && this.#run.isWorking && member.draw.chance(0.1)) member.spawn(() => this.#add(member, queue))
       }
     }
@@ -231,14 +235,14 @@ class BullmqWorkload implements KindWorkload<Entries> {
         this.#checked.add(version)
         const stored = storedQueue(handle, queue)
         if (stored.awaitsRepair) this.#run.count('repairs')
-        if (/"offer":.*"uid":/.test(handle.get(`bull:${queue}/head`) ?? '')) this.#run.count('handed jobs')
         const problem = stored.awaitsRepair ? undefined : stored.inconsistency()
         if (problem !== undefined) this.#run.violate('derived-entries', `${name} has the queue ${queue}, and ${problem}`)
       }
     }
   }
 
-  unfinished({ handle }: Member): string | undefined {
+  unfinished({ handle, hasCopy }: Member): string | undefined {
+    if (!hasCopy) return undefined
     const { lineage, index } = handle.version
     if (this.#left?.at !== `${lineage} ${index}`) this.#left = { at: `${lineage} ${index}`, work: this.#workIn(handle) }
     return this.#left.work
@@ -282,6 +286,7 @@ function excused(error: unknown): undefined {
 export const BULLMQ_WORLD: CoordinationWorld<keyof typeof RULES, (typeof COUNTS)[number]> = {
   name: 'bullmq',
   needsDatabase: true,
+  shape: 'callers',
   rules: RULES,
   counts: COUNTS,
   createWorkload: (run) => new BullmqWorkload(run),

@@ -51,6 +51,7 @@ export class CoordinationOperator {
     else if (episode === 'step') await Promise.all([this.#step(this.#victim()), this.#step(this.#victim())])
     else if (episode === 'block' || episode === 'crash') await this.#sabotage(episode)
     else if (episode === 'moves') await this.#moveClients()
+    else if (episode === 'unanswered') await this.#killAfterCommit()
     else if (episode === 'stop') await this.#stopAll()
     else await this.#chaos()
   }
@@ -156,6 +157,14 @@ export class CoordinationOperator {
       await Promise.all([this.#stir(), this.#interrupt(IN_FLIGHT_MS)])
       await this.#stir()
     }
+  }
+
+  /** Kills the leader when it has applied a write, before the reply can leave. */
+  async #killAfterCommit(): Promise<void> {
+    const leader = this.#cluster.running.find(({ handle }) => handle.group.isLeader)
+    if (leader === undefined) return
+    await Promise.race([leader.handle.when.updated().catch(() => {}), this.#stir().then(() => this.#run.pass(ELECTED_MS))])
+    await this.#restart([leader], 'kill')
   }
 
   async #roll(): Promise<void> {

@@ -28,7 +28,7 @@ const EPISODES = [
 const LAST_EPISODES = ['block', 'crash', 'stop'] as const
 
 /** One operation or fault. The system recovers from each before the next begins. */
-export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number] | 'moves'
+export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number] | 'moves' | 'unanswered'
 
 export interface CoordinationPlan {
   /** Number of processes that may vote. */
@@ -49,12 +49,25 @@ export interface CoordinationPlan {
   readonly clocksAgree: boolean
 }
 
-export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, hasClients: boolean): CoordinationPlan {
+/** Who takes part: only replicas, clients too, or clients whose calls the leader runs as a procedure. */
+export type PlanShape = 'replicas' | 'clients' | 'callers'
+
+const CLIENTS = {
+  clients: [[true], [true, true], [true, false], [true, false], [true, false, false]],
+  callers: [
+    [false, false],
+    [false, false],
+    [true, false],
+  ],
+}
+
+export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, shape: PlanShape): CoordinationPlan {
+  const hasClients = shape !== 'replicas'
   const voters = nodes ?? draw.pick([2, 3, 3, 3, 3, 4, 5])
   return {
     voters,
     observers: voters < 4 && draw.chance(0.4) ? 1 : 0,
-    clients: hasClients ? draw.under('clients').pick([[true], [true, true], [true, false], [true, false], [true, false, false]]) : [],
+    clients: hasClients ? draw.under('clients').pick(CLIENTS[shape]) : [],
     storage: draw.pick(['memory', 'memory', 'disk']),
     quorum: draw.chance(0.35) ? Math.floor(voters / 2) + 1 : undefined,
     leaseMs: draw.pick([1_000, 3_000, 6_000, 6_000, 10_000]),
@@ -62,6 +75,7 @@ export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, hasC
     maxLatencyMs: draw.pick([2, 5, 20]),
     episodes: [
       ...(hasClients ? (['moves'] as const) : []),
+      ...(shape === 'callers' ? (['unanswered'] as const) : []),
       ...Array.from({ length: 3 }, () => draw.pick(EPISODES)),
       draw.pick(LAST_EPISODES),
     ],

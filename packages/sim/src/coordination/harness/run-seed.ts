@@ -6,6 +6,7 @@ import { CoordinationCluster, type KindWorkload } from './cluster.ts'
 import { CHECK_MS } from './interruptions.ts'
 import type { CoordinationMember } from './member.ts'
 import { CoordinationOperator } from './operator.ts'
+import type { PlanShape } from './plan.ts'
 import { CoordinationRun, type KindRulebook } from './run.ts'
 
 /** Time allowed for the remaining work after the clients have stopped, in ms. */
@@ -15,6 +16,8 @@ const DRAIN_MS = 120_000
 export interface CoordinationWorld<Rule extends string, Count extends string> extends KindRulebook<Rule, Count> {
   readonly name: WorldName
   readonly needsDatabase?: boolean
+  /** The shape of every seed. By default it depends on the seed's number. */
+  readonly shape?: PlanShape
   createWorkload(run: CoordinationRun<Rule, Count>): KindWorkload
 }
 
@@ -23,7 +26,12 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
   kind: CoordinationWorld<Rule, Count>,
 ): (seed: string, options?: RunOptions) => Promise<SeedOutcome> {
   return async (seed, options = {}) => {
-    const run = new CoordinationRun(kind, createDraw(`${kind.name} ${seed}`), options, usesClients(seed))
+    const run = new CoordinationRun(
+      kind,
+      createDraw(`${kind.name} ${seed}`),
+      options,
+      kind.shape ?? (usesClients(seed) ? 'clients' : 'replicas'),
+    )
     run.isInDatabase = kind.needsDatabase === true || usesDatabase(seed)
     const workload = kind.createWorkload(run)
     const cluster = new CoordinationCluster(run, workload)
