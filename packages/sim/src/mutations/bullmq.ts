@@ -9,8 +9,8 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     file: fileOf('server/queue-map'),
     find: 'view.get(key) === text',
     replacement: "key.endsWith('/head') || view.get(key) === text",
-    invariant: 'started-once',
-    seed: 8,
+    invariant: 'completed-once',
+    seed: 45,
   },
   {
     name: 'bullmq-without-receipts',
@@ -18,7 +18,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'writeStore(receipts, round.receipts)',
     replacement: '',
     invariant: 'started-once',
-    seed: 8,
+    seed: 45,
   },
   {
     name: 'bullmq-first-child-releases-parent',
@@ -26,7 +26,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: " && edgeCount(job, 'unprocessed') === 0 && q.head",
     replacement: ' && q.head',
     invariant: 'parents-wait',
-    seed: 8,
+    seed: 45,
   },
   {
     name: 'bullmq-close-does-not-wait',
@@ -42,7 +42,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'if (this.#markers.join() !== expected)',
     replacement: 'if (false)',
     invariant: 'derived-entries',
-    seed: 8,
+    seed: 45,
   },
   {
     name: 'bullmq-repair-leaves-stale-places',
@@ -50,6 +50,6 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: '|| q.placeKey(job) !== key) q.remove(key)',
     replacement: ') q.remove(key)',
     invariant: 'derived-entries',
-    seed: 38,
+    seed: 45,
   },
 ]

@@ -13,6 +13,7 @@ const FORKED_MS = 35_000
 const IN_FLIGHT_MS = 1_000
 /** Time within which the other voters replace a leader that is cut off, in ms. */
 const ELECTED_MS = 5_000
+const DETOUR = { latencyMs: 2_000, ms: 5_000 }
 const CHAOS = ['kill', 'close', 'pause', 'cut', 'cut', 'break', 'break', 'slow', 'slow', 'step'] as const
 
 /** Plays the episodes of a plan: replaces processes, and injects faults. */
@@ -51,6 +52,7 @@ export class CoordinationOperator {
     else if (episode === 'step') await Promise.all([this.#step(this.#victim()), this.#step(this.#victim())])
     else if (episode === 'block' || episode === 'crash') await this.#sabotage(episode)
     else if (episode === 'moves') await this.#moveClients()
+    else if (episode === 'detour') await this.#detour()
     else if (episode === 'unanswered') await this.#killAfterCommit()
     else if (episode === 'stop') await this.#stopAll()
     else await this.#chaos()
@@ -157,6 +159,17 @@ export class CoordinationOperator {
       await Promise.all([this.#stir(), this.#interrupt(IN_FLIGHT_MS)])
       await this.#stir()
     }
+  }
+
+  /** Slows the path between one client and the leader. Another replica then runs its calls too, and the leader gets late copies. */
+  async #detour(): Promise<void> {
+    const { running } = this.#cluster
+    const leader = running.find(({ handle }) => handle.group.isLeader)
+    if (leader === undefined) return
+    this.#faults.slow(running.at(-1) as CoordinationMember, leader, DETOUR.latencyMs, DETOUR.ms)
+    const over = this.#interrupt(DETOUR.ms + DETOUR.latencyMs)
+    for (let i = 0; i < DETOUR.ms; i += 500) await this.#stir().then(() => this.#run.pass(500))
+    await over
   }
 
   /** Kills the leader when it has applied a write, before the reply can leave. */

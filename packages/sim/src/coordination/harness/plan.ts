@@ -28,7 +28,7 @@ const EPISODES = [
 const LAST_EPISODES = ['block', 'crash', 'stop'] as const
 
 /** One operation or fault. The system recovers from each before the next begins. */
-export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number] | 'moves' | 'unanswered'
+export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number] | 'moves' | 'detour' | 'unanswered'
 
 export interface CoordinationPlan {
   /** Number of processes that may vote. */
@@ -74,8 +74,8 @@ export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, shap
     logEntries: draw.pick([4, 16, 256]),
     maxLatencyMs: draw.pick([2, 5, 20]),
     episodes: [
-      ...(hasClients ? (['moves'] as const) : []),
-      ...(shape === 'callers' ? (['unanswered'] as const) : []),
+      ...(shape === 'clients' ? (['moves'] as const) : []),
+      ...(shape === 'callers' ? ([draw.under('callers').pick<Episode>(['moves', 'detour']), 'unanswered'] as const) : []),
       ...Array.from({ length: 3 }, () => draw.pick(EPISODES)),
       draw.pick(LAST_EPISODES),
     ],
