@@ -21,7 +21,7 @@ export function addJob(q: QueueState, given: NewJob, isInFlow: boolean = false):
 }
 
 /** Adds jobs to any queues. A parent whose children have all completed already is released only at the end. */
-export function addFlow(q: QueueState, entries: readonly (readonly [queue: string, job: NewJob])[]): (string | RefusalCode)[] {
+export function addAcrossQueues(q: QueueState, entries: readonly (readonly [queue: string, job: NewJob])[]): (string | RefusalCode)[] {
   const results = entries.map(([name, job]) => addJob(q.context.queue(name), job, true))
   const parents = entries.map(([, job]) => parentOf(q, job))
   const incomplete = new Set(parents.filter((_, i) => results[i] === RefusalCode.OtherParent).map((parent) => parent?.job))

@@ -1,20 +1,24 @@
 // Encodes the calls of rules and their outcomes as JSON, and runs them.
 import { MosaikError } from '@mosaik/core'
 import { parentOf } from './flows.ts'
+import * as onJobs from './job-rules.ts'
 import type { QueueState, RuleContext } from './queue-state.ts'
 import * as reads from './reads.ts'
-import type { NewJob } from './records.ts'
+import { type NewJob, RefusalCode, type StoredJob } from './records.ts'
 import * as writes from './rules.ts'
 import { copyOfJob, heldJob, type Hold, holdOf, type JobCopy } from './working.ts'
 
-type Rules = typeof reads & typeof writes
+type ById<F> = F extends (q: QueueState, job: StoredJob, ...args: infer A) => infer R
+  ? (q: QueueState, id: string, ...args: A) => R | RefusalCode
+  : never
+type Rules = typeof reads & typeof writes & { [N in keyof typeof onJobs]: ById<(typeof onJobs)[N]> }
 export type RuleName = keyof Rules
 export type ArgumentsOf<N extends RuleName> = Parameters<Rules[N]> extends [QueueState, ...infer A] ? A : never
 export type ResultOf<N extends RuleName> = ReturnType<Rules[N]>
 export type RuleCall = { [N in RuleName]: readonly [rule: N, queue: string, ...args: ArgumentsOf<N>] }[RuleName]
 type CallOutcome = { readonly result?: unknown; readonly error?: readonly [code: `ERR_${string}` | null, message: string] }
 
-const RULES = { ...reads, ...writes } as Record<RuleName, (q: QueueState, ...args: unknown[]) => unknown>
+const RULES = { ...reads, ...writes, ...onJobs } as Record<RuleName, (q: QueueState, ...args: unknown[]) => unknown>
 /** Maximum size of one result. A batch's reply has room for it. */
 const MAX_RESULT_BYTES = 48 * 1024 * 1024
 
@@ -53,8 +57,10 @@ export function failedCall(error: unknown): CallEnd {
 }
 
 /** A receipt keeps only the hold of each job that the call has taken, since the job's data may be large. */
-export function runCall(context: RuleContext, [rule, queue, ...args]: RuleCall): CallEnd {
-  const result = RULES[rule](context.queue(queue), ...args)
+export function runCall(context: RuleContext, [rule, queue, first, ...rest]: RuleCall): CallEnd {
+  const q = context.queue(queue)
+  const subject = rule in onJobs ? q.job(String(first as string)) : first
+  const result = rule in onJobs && subject === undefined ? RefusalCode.NoJob : RULES[rule](q, subject, ...rest)
   const outcome = JSON.stringify({ result })
   if (3 * outcome.length > MAX_RESULT_BYTES && Buffer.byteLength(outcome) > MAX_RESULT_BYTES)
     throw new MosaikError('ERR_TOO_LARGE', `the result has more than ${MAX_RESULT_BYTES} bytes; ask for it in pages`)

@@ -53,6 +53,10 @@ export function setPriority(q: QueueState, job: StoredJob, priority: number, lif
   if (job.state === 'wait' || job.state === 'prioritized') q.place(job, priority > 0 ? 'prioritized' : 'wait', priority, lifo)
 }
 
+export function setData(q: QueueState, job: StoredJob, data: string): void {
+  q.setData(job, data)
+}
+
 export function setProgress(q: QueueState, job: StoredJob, progress: string): void {
   job.progress = progress
   q.save(job)

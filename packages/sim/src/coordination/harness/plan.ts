@@ -50,7 +50,7 @@ export interface CoordinationPlan {
 }
 
 /** Who takes part: only replicas, clients too, or clients whose calls the leader runs as a procedure. */
-export type PlanShape = 'replicas' | 'clients' | 'callers'
+export type Participants = 'replicas' | 'clients' | 'callers'
 
 const CLIENTS = {
   clients: [[true], [true, true], [true, false], [true, false], [true, false, false]],
@@ -61,7 +61,7 @@ const CLIENTS = {
   ],
 }
 
-export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, shape: PlanShape): CoordinationPlan {
+export function drawCoordinationPlan(draw: Draw, nodes: number | undefined, shape: Participants): CoordinationPlan {
   const hasClients = shape !== 'replicas'
   const voters = nodes ?? draw.pick([2, 3, 3, 3, 3, 4, 5])
   return {

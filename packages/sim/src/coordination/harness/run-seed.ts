@@ -6,7 +6,7 @@ import { CoordinationCluster, type KindWorkload } from './cluster.ts'
 import { CHECK_MS } from './interruptions.ts'
 import type { CoordinationMember } from './member.ts'
 import { CoordinationOperator } from './operator.ts'
-import type { PlanShape } from './plan.ts'
+import type { Participants } from './plan.ts'
 import { CoordinationRun, type KindRulebook } from './run.ts'
 
 /** Time allowed for the remaining work after the clients have stopped, in ms. */
@@ -17,7 +17,7 @@ export interface CoordinationWorld<Rule extends string, Count extends string> ex
   readonly name: WorldName
   readonly needsDatabase?: boolean
   /** The shape of every seed. By default it depends on the seed's number. */
-  readonly shape?: PlanShape
+  readonly shape?: Participants
   createWorkload(run: CoordinationRun<Rule, Count>): KindWorkload
 }
 

@@ -4,7 +4,7 @@ import type { Draw } from '../../draw.ts'
 import { FAULT_COUNTS, NodeFaults } from '../../node-faults.ts'
 import type { RunOptions } from '../../outcome.ts'
 import { type Rulebook, RuledRun } from '../../ruled-run.ts'
-import { drawCoordinationPlan, type CoordinationPlan, type PlanShape } from './plan.ts'
+import { drawCoordinationPlan, type CoordinationPlan, type Participants } from './plan.ts'
 import { Interruptions } from './interruptions.ts'
 
 const STORY_LINES = 40
@@ -70,7 +70,7 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   /** The largest error that any wall clock has had, in ms. */
   clockErrorMs = 0
 
-  constructor({ rules, counts }: KindRulebook<Rule, Count>, draw: Draw, options: RunOptions, shape: PlanShape) {
+  constructor({ rules, counts }: KindRulebook<Rule, Count>, draw: Draw, options: RunOptions, shape: Participants) {
     super({ rules: { ...SHARED_RULES, ...rules }, counts: [...SHARED_COUNTS, ...counts] }, STORY_LINES, options)
     this.draw = draw
     this.plan = drawCoordinationPlan(draw.under('plan'), options.nodes, shape)
