@@ -60,7 +60,7 @@ it(
     await client.reader(Counts).when.online()
     await call('where')
     const heal = world.sim.partition([client.endpoint], [replicas[0].endpoint])
-    expect(await world.timed(outcome(call('where')).then(() => call('count')))).toBeLessThan(2_500)
+    expect(await world.timed(outcome(call('where')).then(() => call('count')))).toBeLessThan(3_500)
     expect(await call('where')).toBe(world.serving(client, replicas).endpoint.id)
     heal()
     await world.sleep(15_000)

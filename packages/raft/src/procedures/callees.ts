@@ -5,9 +5,12 @@ import { type LinkTarget, ReplicaLink } from '../client/replica-link.ts'
 import type { Callee, ProcedureHandler } from './types.ts'
 import { type CalleeMessage, type CallerMessage, MAX_PROCEDURE_BYTES, MAX_PROCEDURE_CALLS } from './wire.ts'
 
-/** A caller pings at the tick after a call, and gives up a member that is then silent for `SILENT_TICKS`. */
+/**
+ * A caller pings at the tick after a call, and gives up a member that is then silent for `SILENT_TICKS`. That exceeds the election
+ * timeout, so the callers of a leader that is only blocked do not bring the same work to the other members.
+ */
 const TICK_MS = 250
-const SILENT_TICKS = 6
+const SILENT_TICKS = 10
 
 function unanswered(why: string): Error {
   return new MosaikError('ERR_UNKNOWN', `the call of a procedure may or may not have run: ${why}`)

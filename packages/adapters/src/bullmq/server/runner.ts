@@ -1,6 +1,6 @@
 // Runs the batches of all processes in their order. One transaction is in flight, with as many of them as fit.
 import { type Database, defineMap, type MapWriter, type Transaction } from '@mosaik/collections'
-import { MosaikError } from '@mosaik/core'
+import { MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
 import { RepairNeeded } from '../logic/draft.ts'
 import { RECEIPT_MS } from '../logic/receipts.ts'
 import { repairStep } from '../logic/repair.ts'
@@ -73,8 +73,7 @@ export class BatchRunner {
     try {
       for (const map of [this.#queues.map, this.receipts]) if (!map.isOnline) await map.when.online()
       this.#round = this.#newRound()
-      // The rules and the commit of a large flow each block this node. A strong read in between shows the followers that it is alive.
-      if (this.#round.draft.store.writes.size > LARGE_WRITES) await this.receipts.when.current()
+      if (this.#round.draft.store.writes.size > LARGE_WRITES) await this.#prepareLarge(this.#round.draft.store)
       await this.#db.transaction((tx) => this.#write(tx), { timeout: RECEIPT_MS / 2 })
       this.#settle(this.#round)
     } catch (error) {
@@ -83,6 +82,17 @@ export class BatchRunner {
     this.#round = undefined
     this.#isBusy = false
     this.#schedule()
+  }
+
+  /** The rules and the commit of a large flow each block this node. A strong read in between shows the followers that it is alive. */
+  async #prepareLarge({ writes }: TextStore): Promise<void> {
+    const length = writes.entries().reduce((sum, [key, text = '']) => sum + key.length + text.length, 0)
+    if (length > MAX_MESSAGE_BYTES)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `the call writes at least ${length} bytes, and the limit is ${MAX_MESSAGE_BYTES}; add or remove a flow's children in several calls`,
+      )
+    await this.receipts.when.current()
   }
 
   /** Writes the round, or a new one if another node has written first. That one also takes the batches that have arrived meanwhile. */
