@@ -13,6 +13,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   sh: 'commands, each of which is in commands.ts: run by commands.process.test.ts',
   diff: 'lines to change: each added line is in a file of ADDED, which is compiled',
   js: 'the configuration of a tool: a test of DATA reads it',
+  lua: 'a script for Redis: a test of DATA runs it',
   csv: 'data: a test of DATA reads it',
   json: 'data: a test of DATA reads it',
   text: 'a picture or a layout: nothing that could be executed. The bytes in docs/protocol are compared by a test of PROTOCOL_PAGES',
@@ -23,6 +24,7 @@ const ADDED = ['packages/adapters/test/types.test-d.ts', 'examples/express/store
 /** The tests that read the data in pages. */
 const DATA: Readonly<Record<string, string>> = {
   'apps/orderbook/README.md': 'apps/orderbook/test/readme.test.ts',
+  'docs/migrating.md': 'apps/mosaik/test/redis.process.test.ts',
   'docs/reference/testing.md': 'tools/test/toolchains.ts',
 }
 
@@ -48,7 +50,8 @@ describe('every block of every page is executed', () => {
         .replaceAll(/\.\.\/src\/(.*)\.ts'/g, "mosaik/adapters/$1'")
       for (const [line] of code.matchAll(/(?<=^\+).*/gm)) expect(known.split('\n')).toContain(line)
     }
-    if (['csv', 'js', 'json'].includes(language)) expect(tests(DATA[page]), `${page} has no test in DATA`).toContain(page.split('/').at(-1))
+    if (['csv', 'js', 'json', 'lua'].includes(language))
+      expect(tests(DATA[page]), `${page} has no test in DATA`).toContain(page.split('/').at(-1))
     if (page.startsWith('docs/protocol/') && /\b[0-9a-f]{8,}\b/.test(code)) {
       expect(tests(PROTOCOL_PAGES[page]), `${page} has no test in PROTOCOL_PAGES`).toContain(page.split('/').at(-1))
     }

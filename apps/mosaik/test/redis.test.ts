@@ -85,8 +85,8 @@ describe('an import of a dump of Redis', () => {
     ['a type and a ttl of its own', { type: 'A', ttl: 300, value: '192.0.2.1' }, true],
     ['typed settings', { type: 'string', value: 'dark' }, true],
     ['a value that is not of the type', { type: 'list', ttl: 5, value: [1] }, true],
-    ['further fields', { type: 'string', ttl: 5, value: 'x', owner: 'kim' }, true],
-    ['no value', { type: 'string', ttl: 5 }, false],
+    ['further fields', { type: 'string', value: 'x', owner: 'kim' }, true],
+    ['no value', { type: 'string', size: 5 }, false],
     ['another type', { type: 'book', value: 'x' }, false],
   ])('is not assumed for a file with %s', async (_, value, warns) => {
     for (const text of [lines({ key: 'k', ...value }), JSON.stringify({ k: value })]) {
@@ -111,6 +111,43 @@ describe('an import of a dump of Redis', () => {
     [{ key: 'k', type: 'zset', value: [[null, 'm']] }, ':1: [null,"m"] is not a member'],
   ])('refuses %j', async (record, message) => {
     await expect(read(lines(record), { isRedis: true })).rejects.toThrow(message)
+  })
+
+  it.each<[string, object]>([
+    ['a last key without a value', { 'sess:a': { type: 'string', value: 'of b', ttl: 9 }, z: { type: 'string', ttl: 9 } }],
+    ['no lifetimes', { 'sess:a': { type: 'string', value: 'of b' }, z: { type: 'string' } }],
+    ['one key', { 'sess:a': { type: 'string', ttl: 9 } }],
+    ['the value of another type', { h: { type: 'hash', value: 'of a' }, 'sess:a': { type: 'string', value: 'of b' } }],
+  ])('is refused whole if it is shifted, with %s', async (_, dump) => {
+    for (const isRedis of [undefined, true])
+      await expect(read(JSON.stringify(dump), { isRedis, prefix: 'sess:' })).rejects.toThrow(/whole dump is unusable.*after a stream/)
+  })
+
+  const KEY = { key: 'k', type: 'string', value: 'x' }
+
+  it.each([
+    { ...KEY, lru: 12, lfu: 5, expiration: '2026-01-31T12:01:30Z' },
+    { ...KEY, expireat: NOW / 1_000 + 90 },
+    { ...KEY, expireAt: NOW + 90_000 },
+    { Key: 'k', TYPE: 'string', Value: 'x', TTL: 90 },
+  ])('keeps the lifetime of %j', async (record) => {
+    expect(livingAt((await read(lines(record))).entries, NOW)).toEqual([{ key: 'k', value: 'x', ttl: 90_000 }])
+  })
+
+  it.each(['pttl', 'expires_at', 'fieldExpirations', 'validUntil'])('is refused for the field %s in any record', async (name) => {
+    for (const isRedis of [undefined, true])
+      await expect(read(lines({ ...KEY, key: 'a' }, { ...KEY, [name]: 5 }), { isRedis })).rejects.toThrow(/:2: .* seems to be a lifetime/)
+  })
+
+  it.each([{ slot: 7 }, { type: 'MBbloom--' }, { type: undefined }])('needs --format for the unknown %j', async (unknown) => {
+    const text = lines({ ...KEY, key: 'a', ttl: 1 }, { ...KEY, ...unknown })
+    await expect(read(text)).rejects.toThrow(/:2: .*unknown.*--format redis.*--format jsonl/)
+    expect((await read(text, { isRedis: true })).entries[1]).toEqual({ key: 'k', value: 'x' })
+  })
+
+  it('names binary values that a tool has damaged', async () => {
+    expect((await read(lines({ ...KEY, db: 0, value: '\ufffd' }))).warnings).toEqual([expect.stringContaining('binary values')])
+    await expect(read(Buffer.from(lines({ ...KEY, db: 0, value: '\xff' }), 'latin1'))).rejects.toThrow('not UTF-8')
   })
 
   it('takes the keys with a prefix, and removes it', async () => {
@@ -143,14 +180,21 @@ describe('an import of entries with lifetimes', () => {
   })
 })
 
+it('headers match in any letter case', async () => {
+  const time = new Date(NOW).toISOString()
+  for (const text of [`KEY,Value,$EXPIRES\na,x,${time}\n`, lines({ KEY: 'a', Value: 'x', $Expires: time })])
+    expect((await read(text)).entries).toEqual([{ key: 'a', value: 'x', expiresAt: NOW }])
+  expect((await read('INDEX,VALUE\n0,x\n1,[1]\n', { kind: 'vec' })).entries.map(({ value }) => value)).toEqual(['x', [1]])
+})
+
 const RDB = Buffer.from('REDIS0011\xfa\x09redis-ver\x057.2.4\xfa\x0aredis-bits\xc0\x40', 'latin1')
 const RESP = Buffer.from('*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n')
 
 it.each<[string, Buffer, RegExp]>([
-  ['dump.rdb', RDB, /is an RDB snapshot .*; convert it with "rdb -c json/],
-  ['dump.gz', gzipSync(RDB), /is an RDB snapshot .*; unpack it, convert/],
-  ['dump.rdb.xz', Buffer.from('\xfd7zXZ\0', 'latin1'), /is an RDB snapshot .*; unpack it, convert/],
-  ['appendonly.aof', Buffer.concat([Buffer.from('#TS:1769860800\r\n'), RESP]), /is an append-only file .*redis-dump --json/],
+  ['dump.rdb', RDB, /is an RDB snapshot .*; load it into a Redis server/],
+  ['dump.gz', gzipSync(RDB), /is an RDB snapshot .*; unpack it, load/],
+  ['dump.rdb.xz', Buffer.from('\xfd7zXZ\0', 'latin1'), /is an RDB snapshot .*; unpack it, load/],
+  ['appendonly.aof', Buffer.concat([Buffer.from('#TS:1769860800\r\n'), RESP]), /is an append-only file .*migrating.md/],
   ['dump.resp.gz', gzipSync(RESP), /is an append-only file .*; unpack it, load/],
   ['appendonly.aof.manifest', Buffer.from('file appendonly.aof.1.base.rdb seq 1 type b\n'), /is the manifest /],
   ['dump.txt', Buffer.from("SET     k 'a, b'\nDEL     l\nRPUSH   l a b\n"), /is a list of commands /],

@@ -46,7 +46,7 @@ it.each([
   [gzipSync(plain).subarray(0, -1), 'f is truncated or corrupt'],
   [Buffer.alloc(0), 'f is empty'],
   [Buffer.from('{"key":1,"value":2}\n'), 'a JSON dump of Redis, use the import action'],
-  [Buffer.from('REDIS0011\xfa\x09redis-ver'), 'convert it with "rdb -c json'],
+  [Buffer.from('REDIS0011\xfa\x09redis-ver'), 'load it into a Redis server'],
   [fileOf(ITEM, { format: 4 }), 'has backup format 4'],
   [fileOf(ITEM, { entries: 2 }), 'has 1 entries, but the manifest declares 2'],
   [fileOf(ITEM + ITEM, { entries: 2 }), 'not in ascending order'],

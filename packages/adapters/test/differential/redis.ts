@@ -7,6 +7,11 @@ import { root } from '../../../../tools/test/workspace.ts'
 
 const UNPACKED = join(root, 'node_modules/.cache/redis/usr')
 const SERVER = join(UNPACKED, 'bin/redis-server')
+/** The environment in which the unpacked server and `redis-cli` run. */
+export const REDIS_ENV: NodeJS.ProcessEnv = {
+  PATH: join(UNPACKED, 'bin'),
+  LD_LIBRARY_PATH: globSync(join(UNPACKED, 'lib/*-linux-*')).join(':'),
+}
 
 /** The argument for `canRun`: a message if Redis is missing, and otherwise undefined. */
 export const missingRedis: string | undefined = existsSync(SERVER) ? undefined : 'redis-server is missing; run tools/system-packages.sh'
@@ -21,7 +26,7 @@ export async function startRedis(): Promise<RedisServer> {
   const directory = mkdtempSync(join(tmpdir(), 'mosaik-redis-'))
   const path = join(directory, 'socket')
   const server = spawn(SERVER, ['--port', '0', '--unixsocket', path, '--save', '', '--appendonly', 'no', '--dir', directory], {
-    env: { LD_LIBRARY_PATH: globSync(join(UNPACKED, 'lib/*-linux-*')).join(':') },
+    env: REDIS_ENV,
   })
   const ended = once(server, 'close').finally(() => rmSync(directory, { recursive: true, force: true }))
   const stop = (): void => void server.kill('SIGKILL')

@@ -55,27 +55,29 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
       `the field "value" is missing here, but line ${bare.line} has that field; give all entries the same fields`,
     )
   for (const record of records) {
-    const { key, priority, rest } = split(record, shape)
+    const { key, priority, expires, rest } = split(record, shape)
     const read = (name: string): unknown => valueAt(record, (record.value as Fields)[name])
     const [only] = rest
     if (only === undefined && names.size < 2) throw new LineError(record, 'the field "value" is missing')
     const value = names.size < 2 ? read(only as string) : Object.fromEntries(rest.map((name) => [name, read(name)]))
-    const expiry = shape.hasLifetimes ? expiryAt(record, (record.value as Fields)[EXPIRES]) : {}
+    const expiry = expires === undefined ? {} : expiryAt(record, (record.value as Fields)[expires])
     yield { place: record, entry: { ...(priority !== undefined && { priority: read(priority) }), key: read(key), value, ...expiry } }
   }
 }
 
-/** Splits the field names of a record into the key, the priority and the rest. */
+/** Splits the field names of a record into the key, the priority, the expiry and the rest. */
 function split(
   record: FileRecord,
   shape: EntryShape,
-): { readonly key: string; readonly priority: string | undefined; readonly rest: readonly string[] } {
+): { readonly key: string; readonly priority: string | undefined; readonly expires: string | undefined; readonly rest: readonly string[] } {
   if (!isFields(record.value)) throw new LineError(record, `an entry must be an object with ${shape.fields.join(', ')}`)
-  const names = Object.keys(record.value).filter((name) => !shape.hasLifetimes || name !== EXPIRES)
+  const all = Object.keys(record.value)
+  const expires = shape.hasLifetimes ? findName(all, EXPIRES) : undefined
+  const names = all.filter((name) => name !== expires)
   const key = findName(names, shape.key)
   if (key === undefined) throw new LineError(record, `the field ${shape.key} is missing; use --key to name the field that has the keys`)
   const isOrdered = shape.fields.includes('priority')
   const priority = isOrdered ? findName(names, 'priority') : undefined
   if (isOrdered && priority === undefined) throw new LineError(record, 'the field "priority" is missing')
-  return { key, priority, rest: names.filter((name) => name !== key && name !== priority) }
+  return { key, priority, expires, rest: names.filter((name) => name !== key && name !== priority) }
 }

@@ -36,10 +36,10 @@ export function fromTable(
 ): { readonly types: ReadonlyMap<string, ColumnType>; readonly found: Iterable<LocatedEntry> } {
   checkUnnamed(table)
   const { separator, rows } = table
-  const expiry = shape.hasLifetimes ? table.names.indexOf(EXPIRES) : -1
+  const expiry = shape.hasLifetimes ? table.names.indexOf(findName(table.names, EXPIRES) ?? EXPIRES) : -1
   const names = table.names.filter((name, place) => name !== '' && place !== expiry)
   const parts = partsOf(names, shape)
-  const isExport = names.every((name) => shape.fields.includes(name))
+  const isExport = names.every((name) => shape.fields.includes(name.toLowerCase()))
   const columns = table.names
     .map((name, place): CsvColumn => ({ name, place, separator, isExport, isKey: name === parts.get('key') }))
     .filter(({ name, place }) => name !== '' && place !== expiry)
@@ -78,7 +78,10 @@ export function fromTable(
  */
 function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<string, string> {
   const { fields, key } = shape
-  if (!fields.includes('key')) return new Map(isWrapped(names, shape) ? names.map((name) => [name, name]) : [])
+  if (!fields.includes('key')) {
+    const own = new Map(names.map((name) => [name.toLowerCase(), name]))
+    return own.size === names.length && isWrapped([...own.keys()], shape) ? own : new Map()
+  }
   const parts = new Map([['key', findName(names, key) ?? key]])
   if (fields.includes('priority')) parts.set('priority', findName(names, 'priority') ?? 'priority')
   const used = new Set(parts.values())

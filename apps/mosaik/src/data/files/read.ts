@@ -9,7 +9,7 @@ import { asRedisDump } from './from-redis.ts'
 import { checkHeader, fromTable } from './from-table.ts'
 import { inputName, MAX_INPUT_LINE } from './input.ts'
 import { LineError } from './line-error.ts'
-import { refuseRedisFile } from './redis-files.ts'
+import { HOW_TO_DUMP, refuseRedisFile } from './redis-files.ts'
 import type { EntryShape, LocatedEntry } from './shape.ts'
 
 export interface ReadEntries extends Checked {
@@ -89,8 +89,12 @@ function interpret(
     const { types, found } = fromTable(contents, shape, isText)
     return { types, found, warnings: tableDoubts(isText ? [] : contents.names, contents.rows, types) }
   }
-  const dump = (isRedis ?? key === 'key') ? asRedisDump(records, format === 'json-array') : undefined
-  if (kind === 'map' && dump !== undefined && (isRedis ?? dump.isCertain)) return { ...dump.read(), isRedis: true }
+  const dump = (isRedis ?? key.toLowerCase() === 'key') ? asRedisDump(records, format === 'json-array') : undefined
+  if (kind === 'map' && dump !== undefined && (isRedis ?? dump.isCertain)) {
+    if (contents.isWindows1252)
+      throw new LineError({ line: 1 }, `the dump is not UTF-8, so its text and binary values cannot be told apart; ${HOW_TO_DUMP}`)
+    return { ...dump.read(isRedis === true), isRedis: true }
+  }
   const only = format === 'json' && records.length === 1 && !/\.(?:jsonl|ndjson)$/i.test(file) ? records[0] : undefined
   const found = kind === 'map' && only !== undefined && isWholeMap(only.value, shape) ? fromWholeMap(only) : fromRecords(records, shape)
   if (dump === undefined || !(kind === 'map' ? dump.isLikely : dump.isCertain)) return { found }

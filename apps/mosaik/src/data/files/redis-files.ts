@@ -7,14 +7,13 @@ const START_BYTES = 1_024
 const COMMAND =
   '(?:SELECT \\d+\\r?$|(?:DEL|SET|SETEX|HSET|HMSET|RPUSH|SADD|ZADD|RESTORE|P?EXPIRE(?:AT)?) +(?:[^\\s,;|]+\\r?$|[^\\s,;|]+ .*))'
 
-const FROM_RDB = 'convert it with "rdb -c json -o dump.json FILE" of github.com/HDT3213/rdb'
-const FROM_SERVER = 'load it into a Redis server, dump that with "npx redis-dump --json > dump.json"'
+export const HOW_TO_DUMP = 'dump Redis with the script in "Your data" of docs/migrating.md'
 
-const KINDS: readonly (readonly [start: RegExp, kind: string, way: string])[] = [
-  [/^(?:REDIS\d{4}|VALKEY\d{3})/, 'an RDB snapshot of Redis', FROM_RDB],
-  [/^(?:#.*\r?\n)*\*\d+\r?\n\$\d+\r?\n/, 'an append-only file or a list of commands of Redis', FROM_SERVER],
-  [/^file \S+ seq \d+ type [bhi]\b/, 'the manifest of an append-only file of Redis', FROM_SERVER],
-  [new RegExp(`(?<![^])${COMMAND}(?:\\s*(?![^])|\\s+${COMMAND})`, 'm'), 'a list of commands of Redis', FROM_SERVER],
+const KINDS: readonly (readonly [start: RegExp, kind: string])[] = [
+  [/^(?:REDIS\d{4}|VALKEY\d{3})/, 'an RDB snapshot of Redis'],
+  [/^(?:#.*\r?\n)*\*\d+\r?\n\$\d+\r?\n/, 'an append-only file or a list of commands of Redis'],
+  [/^file \S+ seq \d+ type [bhi]\b/, 'the manifest of an append-only file of Redis'],
+  [new RegExp(`(?<![^])${COMMAND}(?:\\s*(?![^])|\\s+${COMMAND})`, 'm'), 'a list of commands of Redis'],
 ]
 /** Only gzip is looked into. Other archives are known by their names. */
 const ARCHIVE = /\.(?:(rdb)|aof|resp)\.(?:tar\.gz|tgz|(?:tar\.)?(?:7z|br|bz2|lz4|xz|zip|zst))$/i
@@ -23,9 +22,9 @@ const ARCHIVE = /\.(?:(rdb)|aof|resp)\.(?:tar\.gz|tgz|(?:tar\.)?(?:7z|br|bz2|lz4
 export function refuseRedisFile(start: Buffer, file: string): void {
   const text = unzipped(start.subarray(0, START_BYTES)).toString('latin1', 0, START_BYTES)
   const archive = ARCHIVE.exec(file)
-  const [, kind, way] = KINDS.find(([pattern]) => pattern.test(text)) ?? (archive && KINDS[archive[1] === undefined ? 1 : 0]) ?? []
+  const [, kind] = KINDS.find(([pattern]) => pattern.test(text)) ?? (archive && KINDS[archive[1] === undefined ? 1 : 0]) ?? []
   if (kind === undefined) return
-  const steps = `${/\.gz$/i.test(file) || archive !== null ? 'unpack it, ' : ''}${way}, and run "mosaik map NAME import dump.json"`
+  const steps = `${/\.gz$/i.test(file) || archive !== null ? 'unpack it, ' : ''}load it into a Redis server, ${HOW_TO_DUMP}, and run "mosaik map NAME import dump.json"`
   throw new MosaikError('ERR_INVALID_DATUM', `${file} is ${kind}, which mosaik cannot read; ${steps}`)
 }
 

@@ -1,0 +1,43 @@
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { missingRedis, REDIS_ENV, startRedis } from '../../../packages/adapters/test/differential/redis.ts'
+import { blocks } from '../../../tools/test/markdown.ts'
+import { canRun } from '../../../tools/test/prerequisite.ts'
+import { read } from './files.ts'
+
+const KEYS = String.raw`
+xadd a:events 1-1 event added
+set sess:ann "{\"user\":\"Zoë\"}\n" ex 900
+set bytes "\xff\x00\\\x80"
+set empty ""
+zadd scores 1.5 a 7340032000000001 b inf c
+hset hash größe "\xfe" 1 2
+rpush list b a
+sadd set 7
+`
+
+it.runIf(canRun('a dump of Redis', missingRedis))(
+  'the script of the manual dumps every key of a real Redis with its own value',
+  async () => {
+    await using redis = await startRedis()
+    const cli = (words: string[], input = '') => execFileSync('redis-cli', ['-s', redis.path, '-e', ...words], { env: REDIS_ENV, input })
+    const script = `${redis.path}.lua`
+    writeFileSync(script, blocks.find(({ page, language }) => page === 'docs/migrating.md' && language === 'lua')!.code)
+    cli([], KEYS)
+    const session = { value: '{"user":"Zoë"}\n', expiresAt: expect.closeTo(Number(cli(['pexpiretime', 'sess:ann'])), -3.5) }
+    const { entries, warnings } = await read(cli(['--eval', script]))
+    expect(Object.fromEntries(entries.map(({ key, ...rest }) => [key, rest]))).toEqual({
+      'a:events': { value: [['1-1', ['event', 'added']]] },
+      'sess:ann': session,
+      bytes: { value: Uint8Array.of(255, 0, 92, 128) },
+      empty: { value: '' },
+      scores: { value: Object.entries({ a: 1.5, b: 7340032000000001, c: Infinity }) },
+      hash: { value: { größe: Uint8Array.of(254), 1: '2' } },
+      list: { value: ['b', 'a'] },
+      set: { value: ['7'] },
+    })
+    expect(warnings).toEqual([])
+    expect((await read(cli(['--eval', script, ',', 'sess:*']), { prefix: 'sess:' })).entries).toEqual([{ key: 'ann', ...session }])
+  },
+)
