@@ -43,10 +43,22 @@ async function countHit(windows: FixedWindows, key: string, ms: number, count: (
   return await count()
 }
 
+/**
+ * Whether this is the library's own `handler`, which needs no count beyond the limit. The library does not say so, and
+ * only the source text shows it. A handler that is not recognized costs a write for each refusal, and nothing else.
+ */
+function onlyRefuses(handler: unknown): boolean {
+  if (typeof handler !== 'function') return true
+  const [, parameters = '', settings, rest = ''] =
+    /^async handler\(([^)]*)\)\s*\{\s*[\w$]+\.status\(([\w$]+)\.statusCode\)(.*)$/s.exec(String(handler)) ?? []
+  // A program's copy of that handler reads the settings from its last parameter.
+  return settings !== undefined && !parameters.split(/\s*,\s*/).includes(settings) && rest.includes('.writableEnded')
+}
+
 /** A store of express-rate-limit. */
 export interface RateLimitStore {
   readonly prefix: string
-  init(options: { windowMs: number; limit?: unknown }): void
+  init(options: { windowMs: number; limit?: unknown; handler?: unknown }): void
   increment(key: string): Promise<{ totalHits: number; resetTime: Date | undefined }>
   decrement(key: string): Promise<void>
   get(key: string): Promise<{ totalHits: number; resetTime: Date | undefined } | undefined>
@@ -65,11 +77,11 @@ export function rateLimitStore(source: StoreSource, options?: ExpressRateLimitOp
   const reset = (work: (windows: FixedWindows) => Promise<void>) => logIfFails('the reset of a rate limit', opened().then(work))
   return {
     prefix: `${options?.name ?? ''}:${options?.prefix ?? ''}`, // the library tells its limiters apart by this
-    init({ windowMs, limit }) {
+    init({ windowMs, limit, handler }) {
       const count = fromText(limit)
       window = windowMs
       // express-slow-down sets a limit of 0 and refuses nothing, so it needs the count of all hits.
-      max = typeof count === 'number' && count > 0 ? count : Infinity
+      max = typeof count === 'number' && count > 0 && onlyRefuses(handler) ? count : Infinity
     },
     async increment(key) {
       const windows = await opened()

@@ -118,6 +118,19 @@ describe('a rate limit counts the requests to all replicas', () => {
     expect(flood.flat()).toEqual(Array(100).fill(refused))
   })
 
+  it("in Express, where only a handler of the program's own makes refusals count on all replicas", async () => {
+    const get = await browserOf((db) => {
+      const limit = (prefix, more) => rateLimit({ limit: 1, store: rateLimitStore(db, { prefix, ...patient }), ...more })
+      const own = limit('own:', { handler: (_request, _response, next) => next() })
+      const app = express()
+        .use('/own', own)
+        .use('/plain', limit('plain:', { statusCode: 200, message: ({ rateLimit: { used } }) => `${used}` }))
+      return createServer(app.use((request, response) => response.send(`${request.rateLimit.used}`)))
+    })
+    expect((await visit(get, Array(9).fill('own').join(' '))).join('')).toBe('123456789')
+    expect(Number((await visit(get, Array(9).fill('plain').join(' '))).at(-1))).toBeLessThan(9)
+  })
+
   it('in Fastify, with limits of single routes', async () => {
     const get = await browserOf(async (db) => {
       const app = await Fastify().register(fastifyRateLimit, { max: 2, timeWindow: 600_000, store: fastifyRateLimitStore(db, patient) })
