@@ -27,8 +27,10 @@ export const systemDisk: Disk = {
   syncDirectory,
   lock,
   space: async (directory) => {
-    const [{ dev }, { bavail, blocks, bsize }] = await Promise.all([stat(directory), statfs(directory)])
-    return { device: String(dev), free: bavail * bsize, size: blocks * bsize }
+    const [{ dev }, { bavail, blocks, bsize, frsize }] = await Promise.all([stat(directory), statfs(directory)])
+    // Blocks are counted in fragments, whose size older versions of Node do not report.
+    const unit = frsize || bsize
+    return { device: String(dev), free: bavail * unit, size: blocks * unit }
   },
 }
 

@@ -135,3 +135,11 @@ describe('options', () => {
     expect(() => other.pause(a)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION' }))
   })
 })
+
+it.each([1e-11, 0])('a timer that is set again and again for a rest of %d ms does not stop the time', async (rest) => {
+  await using world = simWorld({ seed: 1, latency: '5ms' })
+  const wait = (): unknown => world.clock.monotonic() > 0 || world.clock.after(rest, wait)
+  wait()
+  await world.run('1s')
+  expect(world.now).toBe(1_000)
+})

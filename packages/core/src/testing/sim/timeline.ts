@@ -18,6 +18,11 @@ const STEPS_PER_ITERATION = 32
  * advance.
  */
 const STANDSTILL_STEPS = 1_000_000
+/**
+ * Steps at one instant after which virtual time moves by a microsecond, once. Code that waits for the rest of a period
+ * may be left with a rounding error, and set its timer again and again. A real clock would move on meanwhile.
+ */
+const ROUNDING_STEPS = 20_000
 
 interface Waiter {
   /** Virtual time at which the wait ends, in microseconds. */
@@ -162,6 +167,7 @@ export class Timeline {
         'ERR_TIMEOUT',
         `virtual time stands still: ${STANDSTILL_STEPS} events ran at one instant, which suggests an endless loop`,
       )
+    if (this.#standstill === ROUNDING_STEPS) this.now += 1
     if (this.#turn.length > 0) return this.#runTurn()
     const event = this.#queue.peek()
     const first = this.#firstWaiter()

@@ -13,8 +13,8 @@ import type { Trace } from './trace.ts'
 export interface SimWorldOptions {
   /** Seed of all randomness in the simulation: keys, latencies, jitter, and the `prng` of every endpoint. */
   readonly seed: string | number | bigint
-  /** Range of the one-way latency. Each pair of machines gets a random value from it. Default 1 to 20 ms. */
-  readonly latency?: { readonly min: Duration; readonly max: Duration }
+  /** The one-way latency, or a range from which each pair of machines gets a random one. Default 1 to 20 ms. */
+  readonly latency?: Duration | { readonly min: Duration; readonly max: Duration }
   /** Maximum random extra delay of a packet, as a fraction of its latency, 0 to 1. Default 0.1. */
   readonly jitter?: number
   /** Bytes per second between each pair of machines, in each direction. Default 125 000 000 (1 Gbit/s). */

@@ -59,7 +59,9 @@ class World implements SimWorld {
   #count = 0
 
   constructor(options: SimWorldOptions) {
-    const { latency = { min: 1, max: 20 } } = options
+    const { latency: given = { min: 1, max: 20 } } = options
+    const isRange = typeof given === 'object' && given !== null
+    const latency = isRange ? given : { min: check.duration('latency', given, { max: '60s' }), max: given }
     const seed = String(options.seed)
     this.seed = check.text('seed', seed)
     this.#startAt = check.integer('startAt', options.startAt, { min: 0, default: DEFAULT_START })
