@@ -244,3 +244,22 @@ it(
     expect([(await closed).ms < 1000, (await outside).error?.code, inner.stats.served]).toEqual([true, 'ERR_CLOSED', 6])
   }),
 )
+
+describe.each([3_000, 20_000, 900_000])('after a sleep of %d ms', (ms) => {
+  it.each(['before', 'after'])('the first calls run once if they come %s the overdue timers', (when) =>
+    staged(async ({ nodes, world, sleep, timed }) => {
+      const [server, client] = await nodes(2)
+      const handler = server.functions.serve(Once, (n) => n)
+      const caller = client.functions.caller(Once)
+      await caller.call(0)
+      world.pause(client.endpoint)
+      await sleep(ms)
+      world.resume(client.endpoint)
+      if (when === 'after') await sleep(1)
+      expect(await Promise.all([caller.call(1), caller.call(2)])).toEqual([1, 2])
+      expect(handler.stats).toMatchObject({ served: 3, refused: 0 })
+      await sleep(10_000)
+      expect((await timed(caller.call(3))).ms, 'a link that was only idle is not tested').toBeCloseTo(10, 0)
+    })(),
+  )
+})

@@ -63,7 +63,10 @@ export class CallOracle {
     this.running.add(run)
     if (run.number > 0) this.#checkRepeat(call)
     if (NOT_RUN.includes(call.end?.code ?? '')) reporter.violate('not-run-holds', `${starts} after it failed with ${call.end?.code}`)
-    if (++handler.running > call.plan.concurrency)
+    // A cancelled generator that does not end gives up its place.
+    const cancelled = (): number => [...this.running].filter((each) => each.handler === handler && each.signal.aborted).length
+    const excess = ++handler.running - call.plan.concurrency
+    if (excess > 0 && !(call.plan.isStreaming && excess <= cancelled()))
       reporter.violate('concurrency-holds', `${starts} as run ${handler.running} of at most ${call.plan.concurrency}`)
     if (handler.isClosing && !(handler.isDraining && call.caller === party))
       reporter.violate('concurrency-holds', `${starts}, whose handler is closing`)

@@ -16,7 +16,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: '(this.#lost < settings.attempts && !this.#hasItems)',
     replacement: 'this.#lost < settings.attempts',
     invariant: 'results-keep-order',
-    seed: 2,
+    seed: 4,
   },
   {
     name: 'hedge-beyond-attempts',
@@ -32,7 +32,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: 'if (this.#lost > 0 || this.#attempts.some(',
     replacement: 'if (this.#attempts.some(',
     invariant: 'not-run-holds',
-    seed: 3,
+    seed: 38,
   },
   {
     name: 'deadline-a-second-late',

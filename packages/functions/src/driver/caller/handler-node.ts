@@ -12,10 +12,14 @@ const IDLE_MS = 60_000
 const PAUSES = { initial: 50, factor: 2, max: 5_000, jitter: 0.5 }
 /** The pauses start again from the shortest one if the lost link had lasted this long, in ms. */
 const STABLE_MS = 2_000
+/** Interval at which a node with an open link notes that its process runs, in ms. */
+const AWAKE_MS = 1_000
+/** After a longer gap between two such notes, in ms, the process has slept, and the peer may have closed the connection. */
+const SLEPT_MS = 2_000
 
 /**
  * - `idle`: there is no link, and the next call opens one.
- * - `opening`: a link is being opened, and calls wait for it.
+ * - `opening`: a link is being opened, or tested after a sleep, and calls wait for it.
  * - `open`: the link takes calls.
  * - `doubtful`: the link is slow to open, or is being replaced after a loss. It takes no calls.
  * - `down`: the last attempt to open a link failed, or the node said goodbye. Its handlers are not eligible.
@@ -58,6 +62,8 @@ export class HandlerNode implements OutboundLinkEvents {
   #dial: AbortController | undefined
   #pauses: Generator<number, never, void> | undefined
   #openedAt = 0
+  /** Time until which the process has run without a sleep, by the wall clock, because only that includes a system's sleep. */
+  #awakeAt = 0
   #cancelTimer = (): void => {}
 
   constructor(host: HandlerNodeHost, peerId: PeerId) {
@@ -83,8 +89,9 @@ export class HandlerNode implements OutboundLinkEvents {
   }
 
   send(attempt: CallAttempt): void {
-    if (this.#state === 'open') return this.#link?.send(attempt)
+    if (this.#state === 'open' && !this.#hasSlept) return this.#link?.send(attempt)
     this.#early.add(attempt)
+    if (this.#state === 'open') return this.#probe()
     if (this.#state !== 'idle') return
     this.#state = 'opening'
     this.#after(PATIENCE_MS, () => this.#enter('doubtful'))
@@ -118,8 +125,15 @@ export class HandlerNode implements OutboundLinkEvents {
   onWelcome(link: OutboundCallLink): void {
     if (link !== this.#link) return
     this.#openedAt = this.#host.context.clock.monotonic()
+    if (this.#hasSlept) link.probe()
+    else this.onAlive(link)
+  }
+
+  onAlive(link: OutboundCallLink): void {
+    if (link !== this.#link) return
     this.problem = undefined
-    this.#after(IDLE_MS, () => this.#closeIfIdle(link))
+    this.#awakeAt = this.#host.context.clock.now()
+    this.#after(AWAKE_MS, () => this.#closeIfIdle(link))
     for (const attempt of this.#takeEarly()) link.send(attempt)
     this.#enter('open')
   }
@@ -137,9 +151,20 @@ export class HandlerNode implements OutboundLinkEvents {
 
   onGone(link: OutboundCallLink, reason: CloseReason): void {
     if (link !== this.#link) return
-    const wasOpen = this.#state === 'open'
+    const wasOpen = this.#state === 'open' || link.isProbing
     if (wasOpen && this.#host.context.clock.monotonic() - this.#openedAt >= STABLE_MS) this.#pauses = undefined
     this.#fail(wasOpen && reason.code !== CloseReasons.GracefulShutdown.code ? 'doubtful' : 'down', reason.detail ?? reason.name)
+  }
+
+  get #hasSlept(): boolean {
+    return this.#host.context.clock.now() - this.#awakeAt > SLEPT_MS
+  }
+
+  /** Holds calls back until the link has proved to work. A call that is written to a dead link would have an unknown outcome. */
+  #probe(): void {
+    this.#state = 'opening'
+    this.#after(PATIENCE_MS, () => this.#enter('doubtful'))
+    this.#link?.probe()
   }
 
   #open(): void {
@@ -162,6 +187,7 @@ export class HandlerNode implements OutboundLinkEvents {
     const link = (this.#link = new OutboundCallLink(context, stream, this))
     links.add(link)
     void link.closed.then(() => links.delete(link))
+    this.#awakeAt = context.clock.now()
     link.start()
   }
 
@@ -197,10 +223,11 @@ export class HandlerNode implements OutboundLinkEvents {
   }
 
   #closeIfIdle(link: OutboundCallLink): void {
+    if (!this.#hasSlept) this.#awakeAt = this.#host.context.clock.now()
     // Calls that wait after a refusal need the link, because the handler reports its room there.
     const isAwaited = [...this.#users].some((user) => user.isRefused && user.hasWaiting)
     const left = isAwaited ? IDLE_MS : IDLE_MS - link.idleMs
-    if (left > 0) return this.#after(left, () => this.#closeIfIdle(link))
+    if (left > 0) return this.#after(Math.min(left, AWAKE_MS), () => this.#closeIfIdle(link))
     this.#link = undefined
     void link.close(CloseReasons.Success)
     this.#enter('idle')
@@ -208,7 +235,7 @@ export class HandlerNode implements OutboundLinkEvents {
 
   /** An open link is kept without users, because the next caller may need it. */
   #forgetIfUnused(): void {
-    if (this.#users.size > 0 || this.#state === 'open' || this.#early.size > 0) return
+    if (this.#users.size > 0 || this.#state === 'open' || this.#link?.isProbing === true || this.#early.size > 0) return
     void this.#link?.close(CloseReasons.Cancelled)
     this.close()
   }

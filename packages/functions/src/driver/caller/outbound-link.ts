@@ -1,9 +1,13 @@
-import { type ByteStream, type CloseReason, CloseReasons, type FunctionId } from '@mosaik/core'
+import { type ByteStream, type CloseReason, CloseReasons, type FunctionId, idFromBytes } from '@mosaik/core'
 import { YoungMap } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import { type FunctionFrame, type ProblemFrame, unexpectedFrame, type ValueFrame } from '../../wire/frames.ts'
+import { EMPTY_BYTES } from '../../wire/values.ts'
 import type { FunctionsContext } from '../context.ts'
 import { FrameLink, type OutgoingValue } from '../frame-link.ts'
+
+/** The id of a function that no node serves. */
+const NO_FUNCTION = idFromBytes(new Uint8Array(32)) as FunctionId
 
 /** One attempt to run a call on one handler. Unless it is cancelled, it ends with exactly one of its three callbacks. */
 export interface CallAttempt extends OutgoingValue {
@@ -22,6 +26,8 @@ export interface CallAttempt extends OutgoingValue {
 
 export interface OutboundLinkEvents {
   onWelcome(link: OutboundCallLink): void
+  /** Called when the handler's node has answered `probe`. */
+  onAlive(link: OutboundCallLink): void
   onRoom(link: OutboundCallLink, id: FunctionId, free: number): void
   /** Called when the link takes no more calls, before its attempts learn of that. May be called twice. */
   onGone(link: OutboundCallLink, reason: CloseReason): void
@@ -41,6 +47,8 @@ export class OutboundCallLink {
   readonly #wanted = new Set<FunctionId>()
   #sentEntry: PeerEntry | undefined
   #lastCall = 0
+  /** The number of the unanswered call of `probe`, if any. */
+  #probe: number | undefined
   #usedAt: number
   #isWelcome = false
   #hasGoodbye = false
@@ -59,6 +67,10 @@ export class OutboundCallLink {
   /** Time since the link last had a call, in ms. */
   get idleMs(): number {
     return this.#written.size + this.#queued.size > 0 ? 0 : this.#context.clock.monotonic() - this.#usedAt
+  }
+
+  get isProbing(): boolean {
+    return this.#probe !== undefined
   }
 
   start(): void {
@@ -96,6 +108,12 @@ export class OutboundCallLink {
     this.#frames.control({ type: 'credit', call: number, items, bytes })
   }
 
+  /** Tests the link with a call that the handler's node must refuse. Any other frame may have waited in a buffer. */
+  probe(): void {
+    this.#probe = ++this.#lastCall
+    this.#frames.control({ type: 'call', call: this.#probe, id: NO_FUNCTION, remaining: 0, metadata: EMPTY_BYTES, value: EMPTY_BYTES })
+  }
+
   want(id: FunctionId): void {
     if (this.#wanted.has(id)) return
     this.#wanted.add(id)
@@ -117,7 +135,9 @@ export class OutboundCallLink {
   #receive(frame: FunctionFrame): void {
     if ('load' in frame || 'code' in frame) {
       if (frame.call > this.#lastCall) throw unexpectedFrame(frame)
-      this.#written.get(frame.call)?.onReply(frame)
+      if (frame.call !== this.#probe) return this.#written.get(frame.call)?.onReply(frame)
+      this.#probe = undefined
+      this.#events.onAlive(this)
     } else if (frame.type === 'welcome' && !this.#isWelcome) {
       this.#isWelcome = true
       this.#events.onWelcome(this)

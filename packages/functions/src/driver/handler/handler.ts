@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 import type { CloseReason, Counter, Duration, FunctionId, Gauge, MetricsScope, PeerId } from '@mosaik/core'
-import { bindContext, createAllowance, createClosing, metricsScope, onPolicyChange } from '@mosaik/core/internal'
+import { bindContext, createAllowance, createClosing, metricsScope, onPolicyChange, warnOnce } from '@mosaik/core/internal'
 import { drainTimeout, type HandlerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CallTally } from '../../logic/tally.ts'
@@ -114,6 +114,13 @@ export class ServedFunction implements FunctionHandler, RunOwner {
     this.#meters.inflight.add(-1)
     this.#host.onRoom(this.id)
     for (const wait of this.#waits) if (serial <= wait.last && --wait.running === 0) wait.resolve()
+  }
+
+  onAbandoned(): void {
+    warnOnce(
+      this.context.logger,
+      `a cancelled call of function ${this.parts.name} has not ended, so its generator stays in memory until what it awaits is done; pass the call's signal to everything that the generator awaits`,
+    )
   }
 
   logFailure(caller: PeerId, error: unknown): void {

@@ -23,9 +23,11 @@ export interface RunOwner {
   readonly inContext: (call: CallContext, task: () => unknown) => unknown
   /** Counts an accepted call, and returns its serial number. */
   onStarted(): number
-  /** Called once, when the implementation has ended. */
+  /** Called once, when the implementation has ended or is abandoned. */
   onEnded(serial: number, code: string, ms: number, caller: PeerId): void
   logFailure(caller: PeerId, error: unknown): void
+  /** Called when a stopped streaming call gives up its place, although its generator has not ended. */
+  onAbandoned(): void
 }
 
 /** The link on which a run's call arrived. */
@@ -42,6 +44,8 @@ export type StopCause = 'deadline' | 'cancel' | 'lost' | 'closed' | 'refused'
 
 /** Estimated memory of a run whose last reply waits to be sent, besides the bytes of that reply. */
 const ENDED_RUN_BYTES = 1024
+/** Time for which a stopped streaming call keeps its place, ms. A generator cannot be ended while it awaits something. */
+const ABANDON_MS = 1_000
 
 const STOPS = {
   deadline: { code: 'ERR_TIMEOUT', why: 'its deadline has passed', reply: CloseReasons.Timeout },
@@ -127,6 +131,8 @@ export class CallRun implements DueCall, OutgoingValue {
     this.#link.forget(this)
     const call = this.#call
     if (call === undefined) return
+    const { context, parts } = this.owner
+    if (parts.isStreaming && cause !== 'closed') context.deadlines.set(this, context.clock.monotonic() + ABANDON_MS)
     const reason = new MosaikError(code, `the call of function ${this.owner.parts.name} was cancelled because ${why}`)
     // Abort listeners and the `finally` blocks of a generator belong to the implementation, so they see its call.
     const abort = (): void => {
@@ -138,7 +144,9 @@ export class CallRun implements DueCall, OutgoingValue {
   }
 
   onDue(): void {
-    this.stop('deadline')
+    if (this.#stopped === undefined) return this.stop('deadline')
+    this.owner.onAbandoned()
+    this.#end(this.#stopped)
   }
 
   /** Notes that the caller has read streamed results. */
@@ -184,9 +192,10 @@ export class CallRun implements DueCall, OutgoingValue {
     const iterator = iteratorOf(await results)
     let finishing: Promise<unknown> | undefined
     // A stop calls `return` even while `next` is pending, because that is what wakes an iterator such as `events.on`.
-    this.#onStop = () => {
+    const finish = (): void => {
       finishing ??= (async () => iterator.return?.())().catch((error: unknown) => this.owner.logFailure(this.#peerId, error))
     }
+    this.#onStop = finish
     const { slice } = this.owner.context
     let isDone = false
     try {
@@ -205,7 +214,7 @@ export class CallRun implements DueCall, OutgoingValue {
         if (slice.isOver) await slice.next()
       }
     } finally {
-      if (!isDone) this.#onStop()
+      if (!isDone) finish()
       await finishing
     }
   }
@@ -251,6 +260,7 @@ export class CallRun implements DueCall, OutgoingValue {
   }
 
   #end(code: string): void {
+    if (this.hasEnded) return
     const { clock, deadlines } = this.owner.context
     this.#call = this.#onStop = this.#wake = undefined
     deadlines.set(this, Infinity)
