@@ -248,7 +248,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The producer of {{ $labels.name }} on {{ $labels.instance }} keeps dropping items for a slow consumer.
+          summary: The producer of {{ $labels.name }} on {{ $labels.instance }} keeps dropping items for a slow or disconnected consumer.
           description: Run `mosaik top` to find the consumer. Make it faster, or raise `bufferSize` if the items come in bursts.
 
       - alert: MosaikStreamSkipsItems

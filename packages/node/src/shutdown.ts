@@ -37,10 +37,10 @@ export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () 
   const leases = collections.finish?.(0)
   if (leases !== undefined) await atMost(endpoint, left() / 3, leases)
   onDrained()
-  // The groups leave time to notify the peers. A layer that is late is cut off when the endpoint closes.
-  const handoverMs = Math.min(left() - Math.min(left() / 5, CLOSE_RESERVE_MS), MAX_HANDOVER_MS)
-  const closing = [replies, streams.close(), collections.close()]
-  const leaving = groups.close({ timeout: handoverMs })
+  // Streams and groups leave time to notify the peers. A layer that is late is cut off when the endpoint closes.
+  const handoverMs = left() - Math.min(left() / 5, CLOSE_RESERVE_MS)
+  const closing = [replies, streams.close({ timeout: handoverMs }), collections.close()]
+  const leaving = groups.close({ timeout: Math.min(handoverMs, MAX_HANDOVER_MS) })
   const groupsClosed = Promise.allSettled([leaving])
   await Promise.all([...closing, leaving].map((work) => atMost(endpoint, left(), work)))
   for (const layer of [discovery, endpoint]) await atMost(endpoint, left(), layer.close())

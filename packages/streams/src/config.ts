@@ -1,4 +1,4 @@
-import { type Codec, datumCodec, type Prng } from '@mosaik/core'
+import { type Codec, datumCodec, type Duration, type Logger, type Prng } from '@mosaik/core'
 import { backoff, bindContext, check, layered, withoutCopies } from '@mosaik/core/internal'
 import { type Condition, type PeerRequirements, resolveCondition, resolveRules } from '@mosaik/discovery/internal'
 import { RetrySchedule } from './logic/retry.ts'
@@ -104,6 +104,16 @@ export function resolveBackoff(name: string, options: BackoffOptions = {}): Requ
     max: check.duration(`${name}.max`, given.max, { min: 1, max: '60m', default: 60_000 }),
     jitter: check.number<number>(`${name}.jitter`, given.jitter, { min: 0, max: 1, default: 0.5 }),
     giveUpAfter: check.duration(`${name}.giveUpAfter`, given.giveUpAfter, { default: 300_000 }),
+  }
+}
+
+/** Returns the timeout of a `close` in ms. An invalid one is only logged, because `close` never rejects. */
+export function closeLimit(logger: Logger, options: { readonly timeout?: Duration } | undefined, fallback: number): number {
+  try {
+    return options?.timeout === undefined ? fallback : check.duration('timeout', options.timeout, { min: 0, max: '24h' })
+  } catch (error) {
+    logger.warn('close() of a stream ignores its timeout: %s', (error as Error).message)
+    return fallback
   }
 }
 

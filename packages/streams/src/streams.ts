@@ -1,8 +1,8 @@
-import { type ByteStream, CloseReasons, createLink, MosaikError, type PeerId, type StreamId } from '@mosaik/core'
+import { type ByteStream, CloseReasons, createLink, type Duration, MosaikError, type PeerId, type StreamId } from '@mosaik/core'
 import { check, createClosing, onPolicyChange, type OptionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { createPeerRoster, type Discovery, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
 import { sameContent } from '@mosaik/discovery/internal'
-import { consumerSettings, producerSettings, type PubSubHooks, resolveBackoff } from './config.ts'
+import { closeLimit, consumerSettings, producerSettings, type PubSubHooks, resolveBackoff } from './config.ts'
 import { StreamConsumer } from './driver/consumer/consumer.ts'
 import { defineStream, streamPartsOf } from './define.ts'
 import { AwaitedPeers } from './driver/awaited-peers.ts'
@@ -17,7 +17,11 @@ import type {
   StreamsOptions,
 } from './types.ts' // prettier-ignore
 import type { Subscribe } from './wire/messages.ts'
-import { INVITE_PROTOCOL, STREAMS_PROTOCOL } from './wire/protocol.ts'
+import { INVITE_PROTOCOL, PREVIOUS_STREAMS_PROTOCOL, STREAMS_PROTOCOL } from './wire/protocol.ts'
+
+const PROTOCOLS = [STREAMS_PROTOCOL, PREVIOUS_STREAMS_PROTOCOL]
+/** Default timeout of `close`, ms. */
+const CLOSE_MS = 4_000
 
 /**
  * Creates a node's streams service on top of its discovery. It serves the streams protocol until it or the discovery is
@@ -48,9 +52,9 @@ class NodeStreams implements Streams, PeerFollower {
     this.#awaited = new AwaitedPeers(this.#context)
     this.#warnUnknown(STREAMS_OPTIONS, options)
     this.#acceptor = new SubscriptionAcceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
-    this.#subscriptions = new SubscriptionPool(this.#context, (stream) => this.#acceptor.accept(stream))
+    this.#subscriptions = new SubscriptionPool(this.#context, this.#consumers, (stream) => this.#acceptor.accept(stream))
     this.#roster = createPeerRoster(discovery, this)
-    discovery.endpoint.handle(STREAMS_PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
+    for (const protocol of PROTOCOLS) discovery.endpoint.handle(protocol, (stream: ByteStream) => this.#acceptor.accept(stream))
     discovery.endpoint.handle(INVITE_PROTOCOL, (stream: ByteStream) => {
       createLink(stream, { clock: this.#context.clock }).abort(CloseReasons.Success)
       this.#onInvited(stream.peerId)
@@ -170,8 +174,8 @@ class NodeStreams implements Streams, PeerFollower {
     return [...this.#producers.values(), ...this.#consumers].map((end) => end.describe())
   }
 
-  close(): Promise<void> {
-    return this.#closing.run(() => this.#close())
+  close(options?: { timeout?: Duration }): Promise<void> {
+    return this.#closing.run(() => this.#close(closeLimit(this.#context.logger, options, CLOSE_MS)))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -181,6 +185,7 @@ class NodeStreams implements Streams, PeerFollower {
   onEntry(peerId: PeerId, entry: PeerEntry | undefined): void {
     if (entry === undefined) this.#context.ticketRefusals.forget(peerId)
     for (const producer of this.#producers.values()) producer.review(peerId, entry)
+    for (const producer of this.#leaving.keys()) producer.review(peerId, entry)
     for (const consumer of this.#consumers) consumer.onEntry(peerId, entry)
   }
 
@@ -212,12 +217,21 @@ class NodeStreams implements Streams, PeerFollower {
     return this.#producers.get(stream)
   }
 
-  async #close(): Promise<void> {
+  async #close(timeoutMs: number): Promise<void> {
+    const { clock } = this.#context
+    const endsAt = clock.monotonic() + timeoutMs
+    const held = [...this.#pubSubs.values()].flatMap((pubSub) => pubSub.heldMessages() ?? [])
+    if (held.length > 0) {
+      const late = Promise.withResolvers<void>()
+      await Promise.race([Promise.all(held), late.promise]).then(clock.after(timeoutMs / 2, late.resolve))
+    }
     this.#following.abort(new MosaikError('ERR_CLOSED', 'the streams of this node are closed'))
     this.#context.endpoint.unhandle(INVITE_PROTOCOL)
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
-    for (const end of [...this.#producers.values(), ...this.#pubSubs.values()]) void end.close()
+    const timeout = Math.max(0, endsAt - clock.monotonic())
+    for (const producer of [...this.#producers.values(), ...this.#leaving.keys()]) void producer.close({ timeout })
+    for (const pubSub of this.#pubSubs.values()) void pubSub.close()
     // If discovery closes, end the subscriptions of the closing producers at once. That happens when the node's
     // shutdown times out while they are still delivering their queued items.
     //
@@ -226,7 +240,7 @@ class NodeStreams implements Streams, PeerFollower {
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
     // Unregister the protocol last, so that consumers can still reconnect while queued items are being delivered.
-    this.#context.endpoint.unhandle(STREAMS_PROTOCOL)
+    for (const protocol of PROTOCOLS) this.#context.endpoint.unhandle(protocol)
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

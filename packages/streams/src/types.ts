@@ -49,8 +49,8 @@ export type Lagging = 'disconnect' | 'drop' | 'wait'
 export interface ProducerOptions<T> {
   /**
    * The condition under which the producer is online. The producer accepts data only while it is online. Default: one
-   * connected consumer; in the producer's first second, `send` then also waits for the other consumers that this node
-   * knows.
+   * connected consumer; the first sends then also wait for the network's other consumers, for at most 1 s, or 3 s on a
+   * node that is joining.
    */
   onlineWhen?: PeerCondition
   /**
@@ -171,10 +171,10 @@ export interface Stats {
   /** Total encoded size of the items counted in `datums`, in bytes. */
   readonly bytes: number
   /**
-   * Number of items missed because of `lagging: 'drop'`.
-   * - At a producer, an item counts once for each consumer that missed it.
-   * - At a consumer, the number also includes invalid items, and items that were sent while the consumer was
-   *   disconnected for being too slow.
+   * Number of items that were accepted for a consumer, and did not reach it.
+   * - A consumer counts what it has missed while it was slow or disconnected, invalid items, and those unread at its close.
+   * - A producer counts an item once for each subscription that has missed it. After a lost connection, that includes
+   *   the unconfirmed items, which may have arrived.
    */
   readonly dropped: number
   /**
@@ -242,8 +242,7 @@ export interface End extends AsyncDisposable {
   condition(condition: PeerCondition): Watch<boolean>
   /**
    * Closes the producer or consumer. Resolves when the peers have closed their side. Idempotent, and never rejects.
-   * - A producer first delivers its queued data, for at most 2 s. It ends its subscriptions with the close reason
-   *   `GracefulShutdown` (204).
+   * - A producer first delivers its queued data. It ends its subscriptions with `GracefulShutdown` (204).
    * - A consumer discards unread data. It ends its subscriptions with `Cancelled` (102).
    */
   close(): Promise<void>
@@ -284,8 +283,20 @@ export interface Producer<T, Input = never> extends End {
   trySend(datum: T): Sent<T>
   trySend<Given extends T | Input>(datum: Given): Sent<Given>
   /**
+   * Waits until the items of all earlier sends have reached the nodes of their consumers, or count as dropped. Rejects
+   * with `ERR_UNDELIVERED` if any were dropped since the last flush; `error.value` is their number. An abort rejects with
+   * the signal's reason, and drops nothing.
+   */
+  flush(options?: WaitOptions): Promise<void>
+  /**
+   * Delivers the queued items, and closes the producer. With `lagging: 'wait'`, it waits for each consumer until that has
+   * taken no item for 30 s; otherwise for 2 s. `timeout` (0 to 24 h, default none) and `signal` end the wait earlier.
+   * The items that are left count in `stats.dropped`, with a warning. Idempotent, and never rejects.
+   */
+  close(options?: WaitOptions & { timeout?: Duration }): Promise<void>
+  /**
    * The producer as a Web stream. Each write is a `send`. Closing the Web stream closes the producer; aborting it does
-   * not.
+   * not. With `lagging: 'wait'`, closing rejects like `flush` if items were dropped.
    */
   readonly writable: WritableStream<T | Input>
 }
@@ -368,7 +379,7 @@ export interface PubSub<T, Input = never> extends AsyncDisposable {
   readonly stats: {
     readonly published: number
     readonly received: number
-    /** Number of this node's messages that found a full queue, counted once for each node that has missed them. */
+    /** Number of this node's messages that found a full queue or a lost connection, counted once for each node that has missed them. */
     readonly dropped: number
     /** Number of messages that this node has missed, because it was too slow or lost a connection. */
     readonly missed: number
@@ -403,7 +414,7 @@ export interface Streams extends AsyncDisposable {
   describe(): readonly StreamDescription[]
   /**
    * Closes every producer and consumer with 204 `GracefulShutdown`. Queued data are delivered first; closing takes at
-   * most 4 s.
+   * most `timeout` (0 to 24 h, default 4 s).
    */
-  close(): Promise<void>
+  close(options?: { timeout?: Duration }): Promise<void>
 }

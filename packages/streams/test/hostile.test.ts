@@ -99,7 +99,7 @@ describe('a hostile consumer', () => {
       expect(links.every((link) => link.ended !== undefined)).toBe(true)
       const again = await dial(c, a)
       again.send(request(c, a))
-      expect([...(await again.receive())]).toEqual([2, 0])
+      expect([...(await again.receive())].slice(0, 2)).toEqual([2, 0])
     }))
 
   test('that subscribes without end has a bounded number of places', () =>
@@ -127,7 +127,7 @@ describe('a hostile consumer', () => {
       for (let i = 0; i < 5; i++) {
         const link = await dial(c, a)
         link.send(request(c, a))
-        expect([...(await link.receive())]).toEqual([2, 0])
+        expect([...(await link.receive())].slice(0, 2)).toEqual([2, 0])
         await world.pass('20ms')
         expect(links.every(({ ended }) => ended?.code === CloseReasons.Cancelled.code)).toBe(true)
         expect(producer.consumers.map(({ peerId }) => peerId)).toEqual([b.endpoint.id, c.endpoint.id])
@@ -146,7 +146,7 @@ describe('a hostile consumer', () => {
       link.onMessage((message) => got.push(message.length))
       await producer.send(1)
       await world.pass('1s')
-      expect(got).toEqual([2]) // only the start message
+      expect(got).toEqual([18]) // only the start message
     }))
 })
 

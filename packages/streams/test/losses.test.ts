@@ -67,7 +67,7 @@ test('disconnect: a consumer that was cut off is told how many items it has miss
     expect(fast.got).toEqual(range(0, 101))
     expect(got.at(-1)).toBe(100)
     expect(slow.stats.dropped).toBe(101 - got.length)
-    expect(warnings).toEqual([expect.stringContaining('was cut off by'), expect.stringMatching(/has missed \d+ items so far/)])
+    expect(warnings).toEqual(['has missed 4 items', 'was cut off by', 'has missed 96 items'].map((text) => expect.stringContaining(text)))
     expect(slow.producers[0]?.stats.dropped).toBe(0) // this channel has missed nothing
     const newcomer = slowNode.streams.consume(Numbers)
     await newcomer.when.subscribed()

@@ -89,7 +89,7 @@ test('a peer that breaks the framing is counted', () =>
     const stream = await b.endpoint.open(a.endpoint.addresses[0] ?? '', STREAMS_PROTOCOL)
     createLink(stream, { clock: b.endpoint.clock }).send(new Uint8Array(MAX_SUBSCRIBE_BYTES + 1))
     await world.pass('1s')
-    expect(metrics.text()).toMatch(/^mosaik_links_violations(_total)?\{protocol="\/mosaik\/streams\/1.0"\} 1$/m)
+    expect(metrics.text()).toMatch(/^mosaik_links_violations(_total)?\{protocol="\/mosaik\/streams\/1.1"\} 1$/m)
   }))
 
 test('refused tickets are counted by reason and logged, once for each change of the peer', () =>

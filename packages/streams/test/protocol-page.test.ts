@@ -17,7 +17,7 @@ test('the page of streams shows the bytes of its messages', () => {
     criteria: Uint8Array.of(0xa0),
   })
   expect(dense).toContain(`\n${hex(subscribe)}\n`)
-  expect(dense).toContain(`\`${hex(encodeStart('disconnect'))}\`startswiththepolicy`)
+  expect(dense).toContain(`\`${hex(encodeStart('disconnect', { series: 7, index: 256 }))}\`startswiththepolicy`)
   expect(dense).toContain(`\`${hex(encodeCredit({ items: 512, bytes: 65_536 }))}\`grants512itemsand64KiB`)
   expect(dense).toContain(`\n\`${hex(encodeNotice(3))}\`saythatthreeitemsweredropped`)
   expect(ESCAPE).toHaveLength(0)

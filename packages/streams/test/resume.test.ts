@@ -194,7 +194,7 @@ describe('while its connection is down', () => {
       expect(got).toEqual(range(0, 5))
     }))
 
-  test('a producer that closes gives up after 2 s; the consumer finds nothing to come back to', () =>
+  test('a producer that closes gives up at its timeout; the consumer finds nothing to come back to', () =>
     scenario(async (scene) => {
       const { world, a, b } = scene
       const producer = a.streams.produce(Numbers)
@@ -205,8 +205,8 @@ describe('while its connection is down', () => {
       const [inlet] = consumer.producers
       const heal = await cut(scene, a, b, () => producer.send(1))
       const before = world.sim.clock.monotonic()
-      await producer.close()
-      expect(world.sim.clock.monotonic() - before).toBe(2000)
+      await producer.close({ timeout: '2s' })
+      expect(world.sim.clock.monotonic() - before).toBe(1500)
       expect(await downstream?.closed).toMatchObject({ code: 204 })
       heal()
       expect(await inlet?.closed).toMatchObject({ code: 10404 })

@@ -28,7 +28,9 @@ describe('messages', () => {
         },
       ),
     )
-    for (const lagging of ['disconnect', 'drop', 'wait'] as const) expect(decodeStart(encodeStart(lagging))).toBe(lagging)
+    for (const lagging of ['disconnect', 'drop', 'wait'] as const)
+      for (const from of [undefined, { series: 2 ** 52 - 1, index: 2 ** 40 }])
+        expect(decodeStart(encodeStart(lagging, from))).toEqual({ lagging, from })
   })
 
   test('made of anything else throw ERR_PROTOCOL and nothing but that', () => {

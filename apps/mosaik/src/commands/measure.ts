@@ -26,7 +26,8 @@ export interface StreamSpeed {
  */
 export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
   const { clock, prng } = discovery.endpoint
-  await using producer = streams.produce(BENCH, { lagging: 'wait' })
+  await using ends = new AsyncDisposableStack()
+  const producer = ends.adopt(streams.produce(BENCH, { lagging: 'wait' }), (opened) => opened.close({ timeout: STALL_MS, signal }))
   const late = (): Error =>
     new MosaikError('ERR_UNREACHABLE', `no "mosaik beacon" node has connected within ${CONNECT_MS / 1000} s; run mosaik doctor`)
   await deadline(clock, CONNECT_MS, (within) => producer.when.online({ signal: within }), late, { signal })

@@ -1,5 +1,5 @@
 import { Argument, Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
-import { type Clock, type PeerId, sleep } from '@mosaik/core'
+import { type Clock, MosaikError, type PeerId, sleep } from '@mosaik/core'
 import type { Producer, StreamId } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { inputValues } from '../data/files/input.ts'
@@ -41,7 +41,8 @@ export const pub: ProgramCommand<PubFlags> = {
     const { network } = client
     const overview = await client.monitor.refresh({ signal })
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
-    await using producer = network.streams.produce(stream, { lagging: 'wait' })
+    await using ends = new AsyncDisposableStack()
+    const producer = ends.adopt(network.streams.produce(stream, { lagging: 'wait' }), (opened) => opened.close({ signal }))
     const { clock } = network.discovery.endpoint
     const absent = await awaitSubscribers(producer, stream.id, overview, { clock, signal })
     if (absent.length > 0)
@@ -72,7 +73,13 @@ export const pub: ProgramCommand<PubFlags> = {
       sent++
     }
     const consumers = producer.consumers.length
-    await producer.close()
+    await producer.close({ signal })
+    const { dropped } = producer.stats
+    if (dropped > 0)
+      throw new MosaikError(
+        'ERR_UNDELIVERED',
+        `sent ${plural(sent, 'item')}, but ${plural(dropped, 'delivery', 'deliveries')} to consumers failed or went unconfirmed; check that the consumers of ${sanitize(options.name)} run and read`,
+      )
     const seconds = (clock.monotonic() - begun) / 1_000
     output.value({ sent, consumers, seconds })
     createScreen(output, options).line(

@@ -60,6 +60,16 @@ it('pub waits for every consumer that is there, also mosaik sub', () =>
     expect(await Promise.all([...consumers.map((each) => each.receive()), sub.next()])).toEqual([1, 1, 1, 1])
   }))
 
+it('pub ends when a slow consumer has all items, and fails with the number that a stuck one has left', () =>
+  simulate(async ({ node, mosaik }, world) => {
+    const consumer = (await node('ann')).streams.consume(Ticks, { bufferSize: 5 })
+    const read = async (): Promise<void> => {
+      while (consumer.stats.datums < 20) await consumer.receive().then(() => sleep(world.clock, 500))
+    }
+    expect(await Promise.all([mosaik('pub ticks 1 --count 20'), read()])).toMatchObject([[{ sent: 20 }], undefined])
+    await expect(mosaik('pub ticks 1 --count 20')).rejects.toThrow('sent 20 items, but 15 deliveries')
+  }))
+
 it('pub names a consumer that does not subscribe', () =>
   simulate(async ({ node, mosaik }) => {
     const [ann, bob] = [await node('ann'), await node('bob')]

@@ -40,6 +40,7 @@ class StreamLink implements Link {
   readonly protocol: string
   readonly closed: Promise<CloseReason>
   onReady: (() => void) | undefined
+  isEndedByPeer = false
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #metrics: Metrics | undefined
@@ -240,6 +241,7 @@ class StreamLink implements Link {
   #onCloseFrame(reason: CloseReason): void {
     // If the two close frames crossed in transit, both sides must still report the same reason. The reason from the
     // side that opened the stream wins.
+    this.isEndedByPeer = true
     const crossed = this.#outbox.finished
     this.#end(crossed && this.#stream.direction === 'outbound' && this.#closing !== undefined ? this.#closing : reason)
     this.#linger()
@@ -248,7 +250,10 @@ class StreamLink implements Link {
 
   #onEnd(): void {
     if (this.#ended !== undefined) return
-    if (this.#closing !== undefined && this.#outbox.finished) return this.#end(this.#closing)
+    if (this.#closing !== undefined && this.#outbox.finished) {
+      this.isEndedByPeer = true
+      return this.#end(this.#closing)
+    }
     this.#end(unexpected('the stream ended without a close frame'))
     this.#stream.abort()
   }

@@ -67,6 +67,8 @@ export interface Link {
   readonly ended: CloseReason | undefined
   /** Resolves with the close reason when the link has ended. Never rejects. */
   readonly closed: Promise<CloseReason>
+  /** @internal Whether the peer has ended the link with its close frame, or after it had read that of this side. */
+  readonly isEndedByPeer?: boolean
   /** Number of bytes passed to `send` that have not been written to the stream yet. */
   readonly queuedBytes: number
   /**

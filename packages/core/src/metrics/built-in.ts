@@ -123,7 +123,7 @@ const COUNTERS = {
   'streams.producer.consumers.rejected': 'Subscriptions to a stream that were rejected.',
   'streams.producer.items.sent': 'Items passed to the transport, once for each subscription.',
   'streams.producer.bytes.sent': 'Bytes of items passed to the transport, once for each subscription.',
-  'streams.producer.items.dropped': 'Stream items that a producer dropped for consumers that had fallen behind.',
+  'streams.producer.items.dropped': 'Stream items that a producer dropped for consumers that had fallen behind or were disconnected.',
   'streams.consumer.items.received': 'Items that the application took from its consumers.',
   'streams.consumer.bytes.received': 'Bytes of the items that the application took from its consumers.',
   'streams.consumer.items.invalid': 'Items that consumers skipped because the items were not valid for the type of the stream.',

@@ -102,7 +102,7 @@ describe('a producer that closes', () => {
       expect(a!.discovery.me.streams.has(Ticks.id)).toBe(false)
       expect(producer.isOnline).toBe(false)
       await closed
-      expect(world.now - before).toBeLessThan(5_000)
+      expect(world.now - before).toBeCloseTo(30_000, -3)
       await b!.discovery.catalog.until((catalog) => catalog.get(a!.local.id)?.streams.size === 0)
     }))
 

@@ -69,3 +69,29 @@ describe('the first items of a producer', () => {
     world.resume(nodes[2])
   })
 })
+
+describe.each([1, 120])('a script that is %d ms away from its network', (latency) => {
+  const News = definePubSub('news')
+
+  it.each(['its bootstrap node', 'a node that it finds late'])('sends its first item to all consumers, through %s', async (way) => {
+    await using world = simWorld({ seed: 1, latency })
+    const { nodes, heard } = await start(world)
+    const { addresses } = nodes[1].local
+    const script = await world.node('app', { logger: false, bootstrap: way === 'its bootstrap node' ? addresses : [] })
+    world.clock.after(5_000, () => way !== 'its bootstrap node' && void script.discovery.syncWith(addresses[0]))
+    await world.run(script.streams.produce(Events).send(1))
+    await world.run(script.close())
+    expect(heard()).toEqual([1, 1, 1])
+  })
+
+  it.each(['pubSub', 'network'])('publishes to all nodes, although it closes its %s at once', async (closed) => {
+    await using world = simWorld({ seed: 1, latency })
+    const [{ nodes }, heard] = [await start(world), []]
+    for (const { streams } of nodes) streams.pubSub(News).subscribe('a', (value) => heard.push(value))
+    await world.run('5s')
+    const script = await world.node('app', { logger: false, bootstrap: nodes[0].local.addresses })
+    script.streams.pubSub(News).publish('a', 1)
+    await world.run(closed === 'network' ? script.close() : script.streams.pubSub(News).close())
+    expect(heard).toEqual([1, 1, 1])
+  })
+})

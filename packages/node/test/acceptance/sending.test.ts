@@ -226,7 +226,7 @@ describe('lagging', () => {
       void slow.close()
       await waiting
       expect(await quick.receive()).toBe(sent)
-      expect(producer.stats.dropped).toBe(0)
+      expect(producer.stats.dropped).toBe(2) // the queue of the closed consumer
     }))
 })
 

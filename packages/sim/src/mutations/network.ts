@@ -40,7 +40,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'deriveId(ROOT_DOMAIN, this.hashes())',
     replacement: 'deriveId(ROOT_DOMAIN, Uint8Array.of(this.#buckets.reduce((sum, { size }) => sum + size, 0)))',
     invariant: 'syncs-bring-everything',
-    seed: 1,
+    seed: 6,
   },
   {
     name: 'purge-without-event',
@@ -131,9 +131,17 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     seed: 2,
   },
   {
+    name: 'one-drop-not-counted',
+    file: 'streams/src/logic/bookmarks.ts',
+    find: 'return to.index - from.index',
+    replacement: 'return to.index - from.index - ((this.passed = (this.passed ?? 0) + 1) === 1 ? 1 : 0)',
+    invariant: 'every-item-is-counted',
+    seed: 1,
+  },
+  {
     name: 'close-does-not-drain',
     file: 'streams/src/driver/producer/producer.ts',
-    find: 'await Promise.race([downstream.drained(), timeout.promise])',
+    find: 'await downstream.drain()',
     replacement: '',
     invariant: 'close-delivers-first',
     seed: 2,

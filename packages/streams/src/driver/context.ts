@@ -2,6 +2,7 @@ import { type CloseReason, CloseReasons, createLink, type PeerId, shortId } from
 import { warnWhenLate } from '@mosaik/core/internal'
 import { type Discovery, PeerContext, type PeerEntry } from '@mosaik/discovery'
 import type { PeerRequirements } from '@mosaik/discovery/internal'
+import type { ItemPosition } from '../wire/messages.ts'
 import { INVITE_PROTOCOL, StreamCloseReasons } from '../wire/protocol.ts'
 import type { ChannelContext } from './channel.ts'
 import { StreamMetrics } from './metrics.ts'
@@ -27,6 +28,8 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   readonly metrics: StreamMetrics
   readonly ticketRefusals: TicketRefusals
   readonly redialer: Redialer
+  /** Monotonic time at which the node's streams were created. */
+  readonly createdAt: number = this.clock.monotonic()
 
   constructor(discovery: Discovery) {
     super(discovery, 'mosaik:streams', SYNC_MS)
@@ -46,6 +49,11 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   /** Like `checkPeer`, but does not log or count refused tickets. */
   allows(rules: PeerRequirements, entry: PeerEntry): boolean {
     return this.#decide(rules, entry, () => {}).allowed
+  }
+
+  /** Returns the first position of a new series. */
+  newSeries(): ItemPosition {
+    return { series: this.prng.uint32() * 2 ** 20 + (this.prng.uint32() >>> 12), index: 0 }
   }
 
   /** Asks a peer to retry its subscriptions to this node. If that fails, the peer retries by its backoff. */

@@ -1,5 +1,5 @@
 import { cbor, type Codec, createWatch, MosaikError, type PeerId, type WatchSource } from '@mosaik/core'
-import { bindContext, check, closedError, renderError, timeSlice } from '@mosaik/core/internal'
+import { bindContext, check, closedError, createClosing, renderError, timeSlice } from '@mosaik/core/internal'
 import type { PubSubHooks } from '../config.ts'
 import { subjectTokens, SubjectTree } from '../logic/subjects.ts'
 import type { ChannelInfo, Consumer, ConsumerOptions, ProducerOptions, PubSub } from '../types.ts'
@@ -56,7 +56,7 @@ export class StreamPubSub implements PubSub<unknown> {
   #burst = { messages: 0, bytes: 0 }
   #lastSend: Promise<void> | undefined
   #pause: Promise<void> | undefined
-  #isClosed = false
+  readonly #closing = createClosing()
 
   constructor(parts: PubSubParts) {
     const { prng, endpoint } = parts.context
@@ -72,7 +72,7 @@ export class StreamPubSub implements PubSub<unknown> {
 
   get stats(): PubSub<unknown>['stats'] {
     const { published, received, dropped, missed, invalid } = this.#counts
-    // A gap shows only at the next message, whereas the stream reports full queues at once, but no lost connections.
+    // A gap shows only at the next message, whereas the stream reports at once, but no lost connection to release 0.7.
     return {
       published,
       received,
@@ -117,11 +117,19 @@ export class StreamPubSub implements PubSub<unknown> {
     }
   }
 
-  async close(): Promise<void> {
-    if (!this.#isClosed) this.#parts.onClose()
-    this.#isClosed = true
-    this.peers.close()
-    await Promise.all([this.#consumer.close(), this.#producer.close()])
+  /** Resolves when the first messages, which wait for the other nodes to subscribe, have left. Undefined if none waits. */
+  heldMessages(): Promise<void> | undefined {
+    return this.#producer.sendsSettled()
+  }
+
+  close(): Promise<void> {
+    return this.#closing.run(async () => {
+      this.peers.close()
+      const held = this.heldMessages()
+      if (held !== undefined) await held
+      this.#parts.onClose()
+      await Promise.all([this.#consumer.close(), this.#producer.close()])
+    })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -146,7 +154,7 @@ export class StreamPubSub implements PubSub<unknown> {
       if (decoded === undefined) continue
       for (const [i, listener] of listeners.entries()) {
         if (i > 0 && slice.isOver) await slice.next()
-        if (!this.#isClosed) void this.#call(listener, decoded.value, subject)
+        if (!this.#closing.hasBegun) void this.#call(listener, decoded.value, subject)
       }
     }
   }
@@ -191,14 +199,14 @@ export class StreamPubSub implements PubSub<unknown> {
   }
 
   #updatePeers(): void {
-    if (this.#isClosed) return
+    if (this.#closing.hasBegun) return
     const peers = connectedPeersOf(this.#producer.consumers).intersection(connectedPeersOf(this.#consumer.producers))
     peers.delete(this.#parts.context.endpoint.id)
     if (peers.symmetricDifference(this.peers.value).size > 0) this.peers.set(peers)
   }
 
   #assertOpen(): void {
-    if (this.#isClosed) throw closedError(this.#parts.name)
+    if (this.#closing.hasBegun) throw closedError(this.#parts.name)
   }
 }
 

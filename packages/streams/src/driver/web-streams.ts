@@ -11,7 +11,11 @@ export interface SendingStream {
  * Wraps a producer in a `WritableStream`. Each write is a `send`, so the consumers set the pace. `onBroken` is called
  * when the stream fails or is aborted.
  */
-export function sendingStream(producer: Pick<Producer<unknown>, 'send' | 'close'>, onBroken: () => void): SendingStream {
+export function sendingStream(
+  producer: Pick<Producer<unknown>, 'send'>,
+  close: (signal: AbortSignal) => Promise<void>,
+  onBroken: () => void,
+): SendingStream {
   let controller!: WritableStreamDefaultController
   let finished = false
   const stream = new WritableStream<unknown>(
@@ -29,7 +33,7 @@ export function sendingStream(producer: Pick<Producer<unknown>, 'send' | 'close'
       },
       close: () => {
         finished = true
-        return producer.close()
+        return close(controller.signal)
       },
       abort: () => {
         finished = true

@@ -32,11 +32,19 @@ export interface Resume {
   readonly received: number
 }
 
+/** A place among the items of one producer that match one filter. It stays comparable across subscriptions. */
+export interface ItemPosition {
+  /** Random number that names the count. Positions in different series are unrelated. */
+  readonly series: number
+  /** Number of items before this place. */
+  readonly index: number
+}
+
 /** A grant of additional items and bytes that the producer may send. */
 export interface Credit {
   readonly items: number
   readonly bytes: number
-  /** Number of items that the consumer node has received. Present only on a resumable subscription. */
+  /** Number of items that the consumer node has received. Release 0.7 sends it only on a resumable subscription. */
   readonly received?: number
 }
 
@@ -53,6 +61,7 @@ const SUBSCRIBE_HEAD = 1 + ID + ID + 8 + 4 + 4
 const CREDIT_BYTES = 1 + 4 + 4
 const CONFIRMING_CREDIT_BYTES = CREDIT_BYTES + 8
 const RESUME_HEAD = 1 + ID + 8
+const START_BYTES = 1 + 1 + 8 + 8
 const POLICIES: readonly Lagging[] = ['disconnect', 'drop', 'wait']
 
 export function encodeSubscribe(message: Subscribe): Uint8Array {
@@ -101,18 +110,24 @@ function readSubscribe(bytes: Uint8Array): Subscribe {
 
 /**
  * Encodes the producer's first message, which accepts the subscription and tells the consumer the producer's `lagging`
- * option.
+ * option. `from` is the position of the subscription's first item, which the previous protocol lacks.
  */
-export function encodeStart(lagging: Lagging): Uint8Array {
-  return Uint8Array.of(Kind.Start, POLICIES.indexOf(lagging))
+export function encodeStart(lagging: Lagging, from?: ItemPosition): Uint8Array {
+  const bytes = new Uint8Array(from === undefined ? 2 : START_BYTES)
+  bytes.set([Kind.Start, POLICIES.indexOf(lagging)])
+  if (from === undefined) return bytes
+  viewOf(bytes).setBigUint64(2, BigInt(from.series))
+  viewOf(bytes).setBigUint64(10, BigInt(from.index))
+  return bytes
 }
 
-/** Decodes the producer's Start message, and returns its `lagging` option. Throws `ERR_PROTOCOL` if it is malformed. */
-export function decodeStart(bytes: Uint8Array): Lagging {
-  const policy = POLICIES[bytes[1] ?? POLICIES.length]
-  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined)
+/** Decodes the producer's Start message. Throws `ERR_PROTOCOL` if it is malformed. */
+export function decodeStart(bytes: Uint8Array): { readonly lagging: Lagging; readonly from?: ItemPosition } {
+  const lagging = POLICIES[bytes[1] ?? POLICIES.length]
+  if ((bytes.length !== 2 && bytes.length !== START_BYTES) || bytes[0] !== Kind.Start || lagging === undefined)
     throw protocolViolation('the first message from the producer is not a valid Start message')
-  return policy
+  const view = viewOf(bytes)
+  return bytes.length === 2 ? { lagging } : { lagging, from: { series: readCount(view, 2), index: readCount(view, 10) } }
 }
 
 export function encodeCredit(credit: Credit): Uint8Array {

@@ -1,7 +1,9 @@
 import type { CloseReason } from '@mosaik/core'
 import type { InboundLimits } from '@mosaik/core/internal'
 
-export const STREAMS_PROTOCOL = '/mosaik/streams/1.0'
+export const STREAMS_PROTOCOL = '/mosaik/streams/1.1'
+/** The protocol of release 0.7. It has no positions, and confirms items only together with new credit. */
+export const PREVIOUS_STREAMS_PROTOCOL = '/mosaik/streams/1.0'
 
 /** Maximum size of an encoded datum, in bytes. Sending a larger one fails with `ERR_TOO_LARGE`. */
 export const MAX_DATUM_BYTES: number = 16 * 1024 * 1024
@@ -41,6 +43,8 @@ export const PENDING_HANDSHAKES: InboundLimits = { total: 1024, perPeer: 64 }
 export const MAX_SUBSCRIPTIONS_PER_PEER = 64
 /** The detail of that refusal. */
 export const TOO_MANY_FILTERS = 'the peer already has the maximum number of subscriptions to this stream'
+/** The detail with which a node ends a subscription while another of its consumers waits to subscribe again. */
+export const WILL_RETURN = 'another consumer of the node will subscribe again'
 
 /** The reasons for refusing or ending a subscription, in addition to those that all protocols share. */
 export const StreamCloseReasons: Readonly<Record<'NotAllowed' | 'StreamNotFound' | 'NotKept' | 'TooSlow' | 'NoCapacity', CloseReason>> =

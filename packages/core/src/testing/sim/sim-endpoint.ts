@@ -198,7 +198,8 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     const accept = this.#handlers.get(protocol)
     if (!this.isOpen || accept === undefined || end.streams.size >= MAX_STREAMS) {
       const reason = accept === undefined ? `the peer does not speak ${protocol}` : 'the peer accepts no more streams on this connection'
-      end.toStream(id, { kind: 'refusal', order: { last: 0 }, deliver: (near) => near.finish(new Error(reason)) })
+      const error = Object.assign(new Error(reason), accept === undefined && { name: 'UnsupportedProtocolError' })
+      end.toStream(id, { kind: 'refusal', order: { last: 0 }, deliver: (near) => near.finish(error) })
       return
     }
     const stream = new SimStream(end, id, protocol, 'inbound')

@@ -12,8 +12,8 @@ import { passValidator } from './pass.ts'
 /** Maximum number of pending `send` calls per producer. */
 const MAX_WAITING = 6
 const KINDS = ['a', 'b', 'c'] as const
-/** Time allowed for closing a producer: 2 s to drain its queues, then 1.5 s for consumers to disconnect. */
-const CLOSE_PRODUCER_MS = 3_600
+/** The timeout for closing a producer, ms. */
+const CLOSE_PRODUCER_MS = 3_500
 /** Interval between sends after the fault phase, in ms. It is long enough for every consumer to keep up. */
 const CALM_GAP_MS = 700
 
@@ -38,7 +38,12 @@ export async function runProducer(sim: NetworkSim, proc: NodeProcess, plan: Prod
 /** Resolves when the producer is closed. */
 export async function closeProducer(sim: NetworkSim, run: ProducerRun): Promise<void> {
   run.closingAt = sim.now
-  await run.proc.expect(run.producer.close(), `close() of producer ${run.id}`, sim.now, CLOSE_PRODUCER_MS)
+  await run.proc.expect(
+    run.producer.close({ timeout: CLOSE_PRODUCER_MS }),
+    `close() of producer ${run.id}`,
+    sim.now,
+    CLOSE_PRODUCER_MS + 100,
+  )
   run.closedAt = sim.now
   run.proc.producers.delete(run)
 }

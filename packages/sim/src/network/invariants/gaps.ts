@@ -1,3 +1,4 @@
+import { StreamCloseReasons } from '@mosaik/streams'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, SendRecord } from '../world/records.ts'
 
@@ -10,6 +11,10 @@ export const gaps: NetworkInvariant = {
   name: 'gaps-are-counted',
   rule: 'an unbroken channel loses no items with the policies `disconnect` and `wait`; with `drop`, it counts every lost item as dropped (ProducerOptions.lagging)',
   watch: (_sim, fail) => ({
+    onProducerChannelEnd: ({ run, ended }) => {
+      if (run.plan.lagging !== 'disconnect' && ended?.reason.code === StreamCloseReasons.TooSlow.code)
+        fail(`producer ${run.id} has disconnected a slow consumer, but its lagging policy is '${run.plan.lagging}'`)
+    },
     onArrival: (channel, { item }, producer) => {
       const { dropped } = channel.info.stats
       const name = describe(channel, item.seq, producer.id)

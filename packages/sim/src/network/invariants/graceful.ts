@@ -6,8 +6,8 @@ import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
  * Threshold for checking a producer's `close`, in ms. A close that takes less time must have delivered all items to all
  * consumers.
  *
- * A slower close is not checked, because it may have timed out. `close` has two timeouts, of 2 s and 1.5 s, after which
- * it may give up on undelivered items. This value is just below both.
+ * A slower close is not checked, because it may have timed out. This value is just below the shortest time after
+ * which `close` may give up on undelivered items.
  */
 const UNHURRIED_MS = 1_450
 

@@ -1,4 +1,5 @@
 import type { NetworkInvariant } from '../world/network-sim.ts'
+import { accounts } from './accounts.ts'
 import { admission } from './admission.ts'
 import { advertised } from './advertised.ts'
 import { bounds } from './bounds.ts'
@@ -23,7 +24,7 @@ import { versions } from './versions.ts'
 
 /** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const NETWORK_INVARIANTS: readonly NetworkInvariant[] = [
-  order, gaps, reading, criteria, admission, closeReasons, protocolKept, graceful, bounds, online,
+  order, gaps, accounts, reading, criteria, admission, closeReasons, protocolKept, graceful, bounds, online,
   versions, departures, dates, networks, truth, events, catalogs, syncing, advertised,
   settled, progress, gauges,
 ] // prettier-ignore

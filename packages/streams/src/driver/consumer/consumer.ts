@@ -12,7 +12,9 @@ import {
 } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { ConsumerSettings, StreamDefinitionParts } from '../../config.ts'
+import { Bookmarks } from '../../logic/bookmarks.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
+import type { ItemPosition } from '../../wire/messages.ts'
 import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
 import { ConnectedPeers } from '../connected-peers.ts'
 import type { StreamsContext } from '../context.ts'
@@ -48,6 +50,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   readonly stream: StreamDef<unknown>['id']
   readonly settings: ConsumerSettings
   readonly subscriptions: SubscriptionPool
+  readonly bookmarks: Bookmarks = new Bookmarks()
   readonly #name: string
   readonly #codec: Codec<unknown>
   readonly #directCodec: Codec<unknown>
@@ -241,12 +244,16 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     )
   }
 
+  skipTo(producer: PeerId, position: ItemPosition): void {
+    this.onDropped(this.bookmarks.advance(producer, position), producer)
+  }
+
   onDropped(count: number, peerId: PeerId): void {
     this.#dropped += count
-    if (this.#dropped < this.#nextWarning || this.settings.pubSub !== undefined) return
+    if (count === 0 || this.#dropped < this.#nextWarning || this.settings.pubSub !== undefined) return
     while (this.#nextWarning <= this.#dropped) this.#nextWarning *= 10
     this.context.logger.warn(
-      'the consumer of %s has missed %d items so far, the last ones from %s: it reads slower than they are sent; %s',
+      'the consumer of %s has missed %d items so far, the last ones from %s: it was disconnected, or reads slower than they are sent; %s',
       this.#name,
       this.#dropped,
       peerId,
@@ -309,6 +316,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.#onClose()
     this.#cancelLateWarning()
     this.#connectedPeers.leave()
+    this.#dropped += this.#queue.size
     this.#queue.close(closedError(`the consumer of ${this.#name}`))
     this.#readable?.end()
     const upstreams = [...this.#upstreams.values()]

@@ -1,10 +1,22 @@
-import type { ByteStream, PeerId, StreamId } from '@mosaik/core'
+import { type ByteStream, MosaikError, type PeerId, type StreamId } from '@mosaik/core'
 import { localPair } from '@mosaik/core/internal'
+import type { ConsumerSettings } from '../../config.ts'
+import type { Bookmarks } from '../../logic/bookmarks.ts'
 import type { EncodedCriteria } from '../../wire/criteria.ts'
-import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
+import type { ItemPosition } from '../../wire/messages.ts'
+import { PREVIOUS_STREAMS_PROTOCOL, STREAMS_PROTOCOL } from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
 import { type Subscriber, Subscription } from './subscription.ts'
+
+/** A consumer of this node. It may be cut off from a subscription that others still use. */
+export interface PoolConsumer {
+  readonly stream: StreamId
+  readonly settings: ConsumerSettings
+  readonly bookmarks: Bookmarks
+  /** Counts the items between the consumer's bookmark and `position` as dropped. */
+  skipTo(producer: PeerId, position: ItemPosition): void
+}
 
 /**
  * The subscriptions that this node holds at producers. Local consumers share a subscription if they have the same
@@ -12,6 +24,7 @@ import { type Subscriber, Subscription } from './subscription.ts'
  */
 export class SubscriptionPool {
   readonly #context: StreamsContext
+  readonly #consumers: ReadonlySet<PoolConsumer>
   readonly #acceptLocal: (stream: ByteStream) => void
   readonly #handshakes: HandshakeLimiter
   readonly #live = new Map<string, Subscription>()
@@ -20,8 +33,9 @@ export class SubscriptionPool {
    * `acceptLocal` is called when this node subscribes to its own producer. It receives the producer's end of the
    * in-process byte stream.
    */
-  constructor(context: StreamsContext, acceptLocal: (stream: ByteStream) => void) {
+  constructor(context: StreamsContext, consumers: ReadonlySet<PoolConsumer>, acceptLocal: (stream: ByteStream) => void) {
     this.#context = context
+    this.#consumers = consumers
     this.#acceptLocal = acceptLocal
     this.#handshakes = new HandshakeLimiter(context.clock)
   }
@@ -34,6 +48,10 @@ export class SubscriptionPool {
       live.join(subscriber)
       return live
     }
+    const cutOff = (): PoolConsumer[] =>
+      [...this.#consumers].filter(
+        (each) => each.stream === stream && each.settings.where?.key === where?.key && each.bookmarks.has(producer),
+      )
     const started: Subscription = new Subscription({
       context: this.#context,
       producer,
@@ -41,8 +59,11 @@ export class SubscriptionPool {
       where,
       handshakes: this.#handshakes,
       open: (signal) => this.#open(producer, signal),
+      isAwaited: () => cutOff().length > 0,
       onEnded: () => {
         if (this.#live.get(key) === started) this.#live.delete(key)
+        const { position } = started
+        if (position !== undefined) for (const consumer of cutOff()) consumer.skipTo(producer, position)
       },
     })
     this.#live.set(key, started)
@@ -56,7 +77,10 @@ export class SubscriptionPool {
     if (producer !== endpoint.id) {
       const entry = this.#context.entryOf(producer)
       if (entry !== undefined) endpoint.learn(producer, entry.addresses)
-      return endpoint.open(producer, STREAMS_PROTOCOL, { signal })
+      return endpoint.open(producer, STREAMS_PROTOCOL, { signal }).catch((error: unknown) => {
+        if (!MosaikError.is(error) || (error.cause as Error | undefined)?.name !== 'UnsupportedProtocolError') throw error
+        return endpoint.open(producer, PREVIOUS_STREAMS_PROTOCOL, { signal })
+      })
     }
     const { dialer, acceptor } = localPair(endpoint.id, STREAMS_PROTOCOL, clock)
     this.#acceptLocal(acceptor)

@@ -4,8 +4,9 @@ import { backoff } from '@mosaik/core/internal'
 import { commonCapacity, type Capacity, CreditWindow } from '../../logic/credit-window.ts'
 import type { Lagging } from '../../types.ts'
 import type { EncodedCriteria } from '../../wire/criteria.ts'
+import type { ItemPosition } from '../../wire/messages.ts'
 import { CAN_RESUME, decodeKept, decodeNotice, decodeStart, encodeCredit, encodeSubscribe, protocolViolation } from '../../wire/messages.ts'
-import { HANDSHAKE_TIMEOUT_MS, KEEP_MS, MAX_DATUM_BYTES, StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
+import { HANDSHAKE_TIMEOUT_MS, KEEP_MS, MAX_DATUM_BYTES, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'
 import { REDIAL_PAUSES } from '../redialer.ts'
 import type { HandshakeLimiter } from './handshake-limiter.ts'
@@ -18,9 +19,9 @@ export interface Subscriber {
   readonly bufferSize: number
   /**
    * Called when the subscription starts or resumes. After a resumption, the items that the producer queued in the
-   * meantime arrive first.
+   * meantime arrive first. `position` is that of the next item.
    */
-  onStart(): void
+  onStart(position: ItemPosition): void
   /** Called when the connection is lost but the subscription can still be resumed. `onStart` or `onEnded` follows. */
   onSuspended(): void
   /**
@@ -34,10 +35,10 @@ export interface Subscriber {
   /**
    * Called with the number of items that the producer has dropped for this subscriber.
    *
-   * A producer with `lagging: 'disconnect'` ends a subscription that reads too slowly. When the consumer subscribes
-   * again, this call reports the number of items that it missed between the two subscriptions.
+   * With `isEarlier`, they were missed before this subscription, by a consumer that was disconnected for being slow. Only
+   * a producer of release 0.7 reports those.
    */
-  onDropped(count: number, lagging: Lagging): void
+  onDropped(count: number, isEarlier: boolean): void
   /**
    * Called once when the subscription ends, unless the subscriber has left. `lost` is true if the connection failed,
    * and false if either side chose to end the subscription.
@@ -53,6 +54,8 @@ export interface SubscriptionOptions {
   readonly handshakes: HandshakeLimiter
   /** Opens a byte stream to the producer. */
   readonly open: (signal: AbortSignal) => Promise<ByteStream>
+  /** Whether a consumer of this node was cut off from these items, and will subscribe again. */
+  readonly isAwaited: () => boolean
   readonly onEnded: () => void
 }
 
@@ -62,6 +65,9 @@ interface Ending {
   /** Whether the connection failed without either side choosing to end it. */
   readonly lost: boolean
 }
+
+/** Time after which received items are confirmed, ms. A producer with `lagging: 'wait'` needs that to close. */
+const CONFIRM_MS: Readonly<Record<Lagging, number>> = { wait: 20, disconnect: 1_000, drop: 1_000 }
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 
@@ -93,6 +99,15 @@ export class Subscription {
   /** The id for resuming this subscription after a lost connection. Undefined unless the producer has sent one. */
   #id: UniqueId | undefined
   #received = 0
+  /** Number of items that the producer has reported as dropped. */
+  #skipped = 0
+  /** Number of received items that the producer has been told of. */
+  #confirmed = 0
+  #cancelConfirm: (() => void) | undefined
+  /** The position of the first item. Undefined until the subscription has started. */
+  #from: ItemPosition | undefined
+  /** Whether the producer runs release 0.7, which names no position, and takes confirmations only for resuming. */
+  #isPrevious = false
   /** Cuts short the delay before the next attempt to resume the subscription. */
   #wake: () => void = () => {}
   /** Tells the `HandshakeLimiter` that this subscription's handshake is over, so that another may start. */
@@ -111,9 +126,9 @@ export class Subscription {
     this.#options = options
   }
 
-  /** Number of items received on this subscription, over all its connections. */
-  get received(): number {
-    return this.#received
+  /** The position of the next item. Undefined until the subscription has started. */
+  get position(): ItemPosition | undefined {
+    return this.#from && { series: this.#from.series, index: this.#from.index + this.#received + this.#skipped }
   }
 
   get isConnected(): boolean {
@@ -123,7 +138,7 @@ export class Subscription {
   join(subscriber: Subscriber): void {
     this.#setSubscribers([...this.#subscribers, subscriber])
     if (this.isConnected) {
-      subscriber.onStart()
+      subscriber.onStart(this.position as ItemPosition)
       this.roomChanged()
     }
   }
@@ -138,13 +153,15 @@ export class Subscription {
       this.roomChanged()
       return reason
     }
+    this.#confirm()
     this.#over = true
     this.#wake()
     this.#opening.abort(new MosaikError('ERR_CLOSED', 'the last consumer of this subscription was closed'))
     this.#options.onEnded()
     const link = this.#link
     if (link === undefined) return reason
-    await link.close(reason)
+    const isForAnother = reason.code === CloseReasons.Cancelled.code || reason.code === StreamCloseReasons.NotAllowed.code
+    await link.close(isForAnother && this.#options.isAwaited() ? { ...reason, detail: WILL_RETURN } : reason)
     return link.closed
   }
 
@@ -271,25 +288,29 @@ export class Subscription {
       if (id !== undefined) return this.#onKept(id)
       const dropped = decodeNotice(message)
       if (dropped === 0) return this.#onItem(EMPTY, false)
-      for (const subscriber of this.#subscribers) subscriber.onDropped(dropped, this.#lagging as Lagging)
+      const isEarlier = this.#isPrevious && this.#lagging === 'disconnect'
+      this.#skipped += dropped
+      for (const subscriber of this.#subscribers) subscriber.onDropped(dropped, isEarlier)
       return
     }
     if (message.length === 0) this.#escaped = true
     else this.#onItem(message, mayKeep)
   }
 
-  #onStart(lagging: Lagging): void {
+  #onStart({ lagging, from }: ReturnType<typeof decodeStart>): void {
     this.#endHandshake()
     this.#started = true
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
+    this.#isPrevious = from === undefined
+    this.#from ??= from ?? context.newSeries()
     // Tell the producer that this node can resume the subscription after a lost connection. Skip this in two cases:
     // - The producer does not use `lagging: 'wait'`, the mode in which it waits for slow consumers instead of dropping
     //   items. Only that mode supports resuming.
     // - The producer is on this node. An in-process link is never lost.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
-    for (const subscriber of this.#subscribers) subscriber.onStart()
+    for (const subscriber of this.#subscribers) subscriber.onStart(this.position as ItemPosition)
     this.roomChanged()
   }
 
@@ -303,6 +324,7 @@ export class Subscription {
     if (!this.#window.allows(bytes.length)) throw protocolViolation('the producer sent more data than its flow-control credit allows')
     this.#window.spend(bytes.length)
     this.#received += 1
+    this.#cancelConfirm ??= this.#options.context.clock.after(CONFIRM_MS[this.#lagging as Lagging], this.#confirm)
     const isOwned = mayKeep && this.#subscribers.length === 1
     for (const subscriber of this.#subscribers) subscriber.onItem(bytes, this.#lagging as Lagging, isOwned)
     if (this.#owing) this.#considerGrant()
@@ -322,7 +344,18 @@ export class Subscription {
     const missing = this.#window.missing(commonCapacity(rooms, this.#lagging === 'wait'))
     if (missing === undefined) return
     this.#window.grant(missing)
-    this.#link?.send(encodeCredit(this.#id === undefined ? missing : { ...missing, received: this.#received }))
+    this.#sendCredit(missing)
+  }
+
+  readonly #confirm = (): void => {
+    this.#cancelConfirm?.()
+    this.#cancelConfirm = undefined
+    if (this.isConnected && !this.#isPrevious && this.#confirmed < this.#received) this.#sendCredit({ items: 0, bytes: 0 })
+  }
+
+  #sendCredit(credit: Capacity): void {
+    this.#confirmed = this.#received
+    this.#link?.send(encodeCredit(this.#isPrevious && this.#id === undefined ? credit : { ...credit, received: this.#received }))
   }
 
   #setSubscribers(subscribers: readonly Subscriber[]): void {
@@ -335,6 +368,7 @@ export class Subscription {
 
   #end({ reason, lost }: Ending): void {
     this.#over = true
+    this.#cancelConfirm?.()
     this.#options.onEnded()
     const subscribers = this.#subscribers
     this.#setSubscribers([])

@@ -1,22 +1,20 @@
 import { CloseReasons } from '@mosaik/core'
-import type { CloseReason, PeerId, StreamId } from '@mosaik/core'
+import type { CloseReason, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import { sameContent } from '@mosaik/discovery/internal'
-import type { ConsumerSettings } from '../../config.ts'
 import type { RetrySchedule } from '../../logic/retry.ts'
 import type { Capacity } from '../../logic/credit-window.ts'
 import type { Lagging } from '../../types.ts'
+import type { ItemPosition } from '../../wire/messages.ts'
 import { StreamCloseReasons, TOO_MANY_FILTERS, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import type { Subscriber, Subscription } from './subscription.ts'
-import type { SubscriptionPool } from './subscription-pool.ts'
+import type { PoolConsumer, SubscriptionPool } from './subscription-pool.ts'
 
 /** The consumer that owns an `Upstream`. */
-export interface UpstreamHost {
+export interface UpstreamHost extends PoolConsumer {
   readonly context: StreamsContext
-  readonly stream: StreamId
-  readonly settings: ConsumerSettings
   readonly subscriptions: SubscriptionPool
   /**
    * Whether the consumer is closed. This can become true during any call into application code, such as a `require`
@@ -86,14 +84,6 @@ export class Upstream implements Subscriber {
   #slow = false
   /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
-  /**
-   * The subscription that this consumer had to leave because its queue was full. It is shared with other consumers on
-   * this node.
-   *
-   * `received` is the subscription's item count just before the first item that this consumer missed. On rejoining, the
-   * consumer subtracts `received` from the current count to learn how many items it missed.
-   */
-  #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
   #cancelExpiry: () => void = () => {}
 
@@ -117,6 +107,7 @@ export class Upstream implements Subscriber {
     this.#entry = entry
     if (entry === undefined) {
       this.#retry.reset()
+      this.#bookmark()
       void this.stop({ ...CloseReasons.UnknownPeer, detail: 'the producer has left the catalog' })
       return this.#forgetIfDone()
     }
@@ -171,8 +162,10 @@ export class Upstream implements Subscriber {
     } else this.#forgetIfDone()
   }
 
-  onStart(): void {
+  onStart(position: ItemPosition): void {
     if (this.#host.isClosed) return // another subscriber's callback may have closed the consumer
+    this.#host.skipTo(this.peerId, position)
+    this.#host.bookmarks.delete(this.peerId)
     this.#synced = false
     this.#lost = false
     this.isCrowdedOut = false
@@ -190,7 +183,7 @@ export class Upstream implements Subscriber {
     // that share a subscription get each item in turn, and an earlier consumer's callback may unsubscribe this one.
     if (this.#subscription === undefined) return
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
-    if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
+    if (isFull && lagging === 'drop') return this.onDropped(1, false)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
       this.#host.deliver(bytes, this, isOwned)
@@ -212,20 +205,18 @@ export class Upstream implements Subscriber {
     channel.bytes += bytes
   }
 
-  onDropped(count: number, lagging: Lagging): void {
-    // Ignore a count of missed items that is meant for another consumer.
-    //
-    // With `lagging: 'disconnect'`, the producer disconnects a consumer that is too slow. When that consumer subscribes
-    // again, the producer sends `count`, the number of items that it missed in between. Other consumers on this node
-    // may share the new subscription, so they get this call too, although they were not disconnected.
-    if (lagging === 'disconnect' && !this.#wasCutOff) return
+  onDropped(count: number, isEarlier: boolean): void {
+    // Other consumers on this node may share the new subscription, although they were not disconnected.
+    if (isEarlier && !this.#wasCutOff) return
     this.#wasCutOff = false
-    if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
+    if (!isEarlier && this.channel !== undefined) this.channel.dropped += count
     this.#host.onDropped(count, this.peerId)
   }
 
   onEnded(reason: CloseReason, lost: boolean): void {
     this.#lost = lost
+    // A producer that closes or refuses this node has reported all that it owed.
+    if (reason.code !== CloseReasons.GracefulShutdown.code && reason.code !== StreamCloseReasons.NotAllowed.code) this.#bookmark()
     this.#afterEnd(reason, reason)
   }
 
@@ -266,7 +257,10 @@ export class Upstream implements Subscriber {
     this.#cancelExpiry()
     const decision = context.checkPeer(settings.rules, entry)
     if (this.#host.isClosed) return
-    if (!decision.allowed) return void this.stop(decision.reason)
+    if (!decision.allowed) {
+      this.#host.bookmarks.delete(this.peerId)
+      return void this.stop(decision.reason)
+    }
     this.#cancelExpiry = context.atExpiry(decision.until, () => this.#consider(false))
     if (news) {
       this.#synced = false
@@ -293,9 +287,12 @@ export class Upstream implements Subscriber {
     const subscription = subscriptions.join(this, this.peerId, stream, settings.where)
     if (this.#host.isClosed) void subscription.leave(this, CloseReasons.Cancelled)
     else this.#subscription = subscription
-    const left = this.#left
-    this.#left = undefined
-    if (left !== undefined) this.#host.onDropped(left.subscription.received - left.received, this.peerId)
+  }
+
+  /** Notes how far this consumer has got, before it loses its subscription. */
+  #bookmark(): void {
+    const position = this.#subscription?.position
+    if (position !== undefined && this.channel?.connectedAt !== undefined) this.#host.bookmarks.set(this.peerId, position)
   }
 
   #newChannel(): void {
@@ -308,8 +305,9 @@ export class Upstream implements Subscriber {
   /** Removes this consumer from the subscription because its queue is full. Other subscribers stay. */
   #leaveTooSlow(subscription: Subscription): void {
     const reason = { ...StreamCloseReasons.TooSlow, detail: 'the queue of this consumer was full' }
-    this.#left = { subscription, received: subscription.received - 1 }
+    this.#bookmark()
     this.#afterEnd(reason, subscription.leave(this, reason))
+    this.#host.onDropped(1, this.peerId)
   }
 
   /**

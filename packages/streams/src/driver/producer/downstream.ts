@@ -1,4 +1,13 @@
-import { type CloseReason, CloseReasons, idFromBytes, type Link, type Logger, type UniqueId } from '@mosaik/core'
+import {
+  type CloseReason,
+  CloseReasons,
+  createWatch,
+  idFromBytes,
+  type Link,
+  type Logger,
+  type UniqueId,
+  type WaitOptions,
+} from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { Countable } from '@mosaik/discovery/internal'
 import { Backlog } from '../../logic/backlog.ts'
@@ -13,10 +22,11 @@ import {
   encodeNotice,
   encodeStart,
   ESCAPE,
+  type ItemPosition,
   type Resume,
   protocolViolation,
 } from '../../wire/messages.ts'
-import { KEEP_MS, MAX_CREDIT_ITEMS, WINDOW_BYTES } from '../../wire/protocol.ts'
+import { KEEP_MS, MAX_CREDIT_ITEMS, STREAMS_PROTOCOL, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
@@ -33,6 +43,8 @@ export interface DownstreamHost {
   onSuspended(): void
   /** Called once when the subscription ends. `unsent` is the number of items that were still queued. */
   onEnded(downstream: Downstream, reason: CloseReason, unsent: number): void
+  /** Called after the end with the number of items that were never sent or never confirmed, if there are any. */
+  onLost(downstream: Downstream, reason: CloseReason, count: number): void
 }
 
 /**
@@ -40,7 +52,7 @@ export interface DownstreamHost {
  * once the queue holds this many items, or `WINDOW_BYTES` bytes.
  */
 const SUSPENDED_ITEMS = 65_536
-/** Maximum time in ms that `caughtUp` waits for a queue to become empty. */
+/** Maximum time in ms that `caughtUp` and `drain` wait for a queue to become empty. */
 const CATCH_UP_MS = 2_000
 
 export interface DownstreamOptions {
@@ -57,7 +69,9 @@ export interface DownstreamOptions {
   readonly bufferBytes: number
   readonly lagging: Lagging
   /** Number of items that this consumer has missed since it was disconnected for being slow. */
-  readonly missed: number
+  readonly lag: number
+  /** The position of the subscription's first item. */
+  readonly from: ItemPosition
 }
 
 /**
@@ -101,6 +115,13 @@ export class Downstream implements Countable {
   #next = 0
   /** Sequence number that the consumer expects next. */
   #expected = 0
+  readonly #from: ItemPosition
+  /** Whether the consumer node runs release 0.7. It confirms too rarely, so an item counts as delivered once it is sent. */
+  readonly #isPrevious: boolean
+  /** Number of items that were queued or sent. */
+  #pushed = 0
+  /** Number of those that the consumer node has confirmed. It is `Infinity` once the rest have been counted as lost. */
+  readonly #delivered = createWatch(0)
   #linkReady = true
   #over = false
   /** Whether `caughtUp` has waited in vain, and the queue has not been empty since. */
@@ -130,13 +151,15 @@ export class Downstream implements Countable {
       // The earliest time at which the producer may wait for this consumer when the consumer's queue is full. Normally
       // that is now.
       //
-      // A consumer that was disconnected earlier for being too slow (`missed > 0`) must first stay connected for
+      // A consumer that was disconnected earlier for being too slow (`lag > 0`) must first stay connected for
       // `STABLE_CONNECTION_MS`. Otherwise it would delay the other consumers each time it reconnects.
-      from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
+      from: context.clock.monotonic() + (options.lag > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
     })
-    this.#next = options.missed
+    this.#from = options.from
+    this.#isPrevious = link.protocol !== STREAMS_PROTOCOL
+    if (this.#isPrevious) this.#next = options.lag
     this.#attach(link, options.credit)
     this.#pump()
   }
@@ -171,6 +194,17 @@ export class Downstream implements Countable {
     return this.#over
   }
 
+  /** The position after the last item that matched. */
+  get position(): ItemPosition {
+    return { series: this.#from.series, index: this.#from.index + this.#next }
+  }
+
+  /** Number of items that have yet to reach the consumer node, as far as this node knows. */
+  get pending(): number {
+    if (!this.#isPrevious) return Math.max(0, this.#pushed - this.#delivered.value)
+    return this.#link === undefined ? this.#backlog.size : this.#backlog.waiting
+  }
+
   /**
    * Sends an item at once or queues it. The bytes must not be modified afterwards. Returns false if there is no room.
    */
@@ -180,6 +214,7 @@ export class Downstream implements Countable {
       this.#write(bytes, this.#next++)
     } else if (this.hasRoom) this.#backlog.push(bytes, this.#next++)
     else return false
+    this.#pushed += 1
     return true
   }
 
@@ -199,7 +234,7 @@ export class Downstream implements Countable {
     this.#link = undefined
     replaced?.abort(SUPERSEDED)
     this.#stopWaiting()
-    this.#backlog.confirm(received)
+    this.#confirm(received)
     this.#backlog.rewind()
     this.#expected = received
     this.#window = new CreditWindow()
@@ -217,16 +252,24 @@ export class Downstream implements Countable {
   miss(): void {
     this.#next += 1
     this.channel.dropped += 1
-    this.#metrics.dropped.add()
+  }
+
+  /** Resolves when each item so far has been delivered, or counted as lost. */
+  async delivered(options: WaitOptions): Promise<void> {
+    const count = this.#pushed
+    await this.#delivered.until(() => this.#pushed - this.pending >= count, options)
   }
 
   /**
-   * Resolves when the queue is empty or the subscription has ended. While the connection is lost, items that were sent
-   * but not acknowledged count as queued.
+   * Waits for the items of a closing producer. Under `wait`, that lasts until all are delivered, or none has been for
+   * `KEEP_MS`. Otherwise the queue gets `CATCH_UP_MS` to become empty.
    */
-  async drained(): Promise<void> {
-    if (this.#over || (this.#link === undefined ? this.#backlog.size : this.#backlog.waiting) === 0) return
-    await new Promise<void>((resolve) => this.#drainWaits.push(resolve))
+  async drain(): Promise<void> {
+    if (this.#lagging !== 'wait') return await this.#atMost(CATCH_UP_MS, this.#emptied())
+    for (let before = -1; this.pending > 0 && this.#delivered.value !== before;) {
+      before = this.#delivered.value
+      await this.#atMost(KEEP_MS, this.#delivered.changed())
+    }
   }
 
   /**
@@ -236,10 +279,7 @@ export class Downstream implements Countable {
   async caughtUp(): Promise<void> {
     const { waiting, bytes } = this.#backlog
     if (this.#isSlow || (waiting < this.#bufferSize / 4 && bytes < this.#bufferBytes / 4)) return
-    const timeout = Promise.withResolvers<void>()
-    const cancel = this.#context.clock.after(CATCH_UP_MS, timeout.resolve)
-    await Promise.race([this.drained(), timeout.promise])
-    cancel()
+    await this.#atMost(CATCH_UP_MS, this.#emptied())
     this.#isSlow = this.#backlog.waiting > 0
   }
 
@@ -250,16 +290,28 @@ export class Downstream implements Countable {
   async end(reason: CloseReason, timeoutMs?: number): Promise<void> {
     const link = this.#link
     if (link === undefined) return this.#end(reason)
+    if (this.#expected !== this.#next && (!this.#isPrevious || this.#lagging !== 'disconnect')) this.#reportDrops(this.#next)
     const closing = link.close(reason, timeoutMs)
     this.#end(reason, link.closed)
     await closing
+  }
+
+  async #emptied(): Promise<void> {
+    if (this.#backlog.waiting > 0) await new Promise<void>((resolve) => this.#drainWaits.push(resolve))
+  }
+
+  async #atMost(ms: number, wait: Promise<unknown>): Promise<void> {
+    const timeout = Promise.withResolvers<void>()
+    const cancel = this.#context.clock.after(ms, timeout.resolve)
+    await Promise.race([wait, timeout.promise])
+    cancel()
   }
 
   #attach(link: Link, credit: Credit): void {
     this.#link = link
     this.#linkReady = true
     this.#grant(credit)
-    link.send(encodeStart(this.#lagging))
+    link.send(encodeStart(this.#lagging, this.#isPrevious ? undefined : this.#from))
     this.channel.connect()
     link.onReady = () => {
       this.#linkReady = true
@@ -282,6 +334,7 @@ export class Downstream implements Countable {
     const { channel } = this
     this.#link = undefined
     this.#linkReady = false
+    if (this.#isPrevious) this.#delivered.set(this.#pushed - this.pending)
     channel.suspend()
     this.#logger.info(
       'lost the connection to %s (%s); its subscription is kept for %d s',
@@ -313,23 +366,37 @@ export class Downstream implements Countable {
     this.grace.stop()
     this.#stopWaiting()
     const { waiting } = this.#backlog
-    if (waiting > 0)
-      this.#logger.info('the subscription ended with %d items still queued for %s; those items are lost', waiting, this.channel.peerId)
+    const { pending } = this
     this.#backlog.clear()
     this.channel.terminate(closed)
     for (const resolve of this.#drainWaits) resolve()
     this.#host.onEnded(this, reason, waiting)
+    if (!(closed instanceof Promise)) return this.#lose(reason, pending)
+    // A consumer node that answers the close frame has read all that came before it, or has no use for that.
+    void closed.then((final) => {
+      const isAnswer = (final.code === reason.code && final.detail === reason.detail) || hasConsumerLeft(final)
+      this.#lose(final, this.#link?.isEndedByPeer === true && isAnswer ? waiting : pending)
+    })
+  }
+
+  #lose(reason: CloseReason, count: number): void {
+    if (count > 0) this.#host.onLost(this, reason, count)
+    this.#delivered.set(Infinity)
+  }
+
+  #confirm(received: number): void {
+    this.#backlog.confirm(received)
+    if (!this.#isPrevious && received > this.#delivered.value) this.#delivered.set(received)
   }
 
   #onCredit(credit: Credit): void {
     const { items, bytes, received } = credit
     if (received !== undefined) {
-      if (this.#id === undefined || received > this.#expected)
-        throw protocolViolation(`a Credit message acknowledges ${received} items, but fewer were sent or the subscription is not resumable`)
-      this.#backlog.confirm(received)
+      if (received > this.#expected) throw protocolViolation(`a Credit message acknowledges ${received} items, but fewer were sent`)
+      this.#confirm(received)
     } else if (this.#backlog.keeps && this.#id === undefined) {
       if (items === 0 && bytes === 0) this.#keep()
-      else this.#backlog.stopKeeping() // a consumer on this node never resumes
+      else this.#backlog.stopKeeping() // the consumer node cannot resume
     }
     this.#grant(credit)
   }
@@ -369,6 +436,7 @@ export class Downstream implements Countable {
       if (this.#expected !== this.#next) this.#reportDrops(this.#next)
       for (const resolve of this.#drainWaits.splice(0)) resolve()
     }
+    if (this.#isPrevious) this.#delivered.set(this.#pushed - this.pending)
     if (this.hasRoom) this.grace.stop()
     if (this.#backlog.waiting < before) this.#host.onRoom()
   }
@@ -403,3 +471,9 @@ export class Downstream implements Countable {
  * filter.
  */
 export const SUPERSEDED: CloseReason = { ...CloseReasons.Cancelled, detail: 'the peer has subscribed again' }
+
+/** Whether a subscription has ended because its consumers were closed or are not allowed, so that none is owed further items. */
+export function hasConsumerLeft({ code, detail }: CloseReason): boolean {
+  if (detail === WILL_RETURN || detail === SUPERSEDED.detail) return false
+  return code === CloseReasons.Cancelled.code || code === CloseReasons.GracefulShutdown.code || code === StreamCloseReasons.NotAllowed.code
+}

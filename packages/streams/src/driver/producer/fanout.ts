@@ -3,7 +3,7 @@ import { closedError, createSlabAllocator } from '@mosaik/core/internal'
 import type { Lagging, Sent } from '../../types.ts'
 import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
 import type { Downstream } from './downstream.ts'
-import { MissedItems } from './missed-items.ts'
+import type { MissedItems } from './missed-items.ts'
 
 /** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms are disconnected. */
 export const STALL_MS = 10_000
@@ -23,7 +23,10 @@ export interface FanoutOptions {
   /** Whether a datum is accepted even if all queues are full. */
   readonly neverWaits: boolean
   readonly clock: Clock
+  readonly missedItems: MissedItems
   readonly isOnline: () => boolean
+  /** Called with the number of subscriptions that have missed a datum. */
+  readonly onDropped: (count: number) => void
   /** Called with each datum that matched no consumer. Must not throw. */
   readonly undelivered: (datum: unknown) => void
 }
@@ -32,6 +35,7 @@ export interface FanoutOptions {
 interface Waiting {
   readonly datum: unknown
   readonly bytes: Uint8Array
+  readonly promise: Promise<void>
   readonly resolve: () => void
   readonly reject: (reason: unknown) => void
 }
@@ -47,8 +51,6 @@ const OK: Sent<never> = Object.freeze({ ok: true })
 export class Fanout {
   datums = 0
   bytes = 0
-  dropped = 0
-  readonly missedItems: MissedItems = new MissedItems()
   readonly #options: FanoutOptions
   /** The current subscriptions. The array is replaced on each change, so running loops are not affected. */
   #downstreams: readonly Downstream[] = []
@@ -74,16 +76,7 @@ export class Fanout {
     this.#setDownstreams([...this.#downstreams, downstream])
   }
 
-  /**
-   * Removes a subscription.
-   *
-   * Pass `missed` if the consumer was disconnected for being slow. It is the number of items that were still unsent to
-   * that consumer. The items that the consumer misses afterwards are added to it, and the consumer is told the total
-   * when it reconnects.
-   */
-  remove(downstream: Downstream, missed?: number): void {
-    if (missed !== undefined)
-      this.missedItems.begin(downstream.key, { peerId: downstream.channel.peerId, matches: downstream.matches, missed })
+  remove(downstream: Downstream): void {
     this.#setDownstreams(this.#downstreams.filter((other) => other !== downstream))
   }
 
@@ -140,6 +133,11 @@ export class Fanout {
     return this.#waiting.size > 0
   }
 
+  /** Resolves when the sends that wait now have been accepted or rejected. */
+  async sendsSettled(): Promise<void> {
+    await Promise.allSettled(Array.from(this.#waiting, ({ promise }) => promise))
+  }
+
   /** Returns the reason why sends are waiting, as text for errors and warnings. */
   describeBlocker(): string {
     const { what, isOnline } = this.#options
@@ -169,7 +167,7 @@ export class Fanout {
       if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
     }
     if (matching.length === 0) {
-      this.missedItems.count(datum)
+      this.#countMissed(datum)
       this.#options.undelivered(datum)
       return true
     }
@@ -177,9 +175,9 @@ export class Fanout {
     // item compactly in a pooled buffer here, so that all subscriptions share one copy instead of making their own.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    // Count the datum as missed by the consumers that were disconnected for being too slow. This must come after the
-    // loop above, which may just have disconnected more of them.
-    this.missedItems.count(datum)
+    // Count the datum as missed by the absent consumers. This must come after the loop above,
+    // which may just have disconnected more of them.
+    this.#countMissed(datum)
     this.datums += 1
     this.bytes += bytes.length
     return true
@@ -201,6 +199,11 @@ export class Fanout {
     return waits
   }
 
+  #countMissed(datum: unknown): void {
+    const count = this.#options.missedItems.count(datum)
+    if (count > 0) this.#options.onDropped(count)
+  }
+
   #setDownstreams(downstreams: readonly Downstream[]): void {
     this.#downstreams = downstreams
     this.#selective = downstreams.some((downstream) => downstream.matches !== undefined)
@@ -208,7 +211,7 @@ export class Fanout {
 
   #lag(downstream: Downstream): void {
     if (this.#options.lagging === 'drop') {
-      this.dropped += 1
+      this.#options.onDropped(1)
       return downstream.miss()
     }
     void downstream.end({ ...StreamCloseReasons.TooSlow, detail: 'the queue for this consumer was full when a datum was sent' })
@@ -217,24 +220,25 @@ export class Fanout {
   #wait(datum: unknown, bytes: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
     const isFull = this.#waiting.size >= MAX_WAITING || (this.#waiting.size > 0 && this.#waitingBytes + bytes.length > MAX_WAITING_BYTES)
     if (isFull) throw this.#overflow(datum)
-    return new Promise((resolve, reject) => {
-      const stop = (): void => signal?.removeEventListener('abort', onAbort)
-      const waiting: Waiting = {
-        datum,
-        bytes: this.#slabs.adopt(bytes),
-        resolve: () => (stop(), resolve()),
-        reject: (reason) => (stop(), reject(reason)),
-      }
-      const onAbort = (): void => {
-        this.#forget(waiting)
-        waiting.reject(signal?.reason)
-        this.settle()
-      }
-      signal?.addEventListener('abort', onAbort, { once: true })
-      this.#waiting.add(waiting)
-      this.#waitingBytes += bytes.length
-      this.#watchStall()
-    })
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const stop = (): void => signal?.removeEventListener('abort', onAbort)
+    const waiting: Waiting = {
+      datum,
+      bytes: this.#slabs.adopt(bytes),
+      promise,
+      resolve: () => (stop(), resolve()),
+      reject: (reason) => (stop(), reject(reason)),
+    }
+    const onAbort = (): void => {
+      this.#forget(waiting)
+      waiting.reject(signal?.reason)
+      this.settle()
+    }
+    signal?.addEventListener('abort', onAbort, { once: true })
+    this.#waiting.add(waiting)
+    this.#waitingBytes += bytes.length
+    this.#watchStall()
+    return promise
   }
 
   #forget(waiting: Waiting): void {

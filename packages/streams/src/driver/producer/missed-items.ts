@@ -1,48 +1,85 @@
-import type { PeerId } from '@mosaik/core'
+import type { PeerId, StreamId } from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
 import type { Matcher } from '../../logic/criteria.ts'
+import type { ItemPosition } from '../../wire/messages.ts'
+import type { StreamsContext } from '../context.ts'
 
 /** Maximum number of disconnected subscriptions whose missed items are counted. Beyond it, the oldest is forgotten. */
 const MAX_ABSENT = 1_024
+/** Time for which a producer counts drops for an absent consumer, ms. By default, a consumer retries for as long. */
+const AWAITED_MS = 300_000
 
-interface Absence {
-  readonly peerId: PeerId
+/** A subscription that has ended, and whose consumer node is expected to subscribe again. */
+interface EndedSubscription {
+  readonly entry: PeerEntry
   readonly matches: Matcher | undefined
+  /** The position after its last item. */
+  readonly position: ItemPosition
+  /** Number of items that were still unsent, if the consumer was too slow. */
+  readonly lag: number | undefined
+}
+
+interface Absence extends EndedSubscription {
+  readonly awaitedUntil: number
   missed: number
 }
 
-/**
- * Counts the items that a slow consumer misses while it is disconnected. The consumer is told the number when it
- * reconnects.
- */
+/** Counts a producer's items between a consumer's subscriptions, so that both ends learn how many the consumer has missed. */
 export class MissedItems {
+  readonly #context: StreamsContext
   readonly #absent = new Map<string, Absence>()
+  /** The position of all subscriptions without a filter, which thus outlasts any absence. */
+  readonly #all: { readonly series: number; index: number }
 
-  /**
-   * Starts counting missed items for a subscription that was disconnected as too slow. `key` identifies the
-   * subscription. The count starts at `absence.missed`, the number of items that were still unsent.
-   */
-  begin(key: string, absence: Absence): void {
+  constructor(context: StreamsContext) {
+    this.#context = context
+    this.#all = context.newSeries()
+  }
+
+  /** The absent consumers that have missed items. They learn of that only if they return. */
+  get untold(): { readonly peerId: PeerId; readonly missed: number }[] {
+    return [...this.#absent.values()].filter(({ missed }) => missed > 0).map(({ entry, missed }) => ({ peerId: entry.peerId, missed }))
+  }
+
+  /** Starts counting for the subscription with this key. */
+  begin(key: string, ended: EndedSubscription): void {
     if (this.#absent.size >= MAX_ABSENT) this.#absent.delete(this.#absent.keys().next().value as string)
-    this.#absent.set(key, absence)
+    this.#absent.set(key, { ...ended, awaitedUntil: this.#context.clock.monotonic() + AWAITED_MS, missed: 0 })
   }
 
-  /** Counts a sent datum as missed by each disconnected subscription whose filter matches it. */
-  count(datum: unknown): void {
-    for (const absence of this.#absent.values()) if (absence.matches?.(datum) ?? true) absence.missed += 1
+  /** Counts an accepted datum. Returns the number of awaited subscriptions that miss it. */
+  count(datum: unknown): number {
+    this.#all.index += 1
+    if (this.#absent.size === 0) return 0
+    const now = this.#context.clock.monotonic()
+    let awaited = 0
+    for (const absence of this.#absent.values()) {
+      if (absence.matches?.(datum) === false) continue
+      absence.missed += 1
+      if (now < absence.awaitedUntil) awaited += 1
+    }
+    return awaited
   }
 
-  /** Stops counting missed items for a peer that has left the network. */
-  forget(peerId: PeerId): void {
-    for (const [key, absence] of this.#absent) if (absence.peerId === peerId) this.#absent.delete(key)
+  /** Stops counting for a peer that has left the catalog or no longer consumes the stream. */
+  review(stream: StreamId, peerId: PeerId, now: PeerEntry | undefined): void {
+    for (const [key, { entry }] of this.#absent) {
+      if (entry.peerId !== peerId) continue
+      const hasStopped = entry.consumed?.has(stream) === true && now?.consumed?.has(stream) !== true
+      if (hasStopped || now === undefined) this.#absent.delete(key)
+    }
   }
 
   /**
-   * Called when a subscription has reconnected. Returns the number of items that it missed while it was disconnected,
-   * and stops counting for it.
+   * Stops counting for this key, and returns the position at which its new subscription begins. `lag` is the number of
+   * items that the consumer has missed for being slow.
    */
-  end(key: string): number {
-    const missed = this.#absent.get(key)?.missed ?? 0
+  end(key: string, hasFilter: boolean): { readonly from: ItemPosition; readonly lag: number } {
+    const absence = this.#absent.get(key)
     this.#absent.delete(key)
-    return missed
+    const lag = absence?.lag === undefined ? 0 : absence.lag + absence.missed
+    if (!hasFilter) return { from: { ...this.#all }, lag }
+    const { series, index } = absence?.position ?? this.#context.newSeries()
+    return { from: { series, index: index + (absence?.missed ?? 0) }, lag }
   }
 }

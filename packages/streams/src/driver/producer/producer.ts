@@ -1,11 +1,22 @@
-import { type CloseReason, CloseReasons, type Link, type PeerId, type UniqueId, type Watch } from '@mosaik/core'
-import { createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
+import {
+  type CloseReason,
+  CloseReasons,
+  type Link,
+  MosaikError,
+  type PeerId,
+  type UniqueId,
+  type WaitOptions,
+  type Watch,
+} from '@mosaik/core'
+import { abortable, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { StreamDefinitionParts, ProducerSettings } from '../../config.ts'
+import { closeLimit, type StreamDefinitionParts, type ProducerSettings } from '../../config.ts'
 import type { StreamsContext } from '../context.ts'
 import { Fanout, TAKEN } from './fanout.ts'
 import type { ProducerMetrics } from '../metrics.ts'
-import { Downstream, SUPERSEDED } from './downstream.ts'
+import { Downstream, hasConsumerLeft, SUPERSEDED } from './downstream.ts'
+import { FirstSends } from './first-sends.ts'
+import { MissedItems } from './missed-items.ts'
 import { sendingStream } from '../web-streams.ts'
 import type { Matcher } from '../../logic/criteria.ts'
 import type { ChannelInfo, PeerCondition, Producer, Sent, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
@@ -13,12 +24,8 @@ import { ConnectedPeers } from '../connected-peers.ts'
 import type { Subscribe } from '../../wire/messages.ts'
 import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
 
-/** Maximum time in ms that `close` waits for queued items to be sent. */
-export const DRAIN_MS = 2_000
 /** Maximum time in ms that `close` waits for each consumer to close its side, after the queued items were sent. */
 const HANG_UP_MS = 1_500
-/** Maximum time in ms that a new producer holds its sends for known consumers. They may have died, or may refuse it. */
-const HOLD_MS = 1_000
 
 export interface ProducerParts {
   readonly context: StreamsContext
@@ -62,8 +69,15 @@ export class StreamProducer implements Producer<unknown> {
    * The field stays set after the timer has fired. That prevents a second warning about the same wait.
    */
   #cancelLateWarning: (() => void) | undefined
-  /** The function that cancels the timer of `HOLD_MS`. Undefined unless sends are held. */
-  #cancelHold: (() => void) | undefined
+  readonly #firstSends: FirstSends | undefined
+  readonly #missedItems: MissedItems
+  /** The subscriptions with items whose outcome is open. An ended one stays until its link has closed. */
+  readonly #unsettled = new Set<Downstream>()
+  #dropped = 0
+  /** The part of `#dropped` that `flush` has reported. */
+  #reported = 0
+  /** Monotonic time by which `close` must resolve. */
+  #closesBy = Infinity
   /** Whether the warning about a consumer with a different stream definition has already been logged. */
   #hasWarnedOfTypes = false
   #errorWritable: (() => void) | undefined
@@ -77,12 +91,15 @@ export class StreamProducer implements Producer<unknown> {
     this.#metrics = context.metrics.producer(this.id, definition.name)
     const what = `producer of ${definition.name}`
     const { clock, logger } = context
+    this.#missedItems = new MissedItems(context)
     this.#fanout = new Fanout({
       what,
       codec: parts.directCodec,
       lagging: settings.lagging,
       neverWaits: settings.pubSub !== undefined,
       clock,
+      missedItems: this.#missedItems,
+      onDropped: (count) => this.#countDropped(count),
       isOnline: () => this.#connectedPeers.isOnline,
       undelivered: (datum) => this.#undelivered(datum),
     })
@@ -97,11 +114,8 @@ export class StreamProducer implements Producer<unknown> {
     // Throws if this node's catalog entry has no room for another stream.
     this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name })
     context.metrics.producers.add(1)
-    // Otherwise the first items would reach only the consumer that subscribes first, which is often on this node.
-    if ((settings.pubSub !== undefined || !settings.hasOnlineWhen) && this.missingPeers().length > 0) {
-      this.#fanout.hold(true)
-      this.#cancelHold = clock.after(HOLD_MS, () => this.#endHold())
-    }
+    if (settings.pubSub !== undefined || !settings.hasOnlineWhen)
+      this.#firstSends = new FirstSends(context, this, (isHeld) => this.#fanout.hold(isHeld))
   }
 
   get isOnline(): boolean {
@@ -109,8 +123,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   get stats(): Stats {
-    const { datums, bytes, dropped } = this.#fanout
-    return { datums, bytes, dropped, uptime: this.#connectedPeers.uptime }
+    const { datums, bytes } = this.#fanout
+    return { datums, bytes, dropped: this.#dropped, uptime: this.#connectedPeers.uptime }
   }
 
   get consumers(): readonly ChannelInfo[] {
@@ -142,7 +156,11 @@ export class StreamProducer implements Producer<unknown> {
 
   get writable(): WritableStream<unknown> {
     if (this.#writable === undefined) {
-      const { stream, fail } = sendingStream(this, () => {
+      const close = async (signal: AbortSignal): Promise<void> => {
+        await this.close({ signal })
+        if (this.settings.lagging === 'wait') await this.flush()
+      }
+      const { stream, fail } = sendingStream(this, close, () => {
         if (this.#writable === stream) this.#writable = undefined
       })
       this.#writable = stream
@@ -175,23 +193,47 @@ export class StreamProducer implements Producer<unknown> {
     await Promise.all(this.#fanout.downstreams.map((downstream) => downstream.caughtUp()))
   }
 
-  close(): Promise<void> {
-    return this.#closing.run((done) => {
+  /** Resolves when no send of this moment waits any more. Returns undefined if none waits. */
+  sendsSettled(): Promise<void> | undefined {
+    return this.#fanout.isWaiting ? this.#fanout.sendsSettled() : undefined
+  }
+
+  async flush(options: WaitOptions = {}): Promise<void> {
+    warnUnknownOptions(this.#context.logger, waitNames, options)
+    const reported = this.#reported
+    const delivered = abortable(this.#fanout.sendsSettled(), options.signal).then(() =>
+      Promise.all(Array.from(this.#unsettled, (downstream) => downstream.delivered(options))),
+    )
+    await explained(delivered, options.signal, () => {
+      const left = this.#unsettled.values().reduce((sum, { pending }) => sum + pending, 0)
+      return `waited to flush ${this.#name}; ${this.#fanout.isWaiting ? this.#fanout.describeBlocker() : `${left} items are not delivered yet`}`
+    })
+    const value = (this.#reported = this.#dropped) - reported
+    if (value === 0) return
+    const message = `${value} items of ${this.#name} were not delivered, or not confirmed, because a consumer was too slow, was cut off or has left; send them again, or use a Topic if none may be lost`
+    throw new MosaikError('ERR_UNDELIVERED', message, { value })
+  }
+
+  close(options?: Parameters<Producer<unknown>['close']>[0]): Promise<void> {
+    const { clock, logger } = this.#context
+    const timeoutMs = closeLimit(logger, options, Infinity)
+    this.#closesBy = Math.min(this.#closesBy, clock.monotonic() + timeoutMs)
+    const closed = this.#closing.run((done) => {
       this.#onClose(done)
       return this.#close()
     })
+    if (timeoutMs !== Infinity) void closed.then(clock.after(timeoutMs - Math.min(HANG_UP_MS, timeoutMs / 4), () => this.cutOff()))
+    abortable(closed, options?.signal).catch(() => this.cutOff())
+    return closed
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  /**
-   * Ends all subscriptions at once, discarding queued items. Used when the node shuts down before those items could be
-   * delivered.
-   */
+  /** Ends all subscriptions of a closing producer at once. Their queued items count as dropped. */
   cutOff(): void {
-    for (const downstream of this.#fanout.downstreams) void downstream.end(CloseReasons.GracefulShutdown, HANG_UP_MS)
+    for (const downstream of this.#fanout.downstreams) void this.#hangUp(downstream)
   }
 
   /**
@@ -238,17 +280,20 @@ export class StreamProducer implements Producer<unknown> {
       bufferSize: this.settings.bufferSize,
       bufferBytes: this.settings.pubSub === undefined ? Infinity : WINDOW_BYTES,
       lagging: this.settings.lagging,
-      missed: this.#fanout.missedItems.end(key),
+      ...this.#missedItems.end(key, matches !== undefined),
       host: {
         onRoom: () => this.#fanout.settle(),
         onSuspended: () => this.#changed(),
         onEnded: (ended, reason, unsent) => {
           if (reason.code === CloseReasons.ProtocolViolation.code) this.#warnOfTypeMismatch(ended, reason)
-          this.#remove(ended, reason.code === StreamCloseReasons.TooSlow.code ? unsent : undefined)
+          this.#remove(ended, reason, unsent)
         },
+        onLost: (ended, reason, count) => this.#onLost(ended, reason, count),
       },
     })
     this.#fanout.add(downstream)
+    this.#unsettled.add(downstream)
+    void downstream.channel.closed.then(() => this.#unsettled.delete(downstream))
     this.#metrics.consumers.add(1)
     this.#admitted(downstream, until)
     return true
@@ -275,7 +320,6 @@ export class StreamProducer implements Producer<unknown> {
    * subscriptions. If the peer has left the catalog (`entry` is undefined), ends those subscriptions.
    */
   review(peerId: PeerId, entry: PeerEntry | undefined): void {
-    if (entry === undefined) this.#fanout.missedItems.forget(peerId)
     let changed = false
     for (const downstream of this.#fanout.downstreams) {
       if (downstream.channel.peerId !== peerId) continue
@@ -288,6 +332,7 @@ export class StreamProducer implements Producer<unknown> {
       downstream.channel.entry = entry
       this.#checkPeer(downstream)
     }
+    this.#missedItems.review(this.id, peerId, entry)
     if (changed) this.#changed()
   }
 
@@ -334,11 +379,40 @@ export class StreamProducer implements Producer<unknown> {
     downstream.cancelExpiry = downstream.isOver ? () => {} : this.#context.atExpiry(until, () => this.#checkPeer(downstream))
   }
 
-  #remove(downstream: Downstream, missed: number | undefined): void {
+  #remove(downstream: Downstream, reason: CloseReason, unsent: number): void {
     if (!this.#fanout.downstreams.includes(downstream)) return
-    this.#fanout.remove(downstream, missed)
+    const { key, channel, matches, position } = downstream
+    const lag = reason.code === StreamCloseReasons.TooSlow.code ? unsent : undefined
+    if (!hasConsumerLeft(reason)) this.#missedItems.begin(key, { entry: channel.entry, matches, position, lag })
+    this.#fanout.remove(downstream)
     this.#metrics.consumers.add(-1)
     this.#changed()
+  }
+
+  #countDropped(count: number): void {
+    this.#dropped += count
+    this.#metrics.dropped.add(count)
+  }
+
+  #onLost({ channel }: Downstream, reason: CloseReason, count: number): void {
+    this.#countDropped(count)
+    if (this.#closing.hasBegun) return this.#warnOfLeftItems(channel.peerId, count)
+    this.#context.logger[this.settings.lagging === 'wait' && !hasConsumerLeft(reason) ? 'warn' : 'info'](
+      'the subscription of %s to %s has ended (%s), so %d unsent or unconfirmed items count as dropped; use a Topic if none may be lost',
+      channel.peerId,
+      this.#name,
+      reason.detail ?? reason.name,
+      count,
+    )
+  }
+
+  #warnOfLeftItems(peerId: PeerId, count: number): void {
+    this.#context.logger[this.settings.pubSub === undefined ? 'warn' : 'info'](
+      'the producer of %s has closed with %d items that %s has not received or not confirmed; await flush() before closing, and check that the consumer runs and reads',
+      this.#name,
+      count,
+      peerId,
+    )
   }
 
   #warnOfTypeMismatch({ channel }: Downstream, { detail, name }: CloseReason): void {
@@ -357,15 +431,12 @@ export class StreamProducer implements Producer<unknown> {
     this.#connectedPeers.update()
     this.settings.pubSub?.onPeers()
     if (this.isOnline) this.#stopLateWarning()
-    if (this.#cancelHold !== undefined && this.missingPeers().length === 0) this.#endHold()
+    this.#firstSends?.review()
     this.#fanout.settle()
   }
 
-  #endHold(): void {
-    if (this.#cancelHold === undefined) return
-    this.#cancelHold()
-    this.#cancelHold = undefined
-    this.#fanout.hold(false)
+  #hangUp(downstream: Downstream): Promise<void> {
+    return downstream.end(CloseReasons.GracefulShutdown, Math.min(HANG_UP_MS, this.#closesBy - this.#context.clock.monotonic()))
   }
 
   /** Returns the warning for a send that has waited too long, or undefined if no send is waiting. */
@@ -390,19 +461,15 @@ export class StreamProducer implements Producer<unknown> {
   async #close(): Promise<void> {
     this.#withdraw()
     this.#stopLateWarning()
-    this.#endHold()
+    this.#firstSends?.end()
     this.#fanout.close()
     this.#connectedPeers.leave()
     this.#errorWritable?.()
-    const reason = CloseReasons.GracefulShutdown
-    const { clock } = this.#context
+    for (const { peerId, missed } of this.#missedItems.untold) this.#warnOfLeftItems(peerId, missed)
     await Promise.all(
       this.#fanout.downstreams.map(async (downstream) => {
-        const timeout = Promise.withResolvers<void>()
-        const cancel = clock.after(DRAIN_MS, timeout.resolve)
-        await Promise.race([downstream.drained(), timeout.promise])
-        cancel()
-        await downstream.end(reason, HANG_UP_MS)
+        await downstream.drain()
+        await this.#hangUp(downstream)
       }),
     )
     this.#connectedPeers.close()
