@@ -1,4 +1,4 @@
-import { StreamCloseReasons } from '@mosaik/streams'
+import { type ChannelInfo, StreamCloseReasons } from '@mosaik/streams'
 import { FILTERS } from '../actors/filters.ts'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerRun, NodeProcess, ProducerRun } from '../world/records.ts'
@@ -22,6 +22,8 @@ export const accounts: NetworkInvariant = {
   rule: 'an item that is accepted while a consumer is subscribed or reconnecting is delivered, or counted as dropped (Stats.dropped)',
   watch: (sim, fail) => {
     const books = new Map<ConsumerRun, { gaps: number; readonly accounts: Map<ProducerRun, Account> }>()
+    /** The `seq` of the last item that was accepted while the producer had this channel. */
+    const lastServed = new WeakMap<ChannelInfo, number>()
     const lapse = (proc: NodeProcess, peerId: string): void => {
       for (const [run, book] of books)
         for (const [{ proc: from }, account] of book.accounts)
@@ -29,6 +31,7 @@ export const accounts: NetworkInvariant = {
     }
     return {
       onTaken: (producer, { item }) => {
+        for (const info of producer.producer.consumers) lastServed.set(info, item.seq)
         for (const [run, book] of books) {
           const account = book.accounts.get(producer)
           if (account === undefined || run.closingAt !== undefined || !run.proc.isOpen) continue
@@ -37,7 +40,15 @@ export const accounts: NetworkInvariant = {
         }
       },
       onEvent: (proc, event) => event.type === 'departed' && lapse(proc, event.peerId),
-      onProducerChannelEnd: ({ run, info, ended }) => isRefusal(ended?.reason.code) && lapse(run.proc, info.peerId),
+      onProducerChannelEnd: ({ run: producer, info, ended }) => {
+        if (!isRefusal(ended?.reason.code)) return
+        lapse(producer.proc, info.peerId)
+        // The claim has ended with the refusal, whose reason is known only once the link has closed.
+        for (const [run, book] of books) {
+          const account = run.proc.peerId === info.peerId ? book.accounts.get(producer) : undefined
+          if (account !== undefined) account.owed = account.owed.filter((seq) => seq <= (lastServed.get(info) ?? -1))
+        }
+      },
       onConsumerChannelEnd: ({ run, info, ended }) => isRefusal(ended?.reason.code) && lapse(run.proc, info.peerId),
       onArrival: ({ run }, { item }, producer) => {
         const book = books.get(run) ?? { gaps: 0, accounts: new Map<ProducerRun, Account>() }

@@ -1,6 +1,6 @@
 import type { PeerEntry } from '@mosaik/discovery'
 import { RENEW_EVERY_MS } from '../actors/catalog-faults.ts'
-import { belong } from '../actors/rules.ts'
+import { accepts, belong } from '../actors/rules.ts'
 import { connectedConsumers, connectedProducers } from '../world/channels.ts'
 import type { NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun, NodeProcess, ProducerRun } from '../world/records.ts'
@@ -74,6 +74,13 @@ export function entriesRenewed(sim: NetworkSim): NetworkGoal {
     name: catalogsConverge.name,
     rule: catalogsConverge.rule,
     missing: () => {
+      // A ticket from a clock that was ahead lapses late, which ends subscriptions without any fault.
+      const now = Math.min(sim.world.clock.now(), ...sim.open.map(({ clock }) => clock.now()))
+      const lapsing = sim.open.find(
+        ({ machine, network }) =>
+          machine.plan.pass === 'lapses' && accepts({ requireTag: undefined, needsPass: true }, network.discovery.me, now),
+      )
+      if (lapsing !== undefined) return `the ticket of ${lapsing.name} has not lapsed`
       const late = since.find(({ proc, at }) => proc.isOpen && proc.network.discovery.me.updatedAt < at)
       return late && `${late.proc.name} has not renewed its entry`
     },
