@@ -8,7 +8,7 @@ import type { JobCopy, TakeReply } from '../logic/working.ts'
 
 /** Maximum number of jobs that one request takes. */
 const MAX_JOBS = 64
-/** Time for which the length of a series counts for the next one, ms. */
+/** Time for which the length of a series counts for the next ones, ms. */
 const RECENT_MS = 100
 /** The tokens of a running Worker: its id, and a counter. */
 const WORKER_TOKEN = /^([0-9a-f-]{36}:)(\d+)$/
@@ -24,9 +24,9 @@ export class Prefetch {
   /** The worker's concurrency, as far as its requests show it. */
   #places: number
   #lastNumber = -1
-  /** The number of jobs that the worker has claimed in this series, and in the last one. */
+  /** The number of jobs that the worker has claimed in this series, and in the longest recent one. */
   #claimed = 0
-  #last = { claimed: 0, at: -Infinity }
+  #longest = { claimed: 0, at: -Infinity }
   #isAsking = false
 
   constructor(concurrency: number, giveBack: (jobs: readonly JobCopy[]) => void) {
@@ -73,8 +73,12 @@ export class Prefetch {
     this.#giveBack(jobs)
   }
 
+  #claimedLately(clock: Clock): number {
+    return clock.monotonic() < this.#longest.at + RECENT_MS ? this.#longest.claimed : 0
+  }
+
   #count(clock: Clock): number {
-    const claimed = Math.max(this.#claimed, clock.monotonic() < this.#last.at + RECENT_MS ? this.#last.claimed : 0)
+    const claimed = Math.max(this.#claimed, this.#claimedLately(clock))
     return Math.max(1, Math.min(MAX_JOBS, claimed, this.#places - this.#busy.size))
   }
 
@@ -82,7 +86,7 @@ export class Prefetch {
   #endTurn(clock: Clock): void {
     this.release()
     if (this.#isAsking || this.#claimed === 0) return
-    this.#last = { claimed: this.#claimed, at: clock.monotonic() }
+    if (this.#claimed >= this.#claimedLately(clock)) this.#longest = { claimed: this.#claimed, at: clock.monotonic() }
     this.#claimed = 0
   }
 }
