@@ -9,8 +9,8 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     file: fileOf('server/queue-map'),
     find: 'view.get(key) === text',
     replacement: "key.endsWith('/head') || view.get(key) === text",
-    invariant: 'completed-once',
-    seed: 45,
+    invariant: 'started-once',
+    seed: 21,
   },
   {
     name: 'bullmq-without-receipts',
@@ -18,7 +18,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'writeStore(receipts, round.receipts)',
     replacement: '',
     invariant: 'started-once',
-    seed: 45,
+    seed: 1,
   },
   {
     name: 'bullmq-first-child-releases-parent',
