@@ -8,5 +8,6 @@ const [mails, events] = [db.writer(Mails, { copy: false }), db.writer(defineTopi
 await Promise.all(Array.from({ length: 2_000 }, (_, n) => events.append(n)))
 const { now } = Date
 Date.now = () => now() - 15 * 60_000
-await Promise.all(Array.from({ length: 500 }, (_, n) => mails.add({ subject: `mail ${n}` })))
-Date.now = now
+const adds = Array.from({ length: 500 }, (_, n) => mails.add({ subject: `mail ${n}` }))
+Date.now = now // before any heartbeat can show the wrong clock, which has an alert of its own
+await Promise.all(adds)
