@@ -6,7 +6,7 @@ const Mails = defineWorkQueue<{ order: string }>('mails')
 
 // In production, the replicas are other processes.
 await using replica = await createNetwork('tutorial', { listen: ['127.0.0.1:0'] })
-await replica.database('shop').writer(Flags).insert('beta', true)
+await replica.database('shop').writer(Flags).set('beta', true)
 
 await using network = await createNetwork('tutorial', { client: true, listen: [], bootstrap: replica.local.addresses })
 const db = network.database('shop')
@@ -18,7 +18,7 @@ await network.ready()
 console.log(flags.get('beta')) // true
 
 await db.transaction((tx) => {
-  tx.in(orders).insert('a', { isPaid: true })
+  tx.in(orders).set('a', { isPaid: true })
   tx.in(mails).add({ order: 'a' })
 })
 console.log(await orders.fetch('a')) // { isPaid: true }

@@ -12,6 +12,6 @@ await alice.streams.produce(Ticks).send(7) // waits for a consumer
 console.log('bob received', await ticks.receive())
 
 const prices = bob.database('shop').reader(Prices)
-const { version } = await alice.database('shop').writer(Prices).insert('ETH', 3200)
+const { version } = await alice.database('shop').writer(Prices).set('ETH', 3200)
 await prices.when.reaches(version)
 console.log('bob reads', prices.get('ETH'))

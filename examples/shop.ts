@@ -13,7 +13,7 @@ async function sell(item: string): Promise<void> {
   // The count and the job are written together, or not at all.
   const { result } = await db.transaction((tx) => {
     const order = (tx.in(sold).get(item) ?? 0) + 1
-    tx.in(sold).insert(item, order)
+    tx.in(sold).set(item, order)
     tx.in(receipts).add({ order })
     return order
   })

@@ -8,8 +8,8 @@ await using two = await createNetwork('tutorial', { zeroConfig: 'machine', liste
 const prices = one.collections.writer(Prices)
 const replica = two.collections.reader(Prices) // the same Map, read-only
 
-const { version, result } = await prices.insert('ETH', 3_200)
-console.log('before:', result, 'now:', prices.get('ETH'))
+const { version } = await prices.set('ETH', 3_200)
+console.log('writer:', prices.get('ETH'))
 
 await replica.when.reaches(version) // any node can wait for a version
 console.log('replica:', replica.get('ETH'), 'entries:', replica.size)

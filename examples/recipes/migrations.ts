@@ -11,15 +11,15 @@ const done = db.writer(defineMap<string, true>('migrations'), { copy: false })
 const settings = db.writer(defineMap<string, string>('settings'), { copy: false })
 
 const migrations: Record<string, (tx: Transaction) => void> = {
-  'add a currency': (tx) => tx.in(settings).insert('currency', 'eur'),
-  'use capitals': (tx) => tx.in(settings).insert('currency', tx.in(settings).get('currency')?.toUpperCase() ?? 'EUR'),
+  'add a currency': (tx) => tx.in(settings).set('currency', 'eur'),
+  'use capitals': (tx) => tx.in(settings).set('currency', tx.in(settings).get('currency')?.toUpperCase() ?? 'EUR'),
 }
 
 for (const [name, migrate] of Object.entries(migrations)) {
   const { result: isNew } = await db.transaction((tx) => {
     if (tx.in(done).get(name)) return false
     migrate(tx)
-    tx.in(done).insert(name, true)
+    tx.in(done).set(name, true)
     return true
   })
   if (isNew) console.log(`applied: ${name}`)

@@ -8,7 +8,7 @@ const charges = db.writer(defineWorkQueue<{ cents: number }>('charges', {}, { at
 async function placeOrder(id: string, cents: number): Promise<void> {
   await db.transaction((tx) => {
     if (tx.in(orders).get(id) !== undefined) return // the client has repeated its request
-    tx.in(orders).insert(id, { cents, isPaid: false })
+    tx.in(orders).set(id, { cents, isPaid: false })
     tx.in(charges).add({ cents }, { id })
   })
 }
@@ -16,7 +16,7 @@ async function placeOrder(id: string, cents: number): Promise<void> {
 charges.work(async (job) => {
   console.log(`charging ${job.data.cents} cents with the key ${job.id}`) // call your payment provider here
   await db.transaction((tx) => {
-    tx.in(orders).insert(job.id, { cents: job.data.cents, isPaid: true })
+    tx.in(orders).set(job.id, { cents: job.data.cents, isPaid: true })
     tx.complete(job)
   })
 })

@@ -11,8 +11,8 @@ function settingsOf(tenant: string): MapWriter<string, string> {
   return handle
 }
 
-await settingsOf('acme').insert('theme', 'dark')
-await settingsOf('globex').insert('theme', 'light')
+await settingsOf('acme').set('theme', 'dark')
+await settingsOf('globex').set('theme', 'light')
 
 await db.drop('settings/globex') // removes the tenant's data on every replica
 for (const { name, entries } of db.list()) console.log(name, entries)

@@ -9,9 +9,9 @@ async function deposit(name: string, euros: number, { move }: { move: boolean })
   await db.transaction((tx) => {
     const old = tx.in(inEuros).get(name) ?? 0
     const cents = tx.in(inCents).get(name)
-    if (cents === undefined && !move) return tx.in(inEuros).insert(name, old + euros)
-    tx.in(inCents).insert(name, (cents ?? old * 100) + euros * 100)
-    tx.in(inEuros).remove(name)
+    if (cents === undefined && !move) return tx.in(inEuros).set(name, old + euros)
+    tx.in(inCents).set(name, (cents ?? old * 100) + euros * 100)
+    tx.in(inEuros).delete(name)
   })
 }
 

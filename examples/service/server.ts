@@ -65,7 +65,7 @@ app.put<{ Params: { id: string } }>('/orders/:id', async ({ params, body }, repl
   const { data, error } = Order.safeParse(body)
   if (error !== undefined) return reply.code(400).send({ error: z.prettifyError(error) })
   await db.transaction((tx) => {
-    tx.in(orders).insert(params.id, data)
+    tx.in(orders).set(params.id, data)
     tx.in(mails).add({ subject: `order ${params.id} is confirmed` }, { id: params.id }) // a repeated request adds no second mail
   })
   return data

@@ -38,7 +38,7 @@ console.log('stream:', await consumer.receive())
 
 // 2. A map that only guests with the same image replicate.
 const prices = one.collections.writer(Prices)
-const { version } = await prices.insert('ETH', 3200)
+const { version } = await prices.set('ETH', 3200)
 const copy = two.collections.reader(Prices)
 await copy.when.reaches(version)
 console.log('map: ETH is', copy.get('ETH'))

@@ -7,7 +7,7 @@ test('a login expires', async () => {
   await using world = simWorld({ seed: 1 })
   const network = await world.run(() => world.node('my-app'))
   const logins = network.database('shop').writer(defineMap<string, string>('logins'))
-  await world.run(() => logins.insert('token', 'kim', { ttl: '12h' }))
+  await world.run(() => logins.set('token', 'kim', { ttl: '12h' }))
 
   await world.skip('11h')
   assert.equal(logins.get('token'), 'kim')

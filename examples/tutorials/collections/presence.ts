@@ -6,7 +6,7 @@ await using ann = await createNetwork('tutorial', { zeroConfig: 'machine', liste
 await using bob = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
 const status = ann.database('chat').writer(Status)
 await status.set('online/ann', 'cooking', { lease: true })
-await status.when.reaches(bob.database('chat').writer(Status).insert('online/bob', 'reading', { lease: true }))
+await status.when.reaches(bob.database('chat').writer(Status).set('online/bob', 'reading', { lease: true }))
 
 const shown = new Map<string, string>()
 for await (const { type, entries } of status.watch({ prefix: 'online/' })) {

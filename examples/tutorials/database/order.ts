@@ -10,7 +10,7 @@ await stock.set('tea', 5)
 const { result: id } = await db.transaction((tx) => {
   const left = tx.in(stock).get('tea') ?? 0
   if (left === 0) throw new Error('sold out')
-  tx.in(stock).insert('tea', left - 1)
+  tx.in(stock).set('tea', left - 1)
   return tx.in(rewards).add({ customer: 'ann' })
 })
 

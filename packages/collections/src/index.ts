@@ -14,7 +14,7 @@
  * await using groups = createGroups(discovery)
  * await using collections = createCollections(groups)
  * const prices = collections.writer(Prices)
- * await prices.insert('ETH', 3_200)
+ * await prices.set('ETH', 3_200)
  * console.log(prices.get('ETH'))
  * ```
  *

@@ -18,6 +18,22 @@ function cutAnswers(world, others, db) {
 }
 
 it(
+  'has set and delete, in a database and on one Map',
+  inWorld(async (world) => {
+    const { db, stock } = open(await world.database())
+    for (const transact of [(body) => stock.transaction(body), (body) => db.transaction((tx) => body(tx.in(stock)))]) {
+      await Promise.all([stock.set('rice', 1), stock.set('tea', 1)])
+      await transact((map) => {
+        map.set('tea', 2, { ttl: '1h' })
+        map.delete('rice')
+      })
+      expect([...stock]).toEqual([['tea', 2]])
+      expect(stock.ttlOf('tea')).toBeGreaterThan(0)
+    }
+  }),
+)
+
+it(
   'writes to all its collections in one entry, or to none',
   inWorld(async (world) => {
     const { db, stock, orders, mails, events } = open(await world.database())

@@ -168,10 +168,14 @@ export class MapReaderHandle<K, V>
 
   protected override transactional(drafts: Drafts): TransactionMap<K, V> {
     const lifetimeOf = (given: Lifetime | undefined) => checkLifetime(this.known(LIFETIME, given))
+    const set = (key: K, value: V, lifetime?: Lifetime): void => this.writable(drafts).insert(key, value, lifetimeOf(lifetime))
+    const remove = (key: K): void => this.writable(drafts).remove(key)
     return {
       get: (key) => drafts.ofMap(this.replica, (drivers.get(this.replica) as MapDrivers<K, V>).contention).get(key),
-      insert: (key, value, lifetime) => this.writable(drafts).insert(key, value, lifetimeOf(lifetime)),
-      remove: (key) => this.writable(drafts).remove(key),
+      set,
+      delete: remove,
+      insert: set,
+      remove,
       increment: (key, by, lifetime) => this.writable(drafts).increment(key, by === undefined ? 1 : by, lifetimeOf(lifetime)),
     }
   }
@@ -317,8 +321,8 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     return rejecting(undefined, () => {
       check.callback('body', body ?? null)
       const run = (drafts: Drafts): R => {
-        const { get, insert, remove } = this.transactional(drafts)
-        return body({ get, insert, remove })
+        const { get, set, remove } = this.transactional(drafts)
+        return body({ get, set, delete: remove, insert: set, remove })
       }
       return this.#transact(run, undefined, this.known(TRANSACTION, options))
     })

@@ -54,7 +54,12 @@ export interface Lifetime {
 /** What the body of a transaction works on: one state of the Map, and the body's own writes. */
 export interface MapTransaction<K, V, KeyInput = never, ValueInput = never> {
   get(key: K): V | undefined
+  /** Sets a key's value. Without `lifetime`, the entry becomes permanent. */
+  set(key: K | KeyInput, value: V | ValueInput, lifetime?: Lifetime): void
+  delete(key: K | KeyInput): void
+  /** Another name for `set`. */
   insert(key: K | KeyInput, value: V | ValueInput, lifetime?: Lifetime): void
+  /** Another name for `delete`. */
   remove(key: K | KeyInput): void
 }
 
