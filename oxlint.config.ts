@@ -168,7 +168,10 @@ const overrides: { files: string[]; rules: Rules }[] = [
     rules: { 'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: false }] },
   },
   { files: ['apps/**', 'bench/**', 'examples/**', 'packages/*/test/**'], rules: { 'no-restricted-imports': ['error', noLibp2p] } },
-  { files: ['packages/libp2p/test/**', 'bench/**'], rules: { 'no-restricted-imports': 'off' } },
+  {
+    files: ['packages/libp2p/test/**', 'bench/**', 'examples/composing/**', 'examples/composing.net.test.ts'],
+    rules: { 'no-restricted-imports': 'off' },
+  },
   { files: ['packages/sim/**'], rules: { 'no-console': 'off' } },
   // These programs import built packages, whose types are missing before the first build.
   { files: ['tools/consumer/**'], rules: { 'typescript/no-redundant-type-constituents': 'off' } },

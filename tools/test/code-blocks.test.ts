@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { COMMANDS } from './commands.ts'
-import { blocks, exampleOf, examples, pages, programs } from './markdown.ts'
+import { blocks, exampleOf, linkedPrograms, pages, programs } from './markdown.ts'
 import { commandsOf, sessions } from './shell.ts'
 import { read, root } from './workspace.ts'
 
@@ -79,9 +79,9 @@ describe('programs', () => {
     ).toEqual([])
   })
 
-  it('in examples are all shown unchanged in a page', () => {
-    const shown = new Set(programs.map(exampleOf))
-    expect([...examples.keys()].filter((path) => !shown.has(path) && !path.startsWith('examples/express/'))).toEqual([])
+  it('in examples are all shown unchanged in a page, or linked from one', () => {
+    const manual = pages.map(read).join('\n')
+    expect(linkedPrograms.map(({ at }) => at).filter((path) => !manual.includes(`/${path})`))).toEqual([])
   })
 })
 

@@ -26,6 +26,14 @@ export const examples: ReadonlyMap<string, string> = new Map(
     .map((path) => [path, read(path)]),
 )
 
+/** The examples that no page shows. The output of each is in its last comment, after `// Prints:`. */
+export const linkedPrograms: readonly Block[] = [...examples]
+  .filter(([path, code]) => !path.startsWith('examples/express/') && !programs.some((block) => block.code === code))
+  .map(([path, code]) => {
+    const output = code.split('\n// Prints:\n')[1]?.replaceAll(/^\/\/ /gm, '')
+    return { at: path, page: path, language: 'ts', code, ...(output !== undefined && { output }) }
+  })
+
 /** Returns the path of the example that a block shows, if any. */
 export function exampleOf({ code }: Block): string | undefined {
   for (const [path, text] of examples) if (text === code) return path

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from './time.ts'
-import { exampleOf, hasTestOfItsOwn, programs } from './markdown.ts'
+import { exampleOf, hasTestOfItsOwn, linkedPrograms, programs } from './markdown.ts'
 import type { Block } from './markdown.ts'
 import { root } from './workspace.ts'
 
@@ -17,7 +17,7 @@ vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * TIME_FACTOR })
 /** Programs that run until they are stopped, each with the output after which the test stops it. */
 const UNTIL: Readonly<Record<string, RegExp>> = { 'packages/cli/README.md': /others can join with/ }
 
-const here = programs.filter((block) => !hasTestOfItsOwn(block))
+const here = [...programs, ...linkedPrograms].filter((block) => !hasTestOfItsOwn(block))
 
 it.concurrent.each(here.map((block) => [block.at, block] as const))(
   '%s runs, ends by itself, and prints what it says',
