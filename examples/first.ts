@@ -15,3 +15,7 @@ const prices = bob.database('shop').reader(Prices)
 const { version } = await alice.database('shop').writer(Prices).set('ETH', 3200)
 await prices.when.reaches(version)
 console.log('bob reads', prices.get('ETH'))
+
+// Prints:
+// bob received 7
+// bob reads 3200

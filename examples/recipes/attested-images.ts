@@ -68,3 +68,8 @@ console.log('image B reads:', b.secrets.get('signing key'))
 const forged = { ...both, text: JSON.stringify({ serial: 4, images: [imageA] }) }
 for (const list of [both, forged]) await b.publish(list).catch((error: Error) => console.log('refused:', error.message))
 await b.close()
+
+// Prints:
+// image B reads: kept only in guests
+// refused: list 2 is outdated
+// refused: the operator has not signed this list

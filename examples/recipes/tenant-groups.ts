@@ -15,3 +15,6 @@ await network.ready()
 await tenants.acme.set('acme/theme', 'dark')
 await tenants.globex.set('globex/theme', 'light')
 console.log(await tenants.globex.fetchRange({ prefix: 'globex/', limit: 100 }))
+
+// Prints:
+// [ [ 'globex/theme', 'light' ] ]

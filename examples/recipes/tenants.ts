@@ -16,3 +16,6 @@ await settingsOf('globex').set('theme', 'light')
 
 await db.drop('settings/globex') // removes the tenant's data on every replica
 for (const { name, entries } of db.list()) console.log(name, entries)
+
+// Prints:
+// settings/acme 1

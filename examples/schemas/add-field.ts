@@ -21,3 +21,7 @@ await world.run(async () => {
   await newer.when.reaches(older.compareExchange('mail', urgent, { ...urgent, state: 'running' }))
   console.log(newer.get('mail'))
 })
+
+// Prints:
+// { state: 'waiting', priority: 0 }
+// { state: 'running', priority: 9 }

@@ -61,3 +61,10 @@ if (isMock) {
   mock.revoke()
   console.log('revoked:', (await channel?.closed)?.name)
 }
+
+// Prints:
+// …
+// stream: for guests only
+// map: ETH is 3200
+// stranger: wrong-measurement
+// revoked: NotAllowed

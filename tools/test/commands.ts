@@ -103,10 +103,7 @@ export const COMMANDS: readonly Command[] = [
   { command: 'npx -y pnpm@12 mosaik context save my-app --network-id my-app', elsewhere: 'apps/mosaik/test/pure.test.ts' },
   ...[
     'context save shop --network-id shop',
-    'ls',
     'group shop',
-    'map prices get ETH',
-    'map prices export prices.jsonl',
     'backup shop.gz',
     'map prices delete ETH',
     'restore shop.gz --replace',

@@ -39,7 +39,7 @@ export async function fill({ prices, log, tags, limits, genesis, jobs, hidden }:
   await hidden.insert('door', 'open')
 }
 
-/** Opens the Map of docs/incident.md. */
+/** Opens the Map of docs/troubleshooting.md. */
 export function pricesInDatabase(network: Network): MapWriter<string, number> {
   return network.database('shop', { consensus }).writer(defineMap<string, number>('prices'))
 }

@@ -13,7 +13,7 @@ import { VISITOR } from '../src/monitor/index.ts'
 import { pricesInDatabase } from './definitions.ts'
 import { run } from './typed.ts'
 
-const page = readFileSync(fileURLToPath(new URL('../../../docs/incident.md', import.meta.url)), 'utf8')
+const page = readFileSync(fileURLToPath(new URL('../../../docs/troubleshooting.md', import.meta.url)), 'utf8')
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-operating-'))
 const name = randomId()
 const listen = '/ip4/127.0.0.1/udp/0/quic-v1'
@@ -42,7 +42,7 @@ const startEve = (): ChildProcess => {
 /** What a person sees. */
 async function typed(command: string): Promise<string> {
   const argv = command
-    .replace(/prices\.jsonl|shop\.gz/, (file) => join(directory, file))
+    .replace('shop.gz', (file) => join(directory, file))
     .split(' ')
     .slice(1)
   let text = ''
@@ -81,6 +81,10 @@ beforeAll(async () => {
   me = nodes[2]!
   const [prices] = nodes.slice(0, 2).map(pricesInDatabase)
   await prices!.extend([['ETH', 3_200], ['BTC', 61_000], ['USD', 1]], { timeout: 50_000 * TIME_FACTOR }) // prettier-ignore
+  await vi.waitUntil(async () => (await typed('mosaik group shop')).includes('voters 3 of 3 up'), {
+    timeout: 50_000 * TIME_FACTOR,
+    interval: 200,
+  })
 }, 60_000 * TIME_FACTOR)
 
 afterAll(async () => {
@@ -90,9 +94,9 @@ afterAll(async () => {
 })
 
 it(
-  'the incident of docs/incident.md happens as it says',
+  'the incident of docs/troubleshooting.md happens as it says',
   async () => {
-    expect(steps.filter(({ printed }) => printed !== '').length).toBeGreaterThan(6)
+    expect(steps.filter(({ printed }) => printed !== '')).toHaveLength(5)
     for (const { heading, commands, printed } of steps) {
       if (heading === 'A node fails') eve.kill('SIGKILL')
       if (heading === 'Repair') eve = startEve()

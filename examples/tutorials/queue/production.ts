@@ -27,3 +27,7 @@ const { id } = await mails.add({ to: 'kim' })
 await mails.result(id).catch(() => {})
 await worker.close()
 console.log('retried:', (await mails.retryAll()).result)
+
+// Prints:
+// gave up in attempt 1: no such address: kim
+// retried: 1

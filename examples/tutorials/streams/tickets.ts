@@ -11,11 +11,11 @@ await using two = await createNetwork('tutorial', { zeroConfig: 'machine', liste
 const producer = one.streams.produce(Secrets)
 const consumer = two.streams.consume(Secrets)
 
-const ticket = issueJwt({ key, peer: two.local.id, issuer: 'tutorial', expiresIn: '10m' })
-two.discovery.addTicket(ticket) // other nodes see it in this node's entry
+const issue = () => issueJwt({ key, peer: two.local.id, issuer: 'tutorial', expiresIn: '10m' })
+const kept = await two.discovery.keepTicket(issue, { lifetime: '10m' }) // publishes a ticket, and renews it
 await producer.send('the door is open')
 console.log(await consumer.receive())
 
 const [channel] = consumer.producers
-two.discovery.removeTicket(ticket.id)
+await kept.close() // removes the ticket
 console.log((await channel!.closed).name)

@@ -134,7 +134,7 @@ async function oneDiskFails(stage: Stage, harm: (disk: SimDisk) => void, pauseMs
 }
 
 function fillWithOtherFile(disk: SimDisk): void {
-  // If the stores took a third of the volume, they would count as the cause, and all writes would be refused (docs/sizing.md).
+  // If the stores took a third of the volume, they would count as the cause, and all writes would be refused (docs/reference/memory.md).
   disk.put('/other', new Uint8Array(disk.used < 1.75 * MEBIBYTE ? 4 * MEBIBYTE : 3 * disk.used))
   disk.shape({ size: disk.used })
 }
@@ -238,7 +238,7 @@ async function narrowLink(stage: Stage): Promise<void> {
     others.forEach(({ process }) => run.world.shapePath(process.endpoint, late.process.endpoint, { bandwidth: rate }))
   shape(bandwidth)
   // The rest of the link carries the state in 10 s / (1 - share).
-  // For 10 s after a removal, the last snapshot still has the removed values (docs/sizing.md).
+  // For 10 s after a removal, the last snapshot still has the removed values (docs/reference/memory.md).
   const staleBytes = run.now - load.removal.at < 11_000 ? load.removal.count * run.plan.service.valueBytes : 0
   const end = run.now + 20_000 + (20_000 * (1 + staleBytes / dataBytes)) / (1 - share)
   run.log(`${late.name} needs ${dataBytes} bytes, and the writes take ${share.toFixed(2)} of ${Math.round(bandwidth)} bytes a second`)

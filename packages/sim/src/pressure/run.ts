@@ -9,10 +9,10 @@ const STORY_LINES = 60
 const RULES = {
   'refusals-are-clear': 'a write that adds data to a full service rejects with ERR_FULL (docs/sizing.md)',
   'room-can-be-freed': 'removals and the completions of jobs succeed while memory or disks are short (docs/sizing.md)',
-  'memory-is-bounded': 'only the writes in flight pass the memory limit (docs/sizing.md)',
-  'disks-are-bounded': 'a volume of the stated size suffices, and removed values leave it (docs/sizing.md)',
+  'memory-is-bounded': 'only the writes in flight pass the memory limit (docs/reference/memory.md)',
+  'disks-are-bounded': 'a volume of the stated size suffices, and removed values leave it (docs/reference/memory.md)',
   'slow-is-not-broken': 'with slow disks or links, a write takes a few of their delays at any rate (docs/sizing.md)',
-  'replicas-catch-up': 'a replica catches up if its link carries more than the writes (docs/sizing.md)',
+  'replicas-catch-up': 'a replica catches up if its link carries more than the writes (docs/reference/memory.md)',
   'ready-means-working': 'a replica that cannot complete calls is not ready, and the others continue (docs/deploying.md)',
   'jobs-move': 'an outage costs a running job one attempt, and does not delay the next (docs/reference/coordination.md)',
   'one-crash-at-a-time': 'a crashing job does not take the majority (docs/reference/coordination.md)',

@@ -1,0 +1,33 @@
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { read, root } from './workspace.ts'
+
+/** The rows of the README's speed table, each with its row in bench/README.md. */
+const ROWS = [
+  ['streamed objects', 'NATS', 'stream of objects, 1 → 1 ÷ NATS'],
+  ['function calls', 'gRPC', 'calls, 64 in flight ÷ gRPC'],
+  ['group commands', 'the Rust original', 'group writes, 64 in flight ÷ the original'],
+  ['Map writes on disk', 'etcd', '`set` on disk ÷ etcd'],
+  ['Map writes on disk', 'Redis', '`set` on disk ÷ Redis + 2'],
+  ['transactions in memory', 'Redis', 'transactions in memory ÷ Redis + 2'],
+]
+
+/** Spells a rate such as `18.7 k/s` as `18 700`. */
+function plain(rate: string): string {
+  const [, number, unit] = /^([\d.]+) ?([kM]?)\/s$/.exec(rate)
+  const perSecond = Number(number) * { '': 1, k: 1e3, M: 1e6 }[unit]
+  return perSecond.toLocaleString('en', { maximumSignificantDigits: 3 }).replaceAll(',', ' ')
+}
+
+it('the README has the rates of bench/README.md; `pnpm test tools/test/readme -u` copies them', async () => {
+  const measured = read('bench/README.md').split('\n')
+  const rows = ROWS.map(([operation, peer, name]) => {
+    const row = measured.find((line) => line.startsWith(`| ${name} |`))
+    expect(row, name).toBeDefined()
+    const [, ours, theirs] = row.split(' | ')
+    return `| ${operation} | ${plain(ours)} | ${peer} | ${plain(theirs)} |\n`
+  })
+  const table = /(?<=^\| operation \|.*\n.*\n)(?:\|.*\n)*/m
+  expect(read('README.md')).toMatch(table)
+  await expect(read('README.md').replace(table, rows.join(''))).toMatchFileSnapshot(join(root, 'README.md'))
+})
