@@ -12,8 +12,9 @@ const HANDLES: ReadonlySet<string> = new Set([
   'CallError', 'CallSite', 'CallTrace', 'CallTraffic', 'CallerBase', 'Change', 'Collection', 'CollectionDefinition',
   'CollectionDescription', 'CollectionGroup', 'Collections', 'Committed', 'Coverage', 'Definition', 'Discovery', 'FunctionBase',
   'FunctionDef', 'FunctionDescription', 'FunctionReport', 'Functions', 'Group', 'GroupDescription', 'GroupKey', 'GroupTransition', 'Groups',
-  'History', 'MapReader', 'MapWriter', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk', 'SimMember', 'StreamDef',
-  'StreamDescription', 'StreamingFunctionDef', 'Streams', 'TicketCache', 'TopicWriter', 'WorkQueueWriter',
+  'History', 'MapReader', 'MapTransaction', 'MapWriter', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk',
+  'SimMember', 'StreamDef', 'StreamDescription', 'StreamingFunctionDef', 'Streams', 'TicketCache', 'TopicWriter', 'TransactionMap',
+  'WorkQueueWriter',
 ]) // prettier-ignore
 
 /** What programs do with values of a type. A written type must not narrow, and a read type must not widen. */
