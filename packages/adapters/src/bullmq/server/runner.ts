@@ -99,7 +99,12 @@ export class BatchRunner {
   #write(tx: Transaction): void {
     const [queues, receipts] = [tx.in(this.#queues.map), tx.in(this.receipts)]
     let round = this.#round as Round
-    while (!readGuards(queues, round.draft.store) || !readGuards(receipts, round.receipts)) round = this.#round = this.#newRound()
+    const isCurrent = (): boolean => readGuards(queues, round.draft.store) && readGuards(receipts, round.receipts)
+    if (!isCurrent()) {
+      round = this.#round = this.#newRound()
+      // The transaction follows another one of this node, and sees writes that the Maps do not have yet. The callers send again.
+      if (!isCurrent()) throw new MosaikError('ERR_OFFLINE', 'another transaction of this node is changing the queues')
+    }
     if (round.growing.length === 0) tx.drains()
     writeStore(queues, round.draft.store)
     writeStore(receipts, round.receipts)
