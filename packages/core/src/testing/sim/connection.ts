@@ -18,17 +18,19 @@ export interface GossipMessage {
   readonly key: string
 }
 
+/** A change of the sender's subscription to a topic, or a control message of gossipsub. */
+export type GossipControl =
+  | { readonly kind: 'join' | 'leave' | 'graft' | 'prune' }
+  | { readonly kind: 'ihave' | 'iwant'; readonly messages: readonly GossipMessage[] }
+
 /** The part of a simulated endpoint that its connections call. */
 export interface ConnectionOwner {
   readonly id: PeerId
   readonly logger: Logger
   /** Called when the peer opens a stream. */
   onRequest(end: ConnectionEnd, id: number, protocol: string): void
-  /** Called when the peer has joined or left a gossip topic. */
-  onTopic(end: ConnectionEnd, topic: string, joined: boolean): void
+  onGossipControl(end: ConnectionEnd, topic: string, control: GossipControl): void
   onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void
-  /** Returns true if the endpoint has already seen this message and would drop it. */
-  hasSeen(topic: string, message: GossipMessage): boolean
   /** Called when a connection end has closed, so that the endpoint can forget it. */
   onEndDead(end: ConnectionEnd): void
 }

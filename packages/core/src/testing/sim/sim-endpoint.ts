@@ -11,7 +11,7 @@ import type { ByteStream, ConnectionInfo, Endpoint } from '../../net/endpoint.ts
 import { createNetworkSecrets, type NetworkSecret, type NetworkSecrets, type SecretMismatch } from '../../net/network-secret.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
-import type { ConnectionEnd, GossipMessage } from './connection.ts'
+import type { ConnectionEnd, GossipControl, GossipMessage } from './connection.ts'
 import { DialAttempt, type DialEndpoint } from './dial.ts'
 import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
@@ -213,16 +213,12 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     }
   }
 
-  onTopic(end: ConnectionEnd, topic: string, joined: boolean): void {
-    this.gossip.onTopic(end, topic, joined)
+  onGossipControl(end: ConnectionEnd, topic: string, control: GossipControl): void {
+    this.gossip.onControl(end, topic, control)
   }
 
   onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void {
     this.gossip.onGossip(end, topic, message)
-  }
-
-  hasSeen(topic: string, message: GossipMessage): boolean {
-    return this.gossip.hasSeen(topic, message)
   }
 
   onEndDead(end: ConnectionEnd): void {

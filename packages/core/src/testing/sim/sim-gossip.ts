@@ -4,13 +4,17 @@ import type { PeerId } from '../../id/types.ts'
 import type { Logger } from '../../log/logger.ts'
 import type { Counter, Metrics } from '../../metrics/metrics.ts'
 import { type Gossip, type GossipTopic, type GossipVerdict, MAX_GOSSIP_BYTES } from '../../net/gossip.ts'
+import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
-import type { ConnectionEnd, GossipMessage } from './connection.ts'
+import type { ConnectionEnd, GossipControl, GossipMessage } from './connection.ts'
+import { GossipMesh } from './gossip-mesh.ts'
 import { digestBytes } from './trace.ts'
 
 const SEEN_MS = 120_000
 const PRUNE_MS = 1000
 const MAX_SEEN = 10_000
+/** Size of a message's id in `ihave` and `iwant`. */
+const MESSAGE_ID_BYTES = 22
 const SECOND_OFFSET = 0x9747b28c
 /** Maximum number of topics tracked per connected peer. Further topics are ignored. */
 const MAX_TOPICS = 1000
@@ -23,6 +27,7 @@ const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 interface Subscription {
   readonly receive: (data: Uint8Array, from: PeerId) => GossipVerdict
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
+  readonly mesh: GossipMesh
   /**
    * The gossip messages already received, oldest first. Maps each message's deduplication key to the time when it was
    * seen.
@@ -34,11 +39,12 @@ interface Subscription {
 
 export interface GossipContext {
   readonly clock: Clock
+  readonly prng: Prng
   readonly logger: Logger
   readonly metrics: Metrics
 }
 
-/** Simulates gossip by flooding: each message is forwarded once to every connected peer that has joined its topic. */
+/** Simulates gossipsub with its duplicates. A node publishes to all its peers in a topic, and forwards to those in its mesh. */
 export class SimGossip implements Gossip {
   readonly #context: GossipContext
   readonly #joined = new Map<string, Subscription>()
@@ -54,9 +60,13 @@ export class SimGossip implements Gossip {
 
   join(topic: string, receive: Subscription['receive']): GossipTopic {
     if (this.#joined.has(topic)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${topic} has already been joined`)
-    const subscription: Subscription = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), prunedAt: 0 }
+    const mesh = new GossipMesh(this.#context.clock, this.#context.prng, (end, control) => sendControl(end, topic, control))
+    const subscription: Subscription = { receive, mesh, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), prunedAt: 0 }
     this.#joined.set(topic, subscription)
-    for (const end of this.#ends.keys()) this.#sendTopic(end, topic, true)
+    for (const [end, topics] of this.#ends) {
+ sendControl(end, topic, { kind: 'join' })
+ if (topics.has(topic)) mesh.add(end)
+}
     this.#updateNeighbours(topic)
     return {
       neighbours: subscription.neighbours,
@@ -67,25 +77,39 @@ export class SimGossip implements Gossip {
 
   onConnected(end: ConnectionEnd): void {
     this.#ends.set(end, new Set())
-    for (const topic of this.#joined.keys()) this.#sendTopic(end, topic, true)
+    for (const topic of this.#joined.keys()) sendControl(end, topic, { kind: 'join' })
   }
 
   onGone(end: ConnectionEnd): void {
-    const topics = this.#ends.get(end)
+    for (const topic of this.#ends.get(end) ?? []) this.onControl(end, topic, { kind: 'leave' })
     this.#ends.delete(end)
-    for (const topic of topics ?? []) this.#updateNeighbours(topic)
   }
 
-  onTopic(end: ConnectionEnd, topic: string, joined: boolean): void {
-    const topics = this.#ends.get(end)
+  onControl(end: ConnectionEnd, topic: string, control: GossipControl): void {
+    const [topics, subscription] = [this.#ends.get(end), this.#joined.get(topic)]
     if (topics === undefined) return
-    if (!joined) topics.delete(topic)
-    else if (topics.size < MAX_TOPICS) topics.add(topic)
-    this.#updateNeighbours(topic)
-  }
-
-  hasSeen(topic: string, { key }: GossipMessage): boolean {
-    return this.#joined.get(topic)?.seen.has(key) === true
+    switch (control.kind) {
+      case 'join':
+        if (topics.size >= MAX_TOPICS) return
+        topics.add(topic)
+        subscription?.mesh.add(end)
+        return this.#updateNeighbours(topic)
+      case 'leave':
+        topics.delete(topic)
+        subscription?.mesh.remove(end)
+        return this.#updateNeighbours(topic)
+      case 'graft':
+        return subscription?.mesh.onGraft(end)
+      case 'prune':
+        return subscription?.mesh.onPrune(end)
+      case 'ihave': {
+        const messages = control.messages.filter(({ key }) => subscription?.seen.has(key) === false)
+        if (messages.length > 0) sendControl(end, topic, { kind: 'iwant', messages })
+        return
+      }
+      case 'iwant':
+        for (const message of control.messages) this.#send(end, topic, message)
+    }
   }
 
   onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void {
@@ -98,7 +122,7 @@ export class SimGossip implements Gossip {
       this.#context.logger.error('the receiver of the gossip topic %s threw: %o', topic, error)
     }
     this.#received[verdict].add()
-    if (verdict === 'accept') this.#spread(topic, message, end)
+    if (verdict === 'accept') this.#forward(topic, subscription.mesh, message, end)
   }
 
   close(): void {
@@ -110,42 +134,37 @@ export class SimGossip implements Gossip {
       throw new MosaikError('ERR_TOO_LARGE', `the gossip message has ${data.length} bytes; the limit is ${MAX_GOSSIP_BYTES}`)
     }
     const message = gossipMessageOf(data)
-    if (this.#joined.get(topic) === subscription && this.#isNew(subscription, message.key)) this.#spread(topic, message, undefined)
+    if (this.#joined.get(topic) !== subscription || !this.#isNew(subscription, message.key)) return
+    for (const [end, topics] of this.#ends) if (topics.has(topic)) this.#send(end, topic, message)
   }
 
   #leave(topic: string, subscription: Subscription): void {
     if (this.#joined.get(topic) !== subscription) return
     this.#joined.delete(topic)
+    subscription.mesh.close()
     subscription.neighbours.close(new MosaikError('ERR_CLOSED', `this node has left the gossip topic ${topic}`))
-    for (const end of this.#ends.keys()) this.#sendTopic(end, topic, false)
+    for (const end of this.#ends.keys()) sendControl(end, topic, { kind: 'leave' })
   }
 
-  #spread(topic: string, message: GossipMessage, origin: ConnectionEnd | undefined): void {
+  #forward(topic: string, mesh: GossipMesh, message: GossipMessage, origin: ConnectionEnd): void {
+    for (const end of mesh.peers) if (end !== origin) this.#send(end, topic, message)
+    mesh.offerLater(message)
+  }
+
+  #send(end: ConnectionEnd, topic: string, message: GossipMessage): void {
     const { data, digest } = message
-    for (const [end, topics] of this.#ends) {
-      // Skip peers that have already seen the message. In a large network, most simulation events would otherwise be
-      // such duplicates.
-      if (end === origin || !topics.has(topic) || end.other.endpoint.hasSeen(topic, message)) continue
-      if (end.gossipBytes + data.length > MAX_IN_FLIGHT_BYTES) {
-        this.#context.metrics.counter('mosaik.gossip.dropped').add()
-        continue
-      }
-      end.gossipBytes += data.length
-      end.send({
-        kind: 'gossip',
-        order: end.gossipOrder,
-        bytes: data,
-        digest,
-        deliver: (far) => {
-          end.gossipBytes -= data.length
-          far.endpoint.onGossip(far, topic, message)
-        },
-      })
-    }
-  }
-
-  #sendTopic(end: ConnectionEnd, topic: string, joined: boolean): void {
-    end.send({ kind: joined ? 'join' : 'leave', order: end.gossipOrder, deliver: (far) => far.endpoint.onTopic(far, topic, joined) })
+    if (end.gossipBytes + data.length > MAX_IN_FLIGHT_BYTES) return this.#context.metrics.counter('mosaik.gossip.dropped').add()
+    end.gossipBytes += data.length
+    end.send({
+      kind: 'gossip',
+      order: end.gossipOrder,
+      bytes: data,
+      digest,
+      deliver: (far) => {
+        end.gossipBytes -= data.length
+        far.endpoint.onGossip(far, topic, message)
+      },
+    })
   }
 
   /** Returns true if the message has not been seen in the last two minutes, and marks it as seen. */
@@ -172,6 +191,11 @@ export class SimGossip implements Gossip {
     const before = subscription.neighbours.value
     if (peers.size !== before.size || [...peers].some((peer) => !before.has(peer))) subscription.neighbours.set(peers)
   }
+}
+
+function sendControl(end: ConnectionEnd, topic: string, control: GossipControl): void {
+  const bytes = 'messages' in control ? new Uint8Array(control.messages.length * MESSAGE_ID_BYTES) : undefined
+  end.send({ kind: control.kind, order: end.gossipOrder, bytes, digest: 0, deliver: (far) => far.endpoint.onGossipControl(far, topic, control) })
 }
 
 function gossipMessageOf(given: Uint8Array): GossipMessage {
