@@ -151,6 +151,15 @@ describe('tryAcquire', () => {
     expect(await world.run(b.locks.tryAcquire('x'))).toBeDefined()
   })
 
+  it('rejects with ERR_OFFLINE while a new leader takes over', async () => {
+    await using world = new CollectionWorld('try takeover')
+    const [a, b, c] = await members(world, 3)
+    await world.run(c.locks.acquire('opens the gate'))
+    void a.locks.group.transferLeadership(b.node.id).catch(() => {})
+    const asked = b.locks.group.when.isLeader().then(() => b.locks.tryAcquire('x', { timeout: 1 }))
+    expect(await world.run(outcome(asked))).toBe('ERR_OFFLINE')
+  })
+
   it('rejects with ERR_OFFLINE when there is no leader', async () => {
     await using world = new CollectionWorld('try offline')
     const locks = (await world.node()).collections.writer(Locks, { preference: 'observer' })

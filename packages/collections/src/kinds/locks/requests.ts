@@ -252,9 +252,12 @@ export class LockRequests {
 
   #timeoutError({ name, mayWait }: Call, timeout: number): MosaikError {
     const { log, machine } = this.#replica
-    const { missing } = log
+    const { gate } = machine.state
+    const missing =
+      log.missing ??
+      (gate.isOpen && gate.term !== log.term ? 'a leader has just been elected, and grants nothing yet; try again' : undefined)
     const holders = machine.state.table.holdersOf(name).length
-    const whileOnline = machine.state.gate.isOpen
+    const whileOnline = gate.isOpen
       ? `it has ${holders} ${holders === 1 ? 'holder' : 'holders'}`
       : 'the collection grants nothing until the leases of any other Raft log (lineage) have run out, which takes up to 20 s without an outage or a stall; try again, or raise the timeout'
     const message = `the lock ${name} of ${this.#replica.name} was not granted within ${timeout} ms: ${missing ?? whileOnline}`
