@@ -14,6 +14,7 @@ import { clients } from './rows/clients.ts'
 import { coordination } from './rows/coordination.ts'
 import { functions } from './rows/functions.ts'
 import { largeState } from './rows/large-state.ts'
+import { networkSize } from './rows/network-size.ts'
 import { original } from './rows/original.ts'
 import { adapters } from './rows/adapters.ts'
 import { asDeployed } from './rows/service.ts'
@@ -34,7 +35,7 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const TABLES = ['deployed', 'adapters', 'bullmq', 'real clients', 'large', 'functions', 'coordination']
+const TABLES = ['deployed', 'adapters', 'bullmq', 'real clients', 'large', 'functions', 'coordination', 'network size']
 const WRITTEN = values.quick ? [''] : TABLES
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(`--write replaces a whole table: use it with --quick alone, or with --only and one of: ${TABLES.join(', ')}`)
@@ -53,6 +54,7 @@ const allBenches: readonly Bench[] = [
   largeState,
   functions,
   coordination,
+  networkSize,
   original,
 ]
 const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))

@@ -1,0 +1,83 @@
+import { createTicket, type Network } from '@mosaik/node'
+import { figure } from '../stats.ts'
+import { type Bench, progress } from '../table.ts'
+import { MeteredNetwork, type Traffic } from './metered-network.ts'
+
+const SIZES = [30, 100, 300, 1_000]
+/** The time in which every node renews its entry once. */
+const RENEWAL_MS = 150_000
+const WAVES = { count: 10, startMs: 2_000, overlapMs: 3_000, restMs: 25_000 }
+
+type Cell = readonly [row: string, value: number]
+
+function once(what: string, { ms, ordinary, bootstrap }: Traffic): Cell[] {
+  return [
+    [`**${what}**, s`, ms / 1_000],
+    ['an ordinary node sends, bytes', ordinary],
+    ['the bootstrap node sends, bytes', bootstrap],
+  ]
+}
+
+function steadily(what: string, { ms, ordinary, bootstrap }: Traffic): Cell[] {
+  return [
+    [`**${what}**: an ordinary node sends, kB/s`, ordinary / ms],
+    ['the bootstrap node sends, kB/s', bootstrap / ms],
+  ]
+}
+
+async function change(network: MeteredNetwork): Promise<void> {
+  const author = network.nodes[network.nodes.length >> 1] as Network
+  author.discovery.addTicket(createTicket('quote', new Uint8Array(6_000)))
+  await network.until((node) => node === author || node.discovery.catalog.value.get(author.local.id)?.tickets.length === 1)
+}
+
+async function crash(network: MeteredNetwork): Promise<void> {
+  const victim = network.nodes.pop() as Network
+  network.world.crash(victim)
+  await network.until(({ discovery }) => discovery.catalog.value.get(victim.local.id)?.unreachableSince !== undefined)
+}
+
+async function release(network: MeteredNetwork): Promise<void> {
+  const { world, nodes } = network
+  const size = Math.floor(nodes.length / WAVES.count)
+  for (let wave = 0; wave < WAVES.count; wave++) {
+    await network.start(size, WAVES.startMs / size)
+    await world.run(WAVES.overlapMs)
+    await world.run(Promise.all(nodes.splice(1, size).map((node) => node.close())))
+    await world.run(WAVES.restMs)
+  }
+  await network.whole()
+}
+
+async function* situations(size: number): AsyncGenerator<Cell> {
+  const network = new MeteredNetwork()
+  const { world, nodes } = network
+  const grow = (count: number): Promise<void> => network.start(count, 10).then(() => network.whole())
+  yield* once('a cold start, until all know all', await network.measure(() => grow(size), 60_000))
+  yield* steadily('idle', await network.measure(() => world.run(RENEWAL_MS)))
+  yield* once('a join, until all know all', await network.measure(() => grow(1), 1_000))
+  yield* once('a change of an entry of 6 kB reaches all', await network.measure(() => change(network)))
+  world.partition(nodes.slice(0, size / 2))
+  await world.run('60s')
+  world.heal()
+  yield* once('a partition heals', await network.measure(() => network.whole()))
+  await world.run('10s')
+  yield* steadily('a release', await network.measure(() => release(network)))
+  yield* once('a crash is known to all', await network.measure(() => crash(network)))
+}
+
+export const networkSize: Bench = {
+  title: 'Network size, simulated',
+  async run(settings) {
+    const sizes = SIZES.filter((size) => settings.rows === '' || settings.rows === String(size))
+    const rows: string[][] = []
+    for (const size of sizes) {
+      let row = 0
+      for await (const [name, value] of situations(size)) {
+        progress(`  ${size} nodes: ${name} ${figure(value)}`)
+        ;(rows[row++] ??= [name]).push(figure(value))
+      }
+    }
+    return { title: this.title, head: ['nodes', ...sizes.map(String)], rows }
+  },
+}
