@@ -31,6 +31,7 @@ export interface DiscoveryConfig {
    */
   readonly about: AboutConfig | undefined
   readonly hidden: boolean
+  readonly announceAfter: number
 }
 
 export interface AboutConfig {
@@ -54,6 +55,7 @@ export const DISCOVERY: OptionNames = optionNames<DiscoveryOptions>('discovery',
   maxRtt: true,
   about: optionNames<AboutOptions>('discovery.about', { label: true, version: true, names: true }),
   hidden: true,
+  announceAfter: true,
 })
 
 /** Validates the options. Throws `ERR_INVALID_OPTION` with the option's name, its value and the allowed values. */
@@ -72,6 +74,7 @@ export function readOptions(given: DiscoveryOptions | undefined): DiscoveryConfi
     maxRtt: check.duration('maxRtt', options.maxRtt, { max: MAX_DURATION, default: undefined }),
     about: options.about === false ? undefined : readAboutOptions(options.about),
     hidden: check.boolean('hidden', options.hidden, { default: false }),
+    announceAfter: check.duration('announceAfter', options.announceAfter, { max: MAX_DURATION, default: 0 }),
   }
 }
 

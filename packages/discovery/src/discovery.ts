@@ -78,6 +78,14 @@ class DiscoveryHandle implements Discovery {
     return this.#node.connector.isBootstrapping
   }
 
+  get isLoading(): boolean {
+    return this.#node.isLoading
+  }
+
+  get isUnannounced(): boolean {
+    return this.#state.isUnannounced
+  }
+
   get isMakingContact(): boolean {
     return this.#node.connector.isMakingContact || this.#firstSyncs > 0
   }

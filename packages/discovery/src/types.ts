@@ -81,6 +81,12 @@ export interface DiscoveryOptions {
    * produce, consume, serve functions or join groups; `inspect` and calls of functions work. Default false.
    */
   hidden?: boolean
+  /**
+   * Time after its start for which this node is only in the catalogs of the peers that it is connected to. A process that ends
+   * sooner costs the other nodes nothing. The time ends early when the node has a tag, produces, consumes, serves a function or
+   * joins a group. At most 24 h. Default 0, or 3 s for a node with `client: true`.
+   */
+  announceAfter?: Duration
 }
 
 /** The human-readable name of a stream, group or collection. */
@@ -268,6 +274,10 @@ export interface Discovery extends AsyncDisposable {
   readonly isBootstrapping?: boolean
   /** @internal Like `isBootstrapping`, but also for the peers that this node has found or was given later. */
   readonly isMakingContact?: boolean
+  /** @internal Whether the first sync is still running, so that the catalog may be a small part of the network. */
+  readonly isLoading?: boolean
+  /** @internal Whether `announceAfter` still keeps this node out of the shared catalog. */
+  readonly isUnannounced?: boolean
   /** @internal The addresses of the option `bootstrap`. */
   readonly bootstrapAddresses?: readonly string[]
   /** @internal True if nobody can dial this node, and it has nobody to dial. */

@@ -62,6 +62,18 @@ describe('replicas behind one name', () => {
     expect([sizes(...nodes), cluster.warnings]).toEqual([[2, 2, 2], []])
   })
 
+  it.each([addressOf, (host: number) => `10.0.0.${host}:4001`])('do not dial an address that the catalog explains (%#)', async (format) => {
+    const cluster = new Cluster()
+    cluster.records = [1, 2]
+    const nodes = [await cluster.start(1), await cluster.start(2)]
+    await cluster.start(3, { bootstrap: nodes[0]!.endpoint.addresses })
+    await cluster.world.run('5s')
+    for (const { endpoint } of nodes) Object.assign(endpoint, { resolve: async () => [format(3), format(4)] })
+    cluster.dialled.length = 0
+    await cluster.world.run('30s')
+    expect(new Set(cluster.dialled)).toEqual(new Set([format(4)]))
+  })
+
   it('meet when two groups have started apart, and then dial no more', async () => {
     const cluster = new Cluster()
     const pair = async (...hosts: number[]): Promise<Discovery[]> => {

@@ -55,7 +55,7 @@ test('callers share a sync, which has a timeout and a concurrency limit', async 
   expect(await world.run(context.sync(author().id))).toBe(false)
   expect(world.now).toBe(before)
   expect(await world.run(running[0] as Promise<boolean>)).toBe(false)
-  expect(world.now - before).toBe(2000)
+  expect(world.now - before).toBeCloseTo(2000)
   world.heal()
   await world.run(Promise.all(running))
   expect(await world.run(context.sync(b.id))).toBe(true)

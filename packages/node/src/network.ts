@@ -1,6 +1,6 @@
 import { createCollections, openDatabase } from '@mosaik/collections'
 import { type Endpoint, MosaikError, type WaitOptions } from '@mosaik/core'
-import { createClosing, explained, waitNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { check, createClosing, explained, waitNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'
 import { createFunctions } from '@mosaik/functions'
@@ -9,10 +9,13 @@ import { createGroups } from '@mosaik/raft'
 import { createStreams } from '@mosaik/streams'
 import { reportHealth } from './health-metrics.ts'
 import { memoryLimitOf } from './memory-limit.ts'
-import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
+import { closeTimeout, groupsOptions, inspectorOptions, withDefaults } from './options.ts'
 import { createReadiness, untilReady } from './readiness.ts'
 import { type Layers, shutDown } from './shutdown.ts'
 import type { Network, NetworkOptions } from './types.ts'
+
+/** Longer than most scripts run, and short enough for a program that waits to see a client in its catalog. */
+const CLIENT_ANNOUNCE_AFTER_MS = 3000
 
 type LayerOptions = Pick<
   NetworkOptions,
@@ -62,7 +65,7 @@ export async function buildNetwork(
   lifecycle?: Lifecycle,
 ): Promise<Network> {
   options.signal?.throwIfAborted()
-  const discovery = await createDiscovery(endpoint, options.discovery)
+  const discovery = await createDiscovery(endpoint, withClientDefaults(options))
   const layers = await upperLayers(discovery, options)
   const { streams, functions, groups, collections } = layers
   const ended = new AbortController()
@@ -158,4 +161,9 @@ async function upperLayers(
     for (const layer of opened) await layer[Symbol.asyncDispose]()
     throw error
   }
+}
+
+function withClientDefaults({ discovery, client, groups }: LayerOptions): LayerOptions['discovery'] {
+  const isClient = (groups?.client ?? client) === true
+  return isClient ? withDefaults(check.options('discovery', discovery), { announceAfter: CLIENT_ANNOUNCE_AFTER_MS }) : discovery
 }

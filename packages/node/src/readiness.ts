@@ -44,6 +44,9 @@ function unreadyReasons(
       })
   return [
     ...(discovery.isBootstrapping === true && discovery.catalog.value.size === 0 ? ['no bootstrap node has responded yet'] : []),
+    ...(discovery.isBootstrapping === true && discovery.isLoading === true && discovery.catalog.value.size > 0
+      ? ['the catalog is still arriving']
+      : []),
     ...unready.filter(({ isExcused }) => isExcused !== true).map(({ reason }) => reason),
     ...behind('collection', collections.describe()),
     ...behind('database', collections.describeDatabases?.()),

@@ -1,11 +1,12 @@
 import { type Endpoint, isPeerId, MosaikError, type PeerId, splitAddress } from '@mosaik/core'
-import { componentLogger, createClosing, createScope, deadline, type Scope } from '@mosaik/core/internal'
+import { abortable, componentLogger, createClosing, createScope, deadline, type Scope } from '@mosaik/core/internal'
 import type { DiscoveryConfig } from '../config.ts'
 import { sample } from '../logic/schedule.ts'
 import { MAX_ENTRY_ADDRESSES } from '../wire/limits.ts'
-import { PING_PROTOCOL, SYNC_PROTOCOL } from '../wire/protocols.ts'
+import { PING_PROTOCOL, PRESENT_PROTOCOL, SYNC_PROTOCOL } from '../wire/protocols.ts'
 import { Announcer } from './catalog/announcer.ts'
 import { CatalogState } from './catalog/catalog-state.ts'
+import { Presenter } from './catalog/presenter.ts'
 import { StatementIngress } from './catalog/statement-ingress.ts'
 import { forEachValue, type DiscoveryContext } from './context.ts'
 import { Connector } from './dial/connector.ts'
@@ -27,6 +28,7 @@ export class DiscoveryNode {
   readonly #node: DiscoveryContext
   readonly #scope: Scope
   readonly #announcer: Announcer
+  readonly #presenter: Presenter
   readonly #syncer: Syncer
   readonly #failureDetector: PeerFailureDetector
   readonly #rendezvousClient: RendezvousClient
@@ -43,12 +45,17 @@ export class DiscoveryNode {
     const node: DiscoveryContext = { endpoint, config, state: this.state, ingress: this.ingress, metrics, log, scope: this.#scope }
     this.#node = node
     const neighbours = (): ReadonlySet<PeerId> => this.#announcer.neighbours
+    this.#presenter = new Presenter(node)
     this.#syncer = new Syncer(node, {
       onUnfetched: (head, from) => fetcher.want(head, from),
       onDirectDeparture: (head) => this.#announcer.announce({ head, details: undefined }),
-      onComparing: (peer) => this.#failureDetector.sendSuspicionsTo(peer),
+      onComparing: (peer) => {
+        this.#failureDetector.sendSuspicionsTo(peer)
+        return this.#presenter.presentTo(peer)
+      },
+      onFetching: (keys) => fetcher.fetched(keys),
     })
-    const fetcher = new DetailsFetcher(node, this.#syncer)
+    const fetcher: DetailsFetcher = new DetailsFetcher(node, this.#syncer)
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
@@ -60,6 +67,10 @@ export class DiscoveryNode {
     this.#wire(fetcher, antiEntropy)
   }
 
+  get isLoading(): boolean {
+    return this.#syncer.isLoading
+  }
+
   /** Starts serving the discovery protocols and looking for peers. */
   async start(): Promise<void> {
     const { endpoint, config, log } = this.#node
@@ -68,10 +79,12 @@ export class DiscoveryNode {
         'announceInterval is too long for purgeAfter: peers with the same options would drop this node from their catalogs between two announcements; lower announceInterval or raise purgeAfter',
       )
     this.#serve(SYNC_PROTOCOL, (stream) => this.#syncer.accept(stream))
+    this.#serve(PRESENT_PROTOCOL, (stream) => this.#presenter.accept(stream))
     this.#serve(PING_PROTOCOL, (stream) => this.pinger.accept(stream))
     this.#failureDetector.start((protocol, accept) => this.#serve(protocol, accept))
     this.#serving = true
     this.#announcer.start()
+    this.#presenter.start()
     this.pinger.start()
     this.#scope.spawn((signal) => forEachValue(endpoint.addressesWatch, signal, (addresses) => this.#setAddresses(addresses)))
     this.connector.start()
@@ -87,6 +100,7 @@ export class DiscoveryNode {
       throw new MosaikError('ERR_INVALID_OPTION', `syncWith: ${to} is this node itself; pass the address or id of another node`)
     const found = await endpoint.connect(to, { signal: either })
     if (!isPeerId(to)) this.connector.remember(found, [to])
+    await abortable(this.#presenter.presentTo(found), either)
     await this.#syncer.sync(found, either)
   }
 
@@ -104,12 +118,17 @@ export class DiscoveryNode {
     const { state, connector, pinger } = this
     const announcer = this.#announcer
     const failureDetector = this.#failureDetector
-    state.onOwnChange = () => announcer.announceOwn()
+    state.onOwnChange = () => {
+      if (state.isUnannounced) return this.#presenter.presentToAll()
+      announcer.announceOwn()
+      if (this.#node.config.announceAfter > 0) connector.changed()
+    }
     state.onExpired = (entry) => connector.expired(entry.peerId, entry.addresses)
     state.onChange = (change) => {
       // Let the connector choose this node's neighbours again, unless the change only updates a known peer's entry.
       // Choosing scans the whole catalog, and most updates merely renew an entry.
       if (change.type !== 'updated') connector.changed()
+      antiEntropy.changed(change)
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)
         antiEntropy.discovered()
@@ -180,7 +199,7 @@ const DIRECT_RECIPIENTS = 16
 async function announceLeave(node: DiscoveryContext, announcer: Announcer, syncer: Syncer, neighbours: ReadonlySet<PeerId>): Promise<void> {
   const { clock, prng } = node.endpoint
   const statement = node.state.signDeparture()
-  if (neighbours.size === 0 || node.config.hidden) return
+  if (neighbours.size === 0 || node.config.hidden || node.state.isUnannounced) return
   announcer.announce(statement)
   const late = (): Error =>
     new MosaikError('ERR_TIMEOUT', `some neighbours did not acknowledge this node's departure within ${LEAVE_TIMEOUT_MS} ms`)

@@ -2,6 +2,7 @@ import { deriveId } from '@mosaik/core'
 import type { CloseReason, NetworkId } from '@mosaik/core'
 
 export const SYNC_PROTOCOL = '/mosaik/discovery/sync/1.0'
+export const PRESENT_PROTOCOL = '/mosaik/discovery/present/1.0'
 export const PING_PROTOCOL = '/mosaik/discovery/ping/1.0'
 export const LOSS_PROTOCOL = '/mosaik/discovery/loss/1.0'
 

@@ -14,6 +14,10 @@ const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
 /** Maximum number of entries and departures in a catalog, including this node's own entry. */
 const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
+/** The root with which a newcomer says that it accepts a `referral`. To a node of 0.7.0, it is a root that differs. */
+export const NEWCOMER_ROOT: UniqueId = idFromBytes(new Uint8Array(ID_BYTES))
+const MAX_REFERRED = 4
+
 export type SyncMessage =
   /**
    * Starts a comparison of two catalogs. `now` is the sender's current time, and `root` is a hash of the sender's whole
@@ -46,6 +50,8 @@ export type SyncMessage =
     }
   /** Requests the signed entries of specific peers. */
   | { readonly type: 'fetch'; readonly wanted: readonly WantedStatement[] }
+  /** Says that the next pages are not the whole catalog. `keys` names the peers that the newcomer should ask for it. */
+  | { readonly type: 'referral'; readonly keys: readonly string[] }
 
 export function encodeSync(message: SyncMessage): Uint8Array {
   switch (message.type) {
@@ -59,6 +65,8 @@ export function encodeSync(message: SyncMessage): Uint8Array {
       return canonical([3, message.more, joinWanted(message.wanted), message.statements.map((statement) => [...statement])])
     case 'fetch':
       return canonical([4, joinWanted(message.wanted)])
+    case 'referral':
+      return canonical([5, message.keys.map(fromHex)])
   }
 }
 
@@ -94,6 +102,10 @@ export function decodeSync(bytes: Uint8Array): SyncMessage {
     case 4: {
       const [wanted] = asList(fields, 'fetch', 1)
       return { type: 'fetch', wanted: splitWanted(wanted, MAX_FETCH) }
+    }
+    case 5: {
+      const [keys] = asList(fields, 'referral', 1)
+      return { type: 'referral', keys: asList(keys, 'keys', 1, MAX_REFERRED).map((key) => toHex(asFixed(key, 'key', KEY_BYTES))) }
     }
     default:
       throw malformedError('catalog sync message: its type is unknown')

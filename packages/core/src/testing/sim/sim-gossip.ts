@@ -61,12 +61,18 @@ export class SimGossip implements Gossip {
   join(topic: string, receive: Subscription['receive']): GossipTopic {
     if (this.#joined.has(topic)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${topic} has already been joined`)
     const mesh = new GossipMesh(this.#context.clock, this.#context.prng, (end, control) => sendControl(end, topic, control))
-    const subscription: Subscription = { receive, mesh, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), prunedAt: 0 }
+    const subscription: Subscription = {
+      receive,
+      mesh,
+      neighbours: createWatch<ReadonlySet<PeerId>>(new Set()),
+      seen: new Map(),
+      prunedAt: 0,
+    }
     this.#joined.set(topic, subscription)
     for (const [end, topics] of this.#ends) {
- sendControl(end, topic, { kind: 'join' })
- if (topics.has(topic)) mesh.add(end)
-}
+      sendControl(end, topic, { kind: 'join' })
+      if (topics.has(topic)) mesh.add(end)
+    }
     this.#updateNeighbours(topic)
     return {
       neighbours: subscription.neighbours,
@@ -195,7 +201,13 @@ export class SimGossip implements Gossip {
 
 function sendControl(end: ConnectionEnd, topic: string, control: GossipControl): void {
   const bytes = 'messages' in control ? new Uint8Array(control.messages.length * MESSAGE_ID_BYTES) : undefined
-  end.send({ kind: control.kind, order: end.gossipOrder, bytes, digest: 0, deliver: (far) => far.endpoint.onGossipControl(far, topic, control) })
+  end.send({
+    kind: control.kind,
+    order: end.gossipOrder,
+    bytes,
+    digest: 0,
+    deliver: (far) => far.endpoint.onGossipControl(far, topic, control),
+  })
 }
 
 function gossipMessageOf(given: Uint8Array): GossipMessage {

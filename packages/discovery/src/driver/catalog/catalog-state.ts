@@ -1,5 +1,5 @@
-import { createWatch, type Endpoint, type Logger, MosaikError, type PeerId, type UniqueId, type WatchSource } from '@mosaik/core'
-import { type Broadcast, createBroadcast } from '@mosaik/core/internal'
+import { createWatch, type Endpoint, type Logger, MosaikError, type PeerId, uniqueId, type UniqueId, type WatchSource } from '@mosaik/core'
+import { type Broadcast, createBroadcast, TRANSIENT_TAG } from '@mosaik/core/internal'
 import type { DiscoveryConfig } from '../../config.ts'
 import { aboutOf, aboutText } from '../../logic/catalog/about.ts'
 import { OwnEntry } from '../../logic/catalog/own-entry.ts'
@@ -15,6 +15,8 @@ import type { DiscoveryMetrics } from '../metrics.ts'
 
 /** A peer's measured round-trip time is forgotten after this many ping intervals without a reply. */
 const RTT_LIFETIMES = 4
+/** The tag that every client has. */
+const CLIENT_TAG = uniqueId(TRANSIENT_TAG)
 
 /**
  * Holds the catalog's data: the peers' entries, their departures (signed notices that they have left), this node's
@@ -47,6 +49,7 @@ export class CatalogState {
   #encoded: EncodedDetails | undefined
   #encodedFrom: Details | undefined
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
+  #isUnannounced: boolean
   #hasLeft = false
   #closed = false
 
@@ -74,7 +77,22 @@ export class CatalogState {
     this.events = createBroadcast<StoreChange>({ backlog: config.eventsBacklog, clock })
     this.#snapshot = Snapshot.alone(this.own.entry)
     this.#catalog = createWatch<Catalog>(this.#snapshot)
+    this.#isUnannounced = config.announceAfter > 0 && !config.hidden && !offersAnything(this.own.details)
     this.statement()
+  }
+
+  /** Whether this node's entry stays out of gossip and syncs for now, as `announceAfter` asks. */
+  get isUnannounced(): boolean {
+    return this.#isUnannounced
+  }
+
+  startAnnouncing(): void {
+    if (!this.#isUnannounced) return
+    this.changeOwn((own, now) => {
+      this.#isUnannounced = false
+      own.renew(now)
+      return true
+    })
   }
 
   /** The current catalog. Reading it first removes expired entries and publishes pending changes. */
@@ -117,6 +135,7 @@ export class CatalogState {
    */
   changeOwn(change: (own: OwnEntry, now: number) => boolean): void {
     if (this.#hasLeft || !change(this.own, this.#endpoint.clock.now())) return
+    this.#isUnannounced &&= !offersAnything(this.own.details)
     this.#ownChanged = true
     this.#schedule()
   }
@@ -219,7 +238,7 @@ export class CatalogState {
     this.own.publish()
     this.#signed = signed
     // Store this node's own entry too, because a catalog sync sends peers only what is in the store.
-    if (!this.#config.hidden) this.store.putOwn(signed)
+    if (!this.#config.hidden && !this.#isUnannounced) this.store.putOwn(signed)
     return signed
   }
 
@@ -264,6 +283,13 @@ export class CatalogState {
     })
     this.#timer = { at, cancel }
   }
+}
+
+/** Whether other nodes may look for this entry. Tickets matter only to the peers that the node contacts. */
+function offersAnything({ tags, streams, groups, functions, consumed }: Details): boolean {
+  return (
+    [...tags].some((tag) => tag !== CLIENT_TAG) || [streams, groups, functions, consumed].some((ids) => ids !== undefined && ids.size > 0)
+  )
 }
 
 function aboutThis({ program }: Endpoint, { about }: DiscoveryConfig): About {

@@ -1,8 +1,10 @@
 import { type Endpoint, type Logger, MosaikError, type PeerId } from '@mosaik/core'
 import { compareBytes } from '@mosaik/core/internal'
 import { type AdmissionRules, isFuture } from '../../logic/catalog/admission.ts'
+import { signedEntry } from '../../logic/catalog/entry.ts'
 import { compareStatementVersions, type EncodedDetails, type Head } from '../../logic/catalog/statement.ts'
-import { decodeDetailsOf, type DecodedHead, decodeHead, verifyHead, type WireHead } from '../../wire/statement.ts'
+import { malformedError } from '../../wire/primitives.ts'
+import { decodeDetailsOf, type DecodedHead, decodeHead, verifyHead, type WireHead, type WireStatement } from '../../wire/statement.ts'
 import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
 import type { CatalogState } from './catalog-state.ts'
 
@@ -76,6 +78,19 @@ export class StatementIngress {
       return { outcome: this.#invalid('malformed', error), head: undefined }
     }
     return { outcome: this.#check(decoded, details), head: decoded.head }
+  }
+
+  /** Adds the entry that a connected peer has presented to this node's catalog alone. Throws if it is malformed or not that peer's. */
+  present(peer: PeerId, [bytes, signature, details]: WireStatement): void {
+    const { store, mark } = this.#state
+    const { head, foreign } = decodeHead([bytes, signature], mark)
+    if (foreign || head.peerId !== peer || details === null || !verifyHead(head))
+      throw malformedError('presented entry: it does not describe its sender')
+    const verdict = store.check(head, this.#endpoint.clock.now())
+    if (verdict === 'stale' || verdict === 'future') this.#reportUntimely(head)
+    if (verdict !== 'new' && verdict !== 'newer') return
+    const change = store.insert(signedEntry(head, this.#endpoint.networkId, decodeDetailsOf(head, details)))
+    if (change !== false) this.#state.commit(change)
   }
 
   /**
@@ -180,6 +195,7 @@ export class StatementIngress {
    * it. That happens if the clock was set back, or if another node uses the same key.
    */
   #own(head: Head): IngressOutcome {
+    this.#state.startAnnouncing() // the network has a statement of this node, which only a later one can replace
     const own = this.#state.statement().head
     const order = compareStatementVersions(head, own)
     if (order <= 0) return order === 0 ? 'same' : 'older'

@@ -1,9 +1,10 @@
 import { createWatch, isAddress, isPeerId, type PeerId, sleep, splitAddress, type WatchSource } from '@mosaik/core'
 import { backoff, createAllowance } from '@mosaik/core/internal'
 import { keyOf } from '../../logic/catalog/statement.ts'
+import { firstNeighbours } from '../../logic/first-neighbours.ts'
 import { JoinBurst } from '../../logic/join-burst.ts'
 import { RedialBook, type RedialTargets } from '../../logic/redial-book.ts'
-import { type RingPeer, wantedNeighbours } from '../../logic/ring-neighbours.ts'
+import { wantedNeighbours } from '../../logic/ring-neighbours.ts'
 import { sample } from '../../logic/schedule.ts'
 import { forEachValue, type DiscoveryContext } from '../context.ts'
 import { DialQueue } from './dial-queue.ts'
@@ -85,6 +86,9 @@ export class Connector {
   /** The other addresses and peers that this node has found or was given, each with the state of its first dial and sync. */
   readonly #contacts = new Map<string, 'pending' | 'ended'>()
   readonly #names = new Map<string, DnsNameDialer>()
+  /** The connected peers that have answered at a bootstrap address or a DNS name, until this node leaves them. */
+  #introducers = new Set<PeerId>()
+  readonly #joining = new Map<PeerId, Promise<void>>()
   #planned = false
   /**
    * The most recently chosen neighbours, and the inputs of that choice. Cached because choosing scans the whole
@@ -175,7 +179,7 @@ export class Connector {
       onReached: (peer) => {
         this.#dialQueue.reportAnswer(name)
         this.#failed.delete(peer)
-        return this.onDialled(peer)
+        return this.#joinThrough(peer)
       },
       onUnreachable: (error) => this.#dialQueue.reportFailure(name, error),
     })
@@ -235,7 +239,7 @@ export class Connector {
   }
 
   /**
-   * Dials one or two peers that this node has lost contact with. This reconnects the two halves of a partitioned
+   * Dials a few peers that this node has lost contact with. This reconnects the two halves of a partitioned
    * network, even if every node still has peers in its own half.
    */
   probe(): void {
@@ -243,6 +247,11 @@ export class Connector {
     const { bootstrap, known, heardOf } = this.#lost()
     for (const address of [...sample([...bootstrap, ...known], 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
     if (!this.isIsolated) for (const address of this.#silentBootstrap()) if (!bootstrap.includes(address)) this.#dialQueue.dial(address)
+    // One of all peers is drawn, so that an unreachable peer is dialled about once per interval, whatever the size of the network.
+    const { store } = this.#node.state
+    if (store.unreachablePeers === 0) return
+    for (const { peerId } of sample([...store.ringPeers()], 1, prng))
+      if (store.entryOf(peerId)?.unreachableSince !== undefined) this.#dialQueue.dial(peerId)
   }
 
   /** Returns the bootstrap addresses if none has a reachable peer. New nodes may have taken them over, and may not know this one. */
@@ -276,6 +285,7 @@ export class Connector {
    */
   releaseIdle(isNeeded: (peer: PeerId) => boolean): void {
     const { endpoint, state } = this.#node
+    if (state.isUnannounced) return
     const connected = endpoint.connections.value
     const wanted = new Set(this.#wanted(endpoint.clock.monotonic()))
     const isSettled = [...wanted].every((peer) => connected.has(peer))
@@ -284,14 +294,17 @@ export class Connector {
     this.#idle = new Set(idle)
   }
 
+  #isAvoided(peer: PeerId, now: number): boolean {
+    return (this.#failed.get(peer)?.until ?? 0) > now
+  }
+
   #wanted(now: number): readonly PeerId[] {
     const connected = this.#node.endpoint.connections.value
     const { membershipVersion } = this.#node.state.store
     const last = this.#lastWanted
     if (last !== undefined && this.#failed.size === 0 && last.membershipVersion === membershipVersion && last.connected === connected)
       return last.wanted
-    const isAvoided = (peer: PeerId): boolean => (this.#failed.get(peer)?.until ?? 0) > now
-    const wanted = wantedNeighbours(this.#selfKey, this.#peers(), isAvoided, connected)
+    const wanted = wantedNeighbours(this.#selfKey, this.#node.state.store.ringPeers(), (peer) => this.#isAvoided(peer, now), connected)
     this.#lastWanted = this.#failed.size === 0 ? { membershipVersion, connected, wanted } : undefined
     return wanted
   }
@@ -299,14 +312,32 @@ export class Connector {
   #plan(): void {
     const now = this.#node.endpoint.clock.monotonic()
     const connected = this.#node.endpoint.connections.value
+    this.#introducers = this.#introducers.intersection(connected)
+    if (this.#node.state.isUnannounced) return
     const growingMs = Math.ceil(this.#growth.left(now))
-    if (growingMs > 0 && connected.size >= GROWTH.connections) return this.#planAgain(now, now + growingMs)
-    const wanted = growingMs > 0 ? this.#wanted(now).slice(0, 1) : this.#wanted(now)
+    const first = this.#leaveIntroducers(now)
+    if (first === undefined && growingMs > 0 && connected.size >= GROWTH.connections) return this.#planAgain(now, now + growingMs)
+    const wanted = first ?? (growingMs > 0 ? this.#wanted(now).slice(0, 1) : this.#wanted(now))
     const missing = wanted.filter((peer) => !connected.has(peer))
     const allowedAt = this.#failures.nextAt()
     if (allowedAt <= now) for (const peer of missing) this.#dialQueue.dial(peer)
     const retryAt = missing.length > 0 && allowedAt > now ? allowedAt : Number.POSITIVE_INFINITY
     this.#planAgain(now, growingMs > 0 ? Math.min(retryAt, now + growingMs) : retryAt)
+  }
+
+  /**
+   * Leaves the bootstrap nodes of a large network, which would otherwise forward all gossip to every newcomer. If that must wait,
+   * returns the neighbours that it waits for.
+   */
+  #leaveIntroducers(now: number): readonly PeerId[] | undefined {
+    const { endpoint, state } = this.#node
+    if (this.#introducers.size === 0) return undefined
+    const first = firstNeighbours(state.store, this.#selfKey, state.own.version.startedAt, (peer) => this.#isAvoided(peer, now))
+    if (first.length === 0) return undefined
+    if (first.some((peer) => !this.#neighbours().has(peer))) return first
+    for (const peer of this.#introducers) if (!first.includes(peer)) endpoint.release(peer)
+    this.#introducers.clear()
+    return undefined
   }
 
   /**
@@ -330,18 +361,11 @@ export class Connector {
         await sleep(clock, pause, { signal })
         if (!this.#isolated.value) break
         const { bootstrap, known, heardOf } = this.#lost()
-        const others = [...heardOf, ...Array.from(this.#peers(), ({ peerId }) => peerId)]
+        const others = [...heardOf, ...Array.from(this.#node.state.store.ringPeers(), ({ peerId }) => peerId)]
         for (const to of [...bootstrap, ...sample(known, KNOWN_PER_ROUND, prng), ...sample(others, KNOWN_PER_ROUND, prng)])
           this.#dialQueue.dial(to)
       }
     }
-  }
-
-  /** Yields the other peers that have a signed entry in the catalog. */
-  *#peers(): Generator<RingPeer> {
-    const { endpoint, state } = this.#node
-    for (const { key, entry } of state.store.held())
-      if (entry !== undefined && entry.peerId !== endpoint.id) yield { key, peerId: entry.peerId }
   }
 
   /**
@@ -361,7 +385,20 @@ export class Connector {
   #reached(to: string, peer: PeerId): void {
     if (to !== peer) this.#book.answered(to, peer)
     this.#failed.delete(peer)
-    this.#node.scope.spawn(() => this.onDialled(peer).finally(() => this.#dialEnded(to)))
+    const isBootstrap = this.#node.config.bootstrap.includes(to)
+    this.#node.scope.spawn(() => (isBootstrap ? this.#joinThrough(peer) : this.onDialled(peer)).finally(() => this.#dialEnded(to)))
+  }
+
+  /** A bootstrap node often has several addresses, whose dials share one connection. They share one sync, too. */
+  async #joinThrough(peer: PeerId): Promise<void> {
+    if (!this.#joining.has(peer))
+      this.#joining.set(
+        peer,
+        this.onDialled(peer).finally(() => this.#joining.delete(peer)),
+      )
+    await this.#joining.get(peer)
+    this.#introducers.add(peer)
+    this.changed()
   }
 
   #avoid(peer: PeerId): void {

@@ -121,10 +121,12 @@ export class DnsNameDialer {
     const { endpoint, scope } = this.#node
     const others = addresses.filter((address) => endpoint.listensAt?.(address) !== true && splitAddress(address).peerId !== endpoint.id)
     if (others.length === 0) this.#failingSince = undefined
-    for (const address of this.#owners.keys()) if (!others.includes(address)) this.#owners.delete(address)
+    for (const address of new Set(this.#owners.keys()).difference(new Set(others))) this.#owners.delete(address)
+    let listed: ReadonlyMap<string, PeerId> | undefined
+    const isOwned = (owner: PeerId | undefined): boolean => owner !== undefined && !this.#hooks.isMissing(owner)
     const missing = others.filter((address) => {
-      const owner = splitAddress(address).peerId ?? this.#owners.get(address)
-      return !this.#dialling.has(address) && (owner === undefined || this.#hooks.isMissing(owner))
+      if (this.#dialling.has(address) || isOwned(splitAddress(address).peerId ?? this.#owners.get(address))) return false
+      return !this.#hasAnswered || !dialAddresses(address).some((each) => isOwned((listed ??= this.#listedOwners()).get(each)))
     })
     const isReplica = others.length < addresses.length
     for (const address of sample(missing, MAX_DIALS - this.#dialling.size, endpoint.prng)) {
@@ -132,6 +134,15 @@ export class DnsNameDialer {
       if (!this.#hasLookedUp) this.#firstDials.add(address)
       scope.spawn((signal) => this.#dial(address, isReplica, signal))
     }
+  }
+
+  /** Returns the catalog's peers by address. An unreachable peer is left out, because a new node may have taken its address. */
+  #listedOwners(): ReadonlyMap<string, PeerId> {
+    const owners = new Map<string, PeerId>()
+    for (const { entry } of this.#node.state.store.held())
+      if (entry !== undefined && entry.unreachableSince === undefined)
+        for (const address of entry.addresses) owners.set(splitAddress(address).address, entry.peerId)
+    return owners
   }
 
   /**

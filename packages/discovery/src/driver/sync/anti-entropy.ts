@@ -1,5 +1,6 @@
 import { type PeerId, sleep } from '@mosaik/core'
 import { backoff } from '@mosaik/core/internal'
+import type { StoreChange } from '../../logic/catalog/store.ts'
 import { JoinBurst } from '../../logic/join-burst.ts'
 import { SyncBackoff, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'
@@ -69,6 +70,7 @@ export class AntiEntropy {
   /** Counts the calls of `syncAfterJoining`, so that a later call stops the syncs of an earlier one. */
   #round = 0
   #spreading = false
+  #unreachable = 0
 
   constructor(node: DiscoveryContext, syncer: Syncer, neighbours: () => ReadonlySet<PeerId>) {
     this.#node = node
@@ -82,6 +84,16 @@ export class AntiEntropy {
    */
   news(): void {
     this.#syncBackoff.news()
+  }
+
+  /**
+   * If some unreachable peers have returned and others have not, a partition may have healed. Gossip does not repeat the entries that
+   * the others have signed meanwhile, so this node syncs as if it had joined.
+   */
+  changed({ type }: StoreChange): void {
+    const { unreachablePeers } = this.#node.state.store
+    if (type === 'updated' && unreachablePeers > 0 && unreachablePeers < this.#unreachable) this.syncAfterJoining()
+    this.#unreachable = unreachablePeers
   }
 
   discovered(): void {

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { abortable } from '@mosaik/core/internal'
 import { detailsOf } from '../../logic/sync/delta.ts'
 import { FetchQueue } from '../../logic/sync/fetch-queue.ts'
 import type { Head } from '../../logic/catalog/statement.ts'
@@ -9,6 +10,8 @@ import type { Syncer } from './syncer.ts'
 const CONCURRENCY = 8
 /** Delay before fetching the content of an announced entry, in ms, so that one request covers several announcements. */
 const GATHER_MS = 10
+/** Longest time for which a peer's fetch waits for this node's own, in ms. */
+const HOLD_MS = 2000
 
 /**
  * Fetches the content (details) of catalog entries whose announcement carried only the small signed part (the head).
@@ -17,6 +20,8 @@ export class DetailsFetcher {
   readonly #node: DiscoveryContext
   readonly #syncer: Syncer
   readonly #queue = new FetchQueue(CONCURRENCY, MAX_FETCH)
+  /** The checks of the pending calls of `fetched`. */
+  readonly #waiting = new Set<() => void>()
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
 
   constructor(node: DiscoveryContext, syncer: Syncer) {
@@ -44,6 +49,23 @@ export class DetailsFetcher {
 
   arrived(head: Head): void {
     this.#queue.arrived(head)
+  }
+
+  /**
+   * Resolves when this node's own fetch of these entries has ended. A node forwards an announcement before it has the content, so its
+   * neighbours ask early.
+   */
+  async fetched(keys: readonly string[]): Promise<void> {
+    this.#fetch()
+    if (!this.#queue.isFetching(keys)) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const check = (): void => void (this.#queue.isFetching(keys) || resolve())
+    const cancel = this.#node.endpoint.clock.after(HOLD_MS, resolve)
+    this.#waiting.add(check)
+    await abortable(promise, this.#node.scope.signal).finally(() => {
+      cancel()
+      this.#waiting.delete(check)
+    })
   }
 
   #wakeAt(at: number): void {
@@ -78,5 +100,6 @@ export class DetailsFetcher {
     const givenUp = this.#queue.settle(source, endpoint.clock.monotonic())
     if (givenUp > 0) metrics.unfetched.add(givenUp)
     this.#fetch()
+    for (const check of this.#waiting) check()
   }
 }

@@ -1,13 +1,18 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
-import type { Head, Statement } from '../../logic/catalog/statement.ts'
-import { deltaOf, statementsFor, summarizeBuckets, type WantedStatement } from '../../logic/sync/delta.ts'
+import { createAllowance } from '@mosaik/core/internal'
+import { type Head, keyOf, type Statement } from '../../logic/catalog/statement.ts'
+import { firstNeighbours, SMALL_CATALOG } from '../../logic/first-neighbours.ts'
+import { deltaOf, statementsFor, summarizeBuckets, type SummaryItem, type WantedStatement } from '../../logic/sync/delta.ts'
 import { differingBuckets } from '../../logic/sync/digest.ts'
 import { MAX_TOMBSTONES, MAX_FETCH, MAX_CATALOG_PEERS } from '../../wire/limits.ts'
 import type { WireStatement } from '../../wire/statement.ts'
+import { NEWCOMER_ROOT } from '../../wire/sync.ts'
 import type { DiscoveryContext } from '../context.ts'
 import type { SyncStream } from './sync-stream.ts'
 
 const MAX_STATEMENTS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
+/** Rate at which a node sends a large catalog to newcomers. It refers further ones to their future neighbours. */
+const WHOLE_CATALOGS = { burst: 2, everyMs: 10_000 }
 
 /** What one exchange has brought. */
 export interface Tally {
@@ -15,6 +20,8 @@ export interface Tally {
   news: number
   /** Whether an entry came without its content, because this node had that content, but has dropped it meanwhile. */
   lacksContent: boolean
+  /** The peers to which the responder has referred this node, instead of sending its catalog. */
+  referred?: readonly PeerId[]
 }
 
 const newTally = (): Tally => ({ news: 0, lacksContent: false })
@@ -30,8 +37,10 @@ export interface SyncHooks {
    * Called when a peer sends a departure (a node's signed notice that it has left the network) directly to this node.
    */
   readonly onDirectDeparture: (head: Head) => void
-  /** Called when a peer starts to compare its catalog with this node's. */
-  readonly onComparing: (peer: PeerId) => void
+  /** Called when a peer starts to compare its catalog with this node's. The answer waits for the result. */
+  readonly onComparing: (peer: PeerId) => Promise<void>
+  /** Called when a peer asks for these entries. The answer waits for the result. */
+  readonly onFetching: (keys: readonly string[]) => Promise<void>
 }
 
 /**
@@ -41,6 +50,7 @@ export interface SyncHooks {
 export class SyncProtocol {
   readonly #node: DiscoveryContext
   readonly #hooks: SyncHooks
+  readonly #wholeCatalogs = createAllowance(WHOLE_CATALOGS.burst, WHOLE_CATALOGS.everyMs)
 
   constructor(node: DiscoveryContext, hooks: SyncHooks) {
     this.#node = node
@@ -48,12 +58,12 @@ export class SyncProtocol {
   }
 
   /** Compares catalogs with `peer`, and exchanges the entries and departures that differ, in both directions. */
-  async compare(stream: SyncStream, peer: PeerId): Promise<Tally> {
+  async compare(stream: SyncStream, peer: PeerId, acceptsReferral: boolean): Promise<Tally> {
     const { endpoint, state, config } = this.#node
     state.statement()
     const { store } = state
     const sentAt = endpoint.clock.now()
-    await stream.send({ type: 'compare', now: Math.floor(sentAt), root: store.digest.root() })
+    await stream.send({ type: 'compare', now: Math.floor(sentAt), root: acceptsReferral ? NEWCOMER_ROOT : store.digest.root() })
     const answer = await stream.receive('buckets')
     const skew = clockSkew(answer.now, Math.floor(sentAt), endpoint.clock.now())
     this.#checkSkew(peer, skew, config.purgeAfter)
@@ -61,7 +71,9 @@ export class SyncProtocol {
     if (answer.hashes !== null) {
       const differing = differingBuckets(store.digest.hashes(), answer.hashes)
       await stream.send({ type: 'summary', differing, items: summarizeBuckets(store, differing) })
-      const wanted = await stream.receivePages(this.#takeFrom(peer, tally), MAX_STATEMENTS)
+      const first = await (acceptsReferral ? stream.receive('statements', 'referral') : stream.receive('statements'))
+      const wanted = await stream.receivePages(this.#takeFrom(peer, tally), MAX_STATEMENTS, first.type === 'statements' ? first : undefined)
+      if (first.type === 'referral') tally.referred = first.keys.flatMap((key) => store.byKey(key)?.entry?.peerId ?? [])
       if (wanted.length > 0) {
         await stream.sendPages(statementsFor(store, wanted))
         await stream.receivePages(() => {}, 0)
@@ -92,7 +104,7 @@ export class SyncProtocol {
     const tally = newTally()
     const first = await stream.receive('compare', 'fetch', 'statements')
     if (first.type === 'compare') {
-      this.#hooks.onComparing(peer)
+      await this.#hooks.onComparing(peer)
       await this.#answerComparison(stream, peer, first, tally)
       return tally.news
     }
@@ -105,6 +117,7 @@ export class SyncProtocol {
   }
 
   async #answerFetch(stream: SyncStream, wanted: readonly WantedStatement[]): Promise<void> {
+    await this.#hooks.onFetching(wanted.map(({ key }) => key))
     this.#node.state.statement()
     await stream.sendPages(statementsFor(this.#node.state.store, wanted))
   }
@@ -120,10 +133,28 @@ export class SyncProtocol {
     if (equal) return
     const { differing, items } = await stream.receive('summary')
     const delta = deltaOf(store, differing, items, endpoint.clock.now(), config)
-    await stream.sendPages(delta.send, delta.want)
+    const referred = first.root === NEWCOMER_ROOT && delta.send.length > SMALL_CATALOG ? this.#refer(keyOf(peer), items) : []
+    if (referred.length > 0) await stream.send({ type: 'referral', keys: referred.map(keyOf) })
+    await stream.sendPages(
+      delta.send.filter(({ statement }) => referred.length === 0 || referred.includes(statement.head.peerId)),
+      delta.want,
+    )
     if (delta.want.length === 0) return
     await stream.receivePages(this.#takeFrom(peer, tally), MAX_STATEMENTS)
     await stream.sendPages([])
+  }
+
+  /** Returns the peers to which a newcomer is referred, or none if it gets the catalog. It would dial these peers anyway. */
+  #refer(key: string, summary: readonly SummaryItem[]): readonly PeerId[] {
+    const { store } = this.#node.state
+    const { clock, connections } = this.#node.endpoint
+    const now = clock.monotonic()
+    if (this.#wholeCatalogs.nextAt() <= now) {
+      this.#wholeCatalogs.spend(now)
+      return []
+    }
+    const { startedAt = clock.now() } = summary.find((item) => item.key === key) ?? store.byKey(key)?.entry ?? {}
+    return firstNeighbours(store, key, startedAt, (peer) => connections.value.has(peer)) // a connected peer may be a newcomer itself
   }
 
   #takeFrom(peer: PeerId, tally: Tally, onDeparture?: (head: Head) => void): (page: readonly WireStatement[]) => void {

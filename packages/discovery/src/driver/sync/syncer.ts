@@ -4,7 +4,7 @@ import type { Statement } from '../../logic/catalog/statement.ts'
 import type { WantedStatement } from '../../logic/sync/delta.ts'
 import { SYNC_PROTOCOL } from '../../wire/protocols.ts'
 import { type DiscoveryContext, refuseStream } from '../context.ts'
-import { SyncProtocol, type SyncHooks } from './sync-protocol.ts'
+import { SyncProtocol, type SyncHooks, type Tally } from './sync-protocol.ts'
 import { SyncStream, explain, reasonFor } from './sync-stream.ts'
 
 /** Time limit for a whole sync exchange, however many entries it transfers, in ms. */
@@ -16,6 +16,8 @@ const INBOUND = { total: 128, perPeer: 8 }
  */
 const ATTEMPTS = 4
 const PAUSE_MS = 300
+/** Time that a newcomer gives the peers to which it was referred, in ms. It then gets what it lacks from the referring node. */
+const REFERRAL_MS = 1000
 
 interface Run {
   readonly started: number
@@ -38,10 +40,19 @@ export class Syncer {
   readonly #gate = createInboundGate(INBOUND)
   readonly #running = new Map<PeerId, Run>()
   #asked = 0
+  /** Whether no sync has yet brought this node a whole catalog. */
+  #isNewcomer = true
+  /** The one referral that this node follows, whichever of its bootstrap nodes have sent one. */
+  #referral: { readonly peers: readonly PeerId[]; readonly followed: Promise<void> } | undefined
 
   constructor(node: DiscoveryContext, hooks: SyncHooks) {
     this.#node = node
     this.#protocol = new SyncProtocol(node, hooks)
+  }
+
+  /** Whether this node's first whole catalog is on its way. */
+  get isLoading(): boolean {
+    return this.#isNewcomer && this.#running.size > 0
   }
 
   /**
@@ -114,9 +125,7 @@ export class Syncer {
     const { clock, prng } = this.#node.endpoint
     for (let left = ATTEMPTS - 1; ; left--) {
       try {
-        const { news, lacksContent } = await this.#runOutbound('comparing catalogs with', peer, (sync) =>
-          this.#protocol.compare(sync, peer),
-        )
+        const { news, lacksContent } = await this.#compare(peer)
         this.#node.metrics.syncs.add()
         this.onCompared(peer, news)
         if (!lacksContent || left === 0) return
@@ -129,6 +138,32 @@ export class Syncer {
       }
       await sleep(clock, PAUSE_MS * (1 + prng.float()), { signal: this.#node.scope.signal })
     }
+  }
+
+  /** After a referral, a second comparison brings whatever the other peers did not have. So a sync always yields the whole catalog. */
+  async #compare(peer: PeerId): Promise<Tally> {
+    const compare = (acceptsReferral: boolean): Promise<Tally> =>
+      this.#runOutbound('comparing catalogs with', peer, (sync) => this.#protocol.compare(sync, peer, acceptsReferral))
+    if (this.#isNewcomer && this.#referral?.peers.includes(peer) === true) return compare(false)
+    let tally = await compare(this.#isNewcomer)
+    if (tally.referred !== undefined) {
+      const peers = tally.referred.filter((other) => !this.isSyncing(other))
+      await (this.#referral ??= { peers, followed: this.#syncWithAny(peers) }).followed
+      tally = await compare(false)
+    }
+    this.#isNewcomer = false
+    return tally
+  }
+
+  async #syncWithAny(peers: readonly PeerId[]): Promise<void> {
+    const { endpoint, scope, log } = this.#node
+    const { signal } = scope
+    const sync = async (inner: AbortSignal): Promise<void> =>
+      this.sync(await abortable(Promise.any(peers.map((peer) => endpoint.connect(peer, { signal }))), inner), inner)
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', `none has sent it within ${REFERRAL_MS} ms`)
+    await deadline(endpoint.clock, REFERRAL_MS, sync, late, { signal }).catch((error: unknown) =>
+      log.debug('could not get the catalog from the peers to which this node was referred: %o', error),
+    )
   }
 
   async #runOutbound<T>(
@@ -158,7 +193,9 @@ export class Syncer {
         await sync.finished()
         return count
       })
-      if (news !== undefined) this.onCompared(peerId, news)
+      if (news === undefined) return
+      if (this.#running.size === 0) this.#isNewcomer = false
+      this.onCompared(peerId, news)
     } catch (error) {
       const { message } = explain(error, 'answering', peerId)
       this.#node.log.debug('%s', message)

@@ -1,5 +1,6 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
 import type { DiscoveryEvent, PeerEntry } from '../../types.ts'
+import type { RingPeer } from '../ring-neighbours.ts'
 import { type CatalogDigest, createDigest } from '../sync/digest.ts'
 import { type AdmissionRules, admit, isFuture, type AdmissionResult } from './admission.ts'
 import { signedEntry } from './entry.ts'
@@ -32,7 +33,8 @@ export type StoreAdmission = AdmissionResult | 'own' | 'full'
 
 /**
  * Stores the data behind the catalog of peers. For each peer it keeps the latest signed statement: a catalog entry, or
- * a notice that the peer has left. It also keeps manually inserted entries.
+ * a notice that the peer has left. It also keeps *local* entries, which are not synced: those that were inserted manually, and the
+ * signed ones that connected peers have presented.
  *
  * The store is synchronous and has no clock. Each modifying method returns the resulting change of the catalog.
  */
@@ -40,7 +42,7 @@ export class Store {
   readonly digest: CatalogDigest = createDigest()
   /** Earliest time at which another peer's entry or departure can expire, in ms since the epoch. */
   nextExpiry: number = Number.POSITIVE_INFINITY
-  /** Incremented whenever a peer with a signed entry is added or removed. */
+  /** Incremented whenever a peer with a signed entry and an address is added or removed. */
   membershipVersion = 0
   /** Called when the store no longer holds an entry or a departure for a peer. */
   onDropped: (peerId: PeerId) => void = () => {}
@@ -51,7 +53,7 @@ export class Store {
   readonly #byKey = new Map<string, Held>()
   /** Peers that have left, in the order in which their departures were stored. */
   readonly #departed = new Set<PeerId>()
-  readonly #unsigned = new Map<PeerId, PeerEntry>()
+  readonly #local = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
    * Substitute dates for stored catalog entries and departure notices that are dated in the future. That happens when
@@ -96,14 +98,19 @@ export class Store {
     return this.#byKey.get(key)
   }
 
-  /** Returns a peer's signed entry or, if there is none, its manually inserted one. */
+  /** Returns a peer's signed entry or, if there is none, its local one. */
   entryOf(peerId: PeerId): PeerEntry | undefined {
-    return this.#held.get(peerId)?.entry ?? this.#unsigned.get(peerId)
+    return this.#held.get(peerId)?.entry ?? this.#local.get(peerId)
   }
 
   /** Returns all signed entries and departures, including this node's own. */
   held(): Iterable<Held> {
     return this.#held.values()
+  }
+
+  /** Yields the other peers that have a signed entry with an address, and so can be dialled. */
+  *ringPeers(): Generator<RingPeer> {
+    for (const [peerId, { key, entry }] of this.#held) if (hasAddress(entry) && peerId !== this.#self) yield { key, peerId }
   }
 
   check(head: Head, now: number): StoreAdmission {
@@ -124,7 +131,7 @@ export class Store {
     if (growth > 0 && this.#bytes + growth > this.#rules.maxBytes) return false
     const wasVisible = this.entryOf(head.peerId) !== undefined
     this.#set(statement, before)
-    this.#unsigned.delete(head.peerId)
+    this.#local.delete(head.peerId)
     this.nextExpiry = Math.min(this.nextExpiry, this.#lastMoment(head))
     this.#latestDate = Math.max(this.#latestDate, head.updatedAt)
     this.#departed.delete(head.peerId)
@@ -191,26 +198,25 @@ export class Store {
   }
 
   /**
-   * Inserts an unsigned entry. Returns false if the peer is this node or has a signed entry, or if the store is full.
+   * Inserts a local entry. Returns false if the peer is this node, if a signed entry takes precedence, or if the store is full.
    */
   insert(entry: PeerEntry): StoreChange | false {
     const { peerId } = entry
     if (peerId === this.#self || this.#held.get(peerId)?.entry !== undefined) return false
-    const known = this.#unsigned.has(peerId)
-    if (!known && this.livePeers + this.#unsigned.size >= this.#rules.maxPeers) return false
-    this.#unsigned.set(peerId, entry)
-    return { type: known ? 'updated' : 'discovered', entry }
+    const known = this.#local.get(peerId)
+    if (known?.signed === true && (!entry.signed || entry.updatedAt === known.updatedAt)) return false
+    if (known === undefined && this.livePeers + this.#local.size >= this.#rules.maxPeers) return false
+    this.#local.set(peerId, entry)
+    return { type: known === undefined ? 'discovered' : 'updated', entry }
   }
 
-  /** Removes a manually inserted entry. */
-  remove(peerId: PeerId): StoreChange | undefined {
-    return this.#unsigned.delete(peerId) ? { type: 'departed', peerId } : undefined
+  /** Removes a manually inserted entry, or a presented one if `signed` is true. */
+  remove(peerId: PeerId, signed = false): StoreChange | undefined {
+    return this.#local.get(peerId)?.signed === signed && this.#local.delete(peerId) ? { type: 'departed', peerId } : undefined
   }
 
   clearUnsigned(): StoreChange[] {
-    const changes = [...this.#unsigned.keys()].map((peerId): StoreChange => ({ type: 'departed', peerId }))
-    this.#unsigned.clear()
-    return changes
+    return [...this.#local.keys()].flatMap((peerId) => this.remove(peerId) ?? [])
   }
 
   /**
@@ -222,7 +228,7 @@ export class Store {
    */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
-    return this.#unsigned.has(head.peerId) || this.livePeers + this.#unsigned.size < this.#rules.maxPeers
+    return this.#local.has(head.peerId) || this.livePeers + this.#local.size < this.#rules.maxPeers
   }
 
   #set(statement: Statement, before: Held | undefined): void {
@@ -230,7 +236,7 @@ export class Store {
     const key = before?.key ?? keyOf(head.peerId)
     const entry = details && signedEntry(head, this.#networkId, details)
     const held: Held = { key, statement, entry }
-    if ((before?.entry === undefined) !== (entry === undefined)) this.membershipVersion++
+    if (hasAddress(before?.entry) !== hasAddress(entry)) this.membershipVersion++
     this.#held.set(head.peerId, held)
     this.#byKey.set(key, held)
     this.#unreachable.delete(head.peerId)
@@ -271,4 +277,8 @@ export class Store {
       this.#drop(this.#held.get(peerId) as Held)
     }
   }
+}
+
+function hasAddress(entry: PeerEntry | undefined): boolean {
+  return entry !== undefined && entry.addresses.length > 0
 }

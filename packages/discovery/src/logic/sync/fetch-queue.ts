@@ -5,8 +5,7 @@ const MAX_WANTS = 4096
 const MAX_SOURCES = 3
 const MAX_ATTEMPTS = 5
 /**
- * Pause after the first failed attempt to fetch an entry's content, in ms. It doubles with each failure. Attempts often
- * fail because the peer that forwarded the announcement is still fetching the content itself.
+ * Pause after the first failed attempt to fetch an entry's content, in ms. It doubles with each failure.
  */
 const FIRST_PAUSE = 60
 
@@ -85,9 +84,12 @@ export class FetchQueue {
    */
   settle(source: PeerId, now: number): number {
     let givenUp = 0
-    for (const key of this.#busy.get(source) ?? []) {
+    const keys = this.#busy.get(source) ?? []
+    // A source answers as soon as it has one of the entries, so it is asked for the others again at once.
+    const hasBroughtSome = keys.some((key) => !this.#wants.has(key))
+    for (const key of keys) {
       const want = this.#wants.get(key)
-      if (want === undefined) continue
+      if (want === undefined || hasBroughtSome) continue
       want.due = now + FIRST_PAUSE * 2 ** want.attempts
       want.attempts++
       if (want.attempts >= MAX_ATTEMPTS && this.#wants.delete(key)) givenUp++
@@ -102,6 +104,14 @@ export class FetchQueue {
     const key = keyOf(head.peerId)
     const want = this.#wants.get(key)
     if (want !== undefined && compareStatementVersions(head, want.head) >= 0) this.#wants.delete(key)
+  }
+
+  /**
+   * Whether all these entries are missing, and a running fetch asks for one of them. Nodes may wait for each other's running fetches,
+   * which lead to the entry's author. Waits for fetches that are only queued could form a cycle.
+   */
+  isFetching(keys: readonly string[]): boolean {
+    return keys.every((key) => this.#wants.has(key)) && !this.#inFlight().isDisjointFrom(new Set(keys))
   }
 
   /** Returns the time of the next attempt, or undefined if no request is waiting. */

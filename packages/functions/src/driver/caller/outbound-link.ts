@@ -129,7 +129,11 @@ export class OutboundCallLink {
     const { discovery } = this.#context
     if (discovery.me === this.#sentEntry) return
     this.#sentEntry = discovery.me
-    this.#frames.control({ type: 'entry', isHidden: discovery.isHidden === true, signed: discovery.exportMe() })
+    this.#frames.control({
+      type: 'entry',
+      isHidden: discovery.isHidden === true || discovery.isUnannounced === true,
+      signed: discovery.exportMe(),
+    })
   }
 
   #receive(frame: FunctionFrame): void {
