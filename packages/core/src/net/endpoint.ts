@@ -136,6 +136,13 @@ export interface Endpoint extends AsyncDisposable {
    * If an endpoint lacks this method, its node does not detect crashed peers.
    */
   onBroken?(listener: (peer: PeerId) => void): () => void
+  /**
+   * Probes the host of a connected peer, which responds even while the peer's event loop is blocked. Resolves to true if
+   * the host has responded to an earlier call, and now nothing arrives for 300 ms and four round trips. Never rejects.
+   *
+   * @internal
+   */
+  isHostSilent?(peer: PeerId): Promise<boolean>
 
   /**
    * Opens a stream to a peer. `to` is an address, with or without `/p2p/<id>`, or a bare peer id. For a bare peer id,

@@ -1,4 +1,5 @@
 import type { Clock, PeerId } from '@mosaik/core'
+import type { HostProber } from '@mosaik/core/internal'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { ControlChannel } from './control-stream.ts'
 import type { AckFields } from './hello.ts'
@@ -52,6 +53,9 @@ export class PeerConnection {
   successor: Connection | undefined
   held: HeldStream[] = []
   inbound = 0
+  /** Number of bytes that Mosaik's streams have received. */
+  receivedBytes = 0
+  prober: HostProber | undefined
   /** True once this node has sent a goodbye frame, which announces a graceful close. */
   hasSentBye = false
   liveness: Liveness

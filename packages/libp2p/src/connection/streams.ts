@@ -82,7 +82,13 @@ export class OpenStreams {
 
   #track(conn: PeerConnection, protocol: string, stream: Stream, direction: 'inbound' | 'outbound'): OpenStream {
     const duplex = duplexOf(stream)
-    const { ingress, egress } = this.#init.metrics
+    const { ingress: total, egress } = this.#init.metrics
+    const ingress = {
+      add: (bytes = 0): void => {
+        conn.receivedBytes += bytes
+        total.add(bytes)
+      },
+    }
     const progress = (): void => this.#init.onProgress(conn)
     const onBug = (error: unknown): void =>
       this.#init.logger.error('the reader of a stream for protocol %s threw: %s', protocol, (error as Error)?.stack ?? error)

@@ -20,19 +20,33 @@ const VERSION_PROBE = Buffer.concat([Buffer.of(0xc0, 0x1a, 0x1a, 0x1a, 0x1a, 8),
  * broken without evidence.
  */
 export function tcpAnswers(host: string, port: number, ms: number): Promise<boolean> {
+  return probeTcp(host, port, ms, (error) => error.code === 'ECONNREFUSED' || isOutOfResources(error))
+}
+
+/**
+ * Whether the listener at a TCP or QUIC address responds within `ms`. A refusal is not a response: the process has ended,
+ * or a firewall has sent it. As in `tcpAnswers`, the result is true if this process cannot open a socket.
+ */
+export async function listenerAnswers(address: string, ms: number): Promise<boolean> {
+  const [, , host = '', protocol, port] = address.split('/')
+  return (protocol === 'tcp' ? probeTcp : quicAnswers)(host, Number(port), ms, isOutOfResources)
+}
+
+/** Returns the result of a probe whose socket has failed. */
+type OnProbeError = (error: NodeJS.ErrnoException) => boolean
+
+function probeTcp(host: string, port: number, ms: number, onError: OnProbeError): Promise<boolean> {
   const socket = connect({ host, port }).unref()
   return within(ms, (answer) => {
-    socket
-      .on('connect', () => answer(true))
-      .on('error', (error: NodeJS.ErrnoException) => answer(error.code === 'ECONNREFUSED' || isOutOfResources(error)))
+    socket.on('connect', () => answer(true)).on('error', (error) => answer(onError(error)))
   }).finally(() => socket.destroy())
 }
 
 /** Whether a QUIC listener answers within `ms`. */
-export function quicAnswers(host: string, port: number, ms: number): Promise<boolean> {
+export function quicAnswers(host: string, port: number, ms: number, onError: OnProbeError = () => false): Promise<boolean> {
   const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4').unref()
   return within(ms, (answer) => {
-    socket.on('message', () => answer(true)).on('error', () => answer(false))
+    socket.on('message', () => answer(true)).on('error', (error) => answer(onError(error)))
     socket.send(VERSION_PROBE, port, host)
   }).finally(() => socket.close())
 }

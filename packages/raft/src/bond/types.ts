@@ -91,6 +91,10 @@ export interface BondingOptions {
   onFrame(peer: PeerId, bytes: Uint8Array, kind: 'control' | 'bulk'): void
   /** Called when a heartbeat delivers a new status that the peer has set with `setStatus`. */
   onStatus?(peer: PeerId, status: Uint8Array): void
+  /** Whether the group now wants to learn that the host of this bonded peer is silent. Default false. */
+  watchesHost?(peer: PeerId): boolean
+  /** Called when a watched host has stopped responding. The bond stays up. */
+  onHostSilent?(peer: PeerId): void
   /** Called when the send queue has room again after `send` returned false. */
   onReady?(peer: PeerId): void
 }

@@ -298,6 +298,7 @@ export class GroupClient {
         },
         received: (frame) => this.#receive(frame),
         receivedControl: (outcomes) => this.#receiveControl(outcomes),
+        watchesHost: () => this.#isFed && this.view.members.value.length > 1,
       })
       this.#link = link
       this.#leaderlessTicks = 0

@@ -1,13 +1,14 @@
 import { type CloseReason, CloseReasons, createLink, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
 import type { TicketValidator } from '@mosaik/core'
 import type { PeerContext, PeerEntry } from '@mosaik/discovery'
+import { HostWatch } from '../bond/driver/host-watch.ts'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { type GroupKey, secretOf } from '../group-key.ts'
 import { bytes } from '../wire/shape.ts'
 import { encodeSteerRequest, steerProof } from '../wire/steering.ts'
 import { CLIENT_LINK, joinPieces, type PiecedMessage, PieceSender } from './pieces.ts'
-import { CLIENT_PROTOCOL, type Outcome, type ReplicaFrame, type Request, type Welcome } from './wire.ts'
+import { BEAT_MS, CLIENT_PROTOCOL, type Outcome, type ReplicaFrame, type Request, type Welcome } from './wire.ts'
 
 export interface LinkTarget {
   readonly peers: PeerContext
@@ -26,6 +27,8 @@ export interface LinkListener<In> {
   received(message: In): void
   /** Called with the outcomes of urgent calls, which overtake the frames. */
   receivedControl(outcomes: readonly Outcome[]): void
+  /** Whether the link should now end if the member's host is silent. The member must send heartbeats. Default false. */
+  watchesHost?(): boolean
 }
 
 /** One attempt of a node to be served by one member. */
@@ -98,9 +101,17 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
       this.silentTicks = 0
     }
     heard()
+    const hostWatch = new HostWatch({
+      endpoint,
+      peerId: this.peerId,
+      interval: () => (listener.watchesHost?.() === true ? BEAT_MS : undefined),
+      onSilent: () => this.end({ ...CloseReasons.Timeout, detail: 'its host does not respond' }),
+    })
+    void this.ended.then(() => hostWatch.stop())
     link.onMessage((piece) => {
       heard()
       if (!signal.aborted) join(piece)
+      hostWatch.heard()
     })
   }
 }

@@ -8,6 +8,7 @@ import { decisiveRoundTrip, stretchedTimeout } from '../logic/election/election-
 import { lastIndexOf } from '../logic/entry.ts'
 import { advanceLag, explainLag, type Lag } from '../logic/replication/lag.ts'
 import { changedRoundTrips } from '../logic/election/leader-placement.ts'
+import { watchesHost } from '../logic/election/silent-host.ts'
 import { explainRefusal, versionOfLevel } from '../logic/level.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { MemoryUse } from '../logic/membership/voter-selection.ts'
@@ -438,6 +439,11 @@ class RunningIncarnation implements Incarnation {
         this.#admission.onBondDown(peerId)
         context.snapshots.disconnected(peerId)
         this.#updateView()
+      },
+      watchesHost: (peerId) => watchesHost(this.core.state, peerId),
+      onHostSilent: (peerId) => {
+        this.#passNow()
+        this.runner.submit({ type: 'host-silent', peerId })
       },
       onStatus: (peerId, status) => {
         const announced = decodeStatus(status)

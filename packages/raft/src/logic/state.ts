@@ -104,6 +104,11 @@ export interface State {
    * makes a few attempts with a shortened election timeout.
    */
   fastElectionsLeft: number
+  /**
+   * Whether this member has given up a leader with a silent host, and has seen no leader or new term since. The other
+   * voters may notice the silence only after its fast elections are used up.
+   */
+  isEarlyCampaigner: boolean
   /** Highest log index that is durable in this member's store. */
   stored: Index
   readonly writes: PendingWrite[]

@@ -1,6 +1,7 @@
 import { MosaikError } from '../../check/error.ts'
 import type { PeerId } from '../../id/types.ts'
 import type { Logger } from '../../log/logger.ts'
+import { HostProber } from '../../net/host-prober.ts'
 import type { SimEvent } from './event-queue.ts'
 import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
@@ -54,6 +55,8 @@ export interface Packet {
  */
 const MAX_WAITING = 100_000
 const HEADER_BYTES = 16
+/** Size of a TLS record. A real receiver notices the parts of a larger packet while the rest is on its way. */
+const RECORD_BYTES = 16 * 1024
 
 /** One end of a simulated connection. Each end changes state only on events that it could observe in a real network. */
 export class ConnectionEnd implements StreamConnection {
@@ -74,6 +77,10 @@ export class ConnectionEnd implements StreamConnection {
   gossipBytes = 0
   #sentGoodbye = false
   #lastArrival = 0
+  /** Virtual times at which the last packet has arrived at this end, and at which the last large one is complete. */
+  #receivedAt = 0
+  #receivingUntil = 0
+  #prober: HostProber | undefined
   #waiting: Packet[] = []
   #lossTimer: { readonly event: SimEvent; readonly cause: (typeof LOSS_CAUSES)[number] } | undefined
   readonly #medium: Medium
@@ -90,6 +97,15 @@ export class ConnectionEnd implements StreamConnection {
 
   get logger(): Logger {
     return this.endpoint.logger
+  }
+
+  get prober(): HostProber {
+    return (this.#prober ??= new HostProber({
+      clock: this.host.clock,
+      addresses: () => (this.state === 'alive' ? [this.other.host.address] : []),
+      probe: (_, onResponse) => this.#medium.probe(this.host, this.other.host, onResponse),
+      progress: () => Math.max(this.#receivedAt, Math.min(this.#receivingUntil, this.#medium.timeline.now)),
+    }))
   }
 
   /** Returns a stream id: even for the dialer and odd for the acceptor, so the two sides never collide. */
@@ -201,8 +217,10 @@ export class ConnectionEnd implements StreamConnection {
     const at = Math.max(network.arrival(host, other.host, size, timeline.now), order.last, this.earliestArrival)
     order.last = at
     this.#lastArrival = Math.max(this.#lastArrival, at)
+    if (size > RECORD_BYTES) other.#receivingUntil = at
     timeline.at(at, other.host, kind, () => {
       if (other.state !== 'alive') return
+      other.#receivedAt = timeline.now
       trace.note({ time: timeline.now, kind, from: host.label, to: other.host.label, size, digest })
       deliver(other)
     })

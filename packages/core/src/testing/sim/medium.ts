@@ -3,6 +3,9 @@ import type { SimNetwork } from './network.ts'
 import type { Timeline } from './timeline.ts'
 import { digestBytes, type RunningTrace } from './trace.ts'
 
+/** Sizes of a QUIC version probe and of its response, bytes. */
+const [PROBE_BYTES, RESPONSE_BYTES] = [1200, 48]
+
 /**
  * The state that all endpoints of a simulation share: virtual time, the network, the event trace and the idle timeout.
  */
@@ -32,6 +35,17 @@ export class Medium {
       task()
     })
     return at
+  }
+
+  /** Probes the host of a process. The host responds also while that process is paused. */
+  probe(from: SimHost, to: SimHost, onResponse: () => void): void {
+    const { network, timeline, trace } = this
+    if (network.isBlocked(from, to)) return
+    timeline.at(network.arrival(from, to, PROBE_BYTES, timeline.now), undefined, 'probe', () => {
+      trace.note({ time: timeline.now, kind: 'probe', from: from.label, to: to.label, size: PROBE_BYTES, digest: 0 })
+      if (to.state === 'dead' || network.isBlocked(to, from)) return
+      timeline.at(network.arrival(to, from, RESPONSE_BYTES, timeline.now), from, 'probe-response', onResponse)
+    })
   }
 
   /**

@@ -104,6 +104,10 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     return () => void this.#onBroken.delete(listener)
   }
 
+  async isHostSilent(peer: PeerId): Promise<boolean> {
+    return (await this.liveEnd(peer)?.prober.isSilent()) === true
+  }
+
   get ends(): Iterable<ConnectionEnd> {
     return this.#ends.values()
   }

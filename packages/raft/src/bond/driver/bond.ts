@@ -5,6 +5,7 @@ import { GroupCloseReasons, MAX_BULK_BYTES, MAX_PARTIAL } from '../wire/protocol
 import type { BondContext, GroupAdmission } from './context.ts'
 import { ChannelOpener, type ChannelOpenerHost, type GroupChannel, GroupChannels } from './group-channels.ts'
 import { Heartbeat, type HeartbeatHost } from './heartbeat.ts'
+import { HostWatch } from './host-watch.ts'
 import type { LocalGroup } from './local-group.ts'
 import { Transmitter } from './transmitter.ts'
 
@@ -55,6 +56,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   readonly #transmitter: Transmitter
   readonly #reassembler = new Reassembler(MAX_BULK_BYTES, MAX_PARTIAL)
   readonly #heartbeat: Heartbeat
+  readonly #hostWatch: HostWatch
   readonly #opener: ChannelOpener
   #isOver = false
   #cancelLinger: (() => void) | undefined
@@ -69,6 +71,12 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#heartbeat = new Heartbeat(context, this)
     this.#transmitter = new Transmitter(link, context.metrics, this.#heartbeat)
     this.#opener = new ChannelOpener(context, this.#channels, this)
+    this.#hostWatch = new HostWatch({
+      endpoint: context.endpoint,
+      peerId: this.peerId,
+      interval: () => this.#watchedInterval(),
+      onSilent: () => this.#onHostSilent(),
+    })
   }
 
   /** Starts to handle incoming messages. */
@@ -187,9 +195,25 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     return this.#heartbeat.responseTime
   }
 
+  /** Returns the shortest heartbeat interval that a group expects which watches the peer's host. */
+  #watchedInterval(): number | undefined {
+    let shortest = Infinity
+    for (const { group } of this.up) {
+      const interval = group.deadlineMs / group.timing.maxMissed
+      if (interval < shortest && group.watchesHost(this.peerId)) shortest = interval
+    }
+    return shortest === Infinity ? undefined : shortest
+  }
+
+  #onHostSilent(): void {
+    this.#context.logger.info('the host of the leader %s does not respond, so this node asks for an election', this.peerId)
+    for (const { group } of this.up) group.hostSilent(this.peerId)
+  }
+
   #onMessage(message: Uint8Array): void {
     this.#context.metrics.receivedBytes.add(message.length)
     if (this.#isOver) return
+    this.#hostWatch.heard()
     const frame = decodeFrame(message)
     if (frame.type !== 'beat') this.#heartbeat.receivedData(message.length)
     this.#onFrame(frame)
@@ -347,6 +371,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     if (this.#isOver) return
     this.#isOver = true
     this.#heartbeat.stop()
+    this.#hostWatch.stop()
     this.#cancelLinger?.()
     this.#context.metrics.bonds.add(-1)
     this.#context.metrics.ended(reason.name)

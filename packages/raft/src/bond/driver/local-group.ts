@@ -148,6 +148,14 @@ export class LocalGroup {
     return this.#guard(() => this.#options.onStatus?.(peer, status))
   }
 
+  watchesHost(peer: PeerId): boolean {
+    return this.#options.watchesHost?.(peer) === true
+  }
+
+  hostSilent(peer: PeerId): void {
+    if (this.watchesHost(peer)) this.#guard(() => this.#options.onHostSilent?.(peer))
+  }
+
   ready(peer: PeerId): void {
     this.#guard(() => this.#options.onReady?.(peer))
   }

@@ -130,7 +130,8 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
   //
   // Asking again is worthwhile even if the requester denied this member's previous request. It may have done so because
   // it still trusted the old leader, and its own campaign shows that it no longer does.
-  if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
+  const isWaiting = s.fastElectionsLeft === 0 && (s.role === 'pre-candidate' || (s.isEarlyCampaigner && canCampaign(s)))
+  if (m.pre && isWaiting && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 
 function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
