@@ -19,7 +19,7 @@ import { beginClosing, advanceDeparture, releaseLeavers } from './membership/dep
 import { isInTransition, reviewMembership } from './membership/reconfiguration.ts'
 import type { CoreOptions } from './options.ts'
 import { EffectCollector } from './effect-collector.ts'
-import { onBondDown, onBondUp, onPeerGone, onPeerStatus, prefer, setMemoryUse } from './peer-events.ts'
+import { onBondDown, onBondUp, onPeerGone, onPeerRefused, onPeerStatus, prefer, setMemoryUse } from './peer-events.ts'
 import { onLeadership, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
@@ -83,8 +83,7 @@ function assertIndexOrder({ applied, applying, commit, log }: State): void {
 function dispatch(s: State, event: Event): void {
   switch (event.type) {
     case 'tick':
-      s.bootstrap.isContactPending = event.isContactPending === true
-      return onTick(s, event.elapsed, event.heard)
+      return onTick(s, event.elapsed, event.heard, event.isContactPending === true)
     case 'message':
       return receive(s, event.from, event.message)
     case 'unknown-message':
@@ -106,8 +105,7 @@ function dispatch(s: State, event: Event): void {
     case 'peer-status':
       return onPeerStatus(s, event.peerId, event)
     case 'peer-refused':
-      onBondDown(s, event.peerId, false)
-      return void s.refused.add(event.peerId)
+      return onPeerRefused(s, event.peerId)
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks, event.bytes)
     case 'snapshot-due':

@@ -84,6 +84,11 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   noteAbsences(s)
 }
 
+export function onPeerRefused(s: State, peerId: PeerId): void {
+  onBondDown(s, peerId, false)
+  s.refused.add(peerId)
+}
+
 /**
  * Handles a member that has announced that it is leaving (`hasLeft`), or whose process has ended. If the member is a
  * voter, what happens depends on where it keeps its log:

@@ -46,6 +46,10 @@ export class Peer {
   readonly isReturning: boolean
   /** When the peer last sent a message as a member of this lineage. */
   lastContactAt: number
+  /** The last beat of the bond that has stood in for a heartbeat: its send time as `State.uptime`, and when it was acknowledged. */
+  idleBeat: { readonly sentAt: number; readonly ackedAt: number } | undefined
+  /** When this leader last found the peer caught up. */
+  caughtUpAt: number = -Infinity
   introduction: Introduction | undefined
   /** The replication progress of the peer. Set only while this member is the leader. */
   progress: Progress | undefined

@@ -3,7 +3,7 @@ import { hasRecentAbsence } from './membership/absence.ts'
 import { isNewlyMixed } from './membership/mixed-fleet.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
 import type { Peer } from './peer.ts'
-import { isVoterPeer, type State } from './state.ts'
+import { isVoterPeer, type Leadership, type State } from './state.ts'
 
 // This file lets an idle group stop sending heartbeats. Such a group is called quiescent. A group becomes quiescent
 // once all followers are up to date and have agreed to it.
@@ -52,6 +52,7 @@ export function tryQuiesce(s: State): void {
   if (!isFullyReplicated(s)) return
   for (const peer of s.peers.values()) if (!peer.isQuiescent) return
   s.isQuiescent = true
+  if (s.leading !== undefined) s.leading.quiescentUntil = Infinity
 }
 
 /**
@@ -98,5 +99,25 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)
+  }
+}
+
+/**
+ * Notes which followers have acknowledged, in the last `elapsed` ms, a beat that was sent while the group was quiescent.
+ * `lastContactAt` has such a beat's send time. By that time alone, a distant voter would seem silent whenever the group
+ * rests, and would lose and regain its seat for ever.
+ */
+export function noteIdleBeats(s: State, leading: Leadership, elapsed: number): void {
+  if (leading.quiescentUntil === undefined) return
+  if (!s.isQuiescent) leading.quiescentUntil = Math.min(leading.quiescentUntil, s.uptime)
+  const { heartbeatInterval } = s.options.timing
+  // Ticks may have been skipped. Only a leader of two voters must assume the worst, to act before it steps down.
+  const sinceTick = s.log.configuration.voters.length > 2 ? Math.min(elapsed, heartbeatInterval) : elapsed
+  for (const [peerId, peer] of s.peers) {
+    const ago = s.heard?.get(peerId) ?? Infinity
+    const sentAt = s.uptime - ago
+    // The driver reads its clock separately for `elapsed` and `heard`, so the same beat may seem a little later.
+    const isNew = sentAt > (peer.idleBeat?.sentAt ?? -Infinity) + heartbeatInterval / 10
+    if (isNew && sentAt <= leading.quiescentUntil) peer.idleBeat = { sentAt, ackedAt: s.now - Math.min(ago, sinceTick) }
   }
 }

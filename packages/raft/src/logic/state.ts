@@ -16,6 +16,8 @@ import type { Cursor, Index, MemberId, Term } from './types.ts'
 
 /** The state that exists only while this member is the leader. */
 export interface Leadership {
+  /** The `State.uptime` up to which the group was last quiescent. It is `Infinity` until the first tick after that. */
+  quiescentUntil?: number
   /** Index of the last entry of this term that holds no commands. */
   controlIndex?: Index
   /** The highest index that a follower may have committed ahead of this leader. See `commitsOnReceipt`. */

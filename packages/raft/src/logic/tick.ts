@@ -14,7 +14,7 @@ import { noteAbsences } from './membership/absence.ts'
 import { remindLeader } from './membership/departure.ts'
 import { isSettled, reviewMembership } from './membership/reconfiguration.ts'
 import { ageVacancy } from './membership/vacancy.ts'
-import { noteBondActivity, isFullyReplicated, unquiesce } from './quiescence.ts'
+import { noteBondActivity, noteIdleBeats, isFullyReplicated, unquiesce } from './quiescence.ts'
 import { retryReads } from './read-index.ts'
 import { sendHeartbeats, tickReplication } from './replication/replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
@@ -34,14 +34,15 @@ const MAX_INTERVALS = 4
  * Otherwise, after this process has been paused, its peers would seem to have been silent for the whole pause and would
  * look dead.
  */
-export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
+export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined, isContactPending: boolean): void {
+  s.bootstrap.isContactPending = isContactPending
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
   s.uptime += elapsed
   tickDeparted(s)
   ageVacancy(s, elapsed)
   noteBondActivity(s, heard)
   noteHeadcount(s, elapsed)
-  if (s.leading !== undefined) tickLeader(s, s.leading)
+  if (s.leading !== undefined) tickLeader(s, s.leading, elapsed)
   else if (s.lineage !== undefined) tickFollower(s)
   else tickBootstrap(s)
   tickMerge(s)
@@ -54,7 +55,8 @@ export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, num
   remindLeader(s)
 }
 
-function tickLeader(s: State, leading: Leadership): void {
+function tickLeader(s: State, leading: Leadership, elapsed: number): void {
+  noteIdleBeats(s, leading, elapsed)
   if (!hasQuorum(s, leading)) return becomeFollower(s, s.term, undefined)
   if (s.isQuiescent && !isFullyReplicated(s)) unquiesce(s)
   if (!s.isQuiescent && isHeartbeatDue(s, leading)) sendHeartbeats(s)

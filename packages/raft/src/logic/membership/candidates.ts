@@ -3,7 +3,7 @@ import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { joinTimeOf } from './age.ts'
-import { isCaughtUp, isSilent, peerOfVoter } from './follower-health.ts'
+import { isCaughtUp, isSilent, peerOfVoter, wasCaughtUp } from './follower-health.ts'
 import { isGoneForGood } from './reachability.ts'
 import { type VoterCandidate, chooseVoters, type VoterPresence, type VoterChoice } from './voter-selection.ts'
 
@@ -14,8 +14,11 @@ export function wantedVoters(s: State): VoterChoice {
   const { configuration } = s.log
   const members = configuration.voters.map((voter) => candidateOfVoter(s, voter))
   const youngest = Math.max(...members.map(({ joinedAt }) => joinedAt))
+  // A voter that must be replaced does not wait for a learner that lags.
+  const mayWait = members.every(({ presence }) => presence === 'ready')
   for (const peer of s.peers.values()) {
-    if (peer.progress !== undefined && !isVoterPeer(s, peer)) members.push(candidateOf(peer, presenceOfLearner(s, peer, youngest), false))
+    if (peer.progress !== undefined && !isVoterPeer(s, peer))
+      members.push(candidateOf(peer, presenceOfLearner(s, peer, youngest, mayWait), false))
   }
   const { replicas, quorum, maxVoters } = s.options
   return chooseVoters(members, { replicas, quorum, maxVoters, isMixed: configuration.isMixed === true, vacancy: s.vacancy })
@@ -82,10 +85,10 @@ export function isOverdue(s: State, { peerId }: Voter): boolean {
 }
 
 /** `youngest` is the latest time at which a voter has joined. A member on disk that is older is back from a restart. */
-function presenceOfLearner(s: State, peer: Peer, youngest: number): VoterPresence {
+function presenceOfLearner(s: State, peer: Peer, youngest: number, mayWait: boolean): VoterPresence {
   if (!peer.mayVote) return 'observer'
   if (peer.isLeaving) return 'leaving'
-  if (!isCaughtUp(s, peer)) return 'behind'
+  if (!isCaughtUp(s, peer) && !(mayWait && wasCaughtUp(s, peer))) return 'behind'
   const isBack = peer.introduction?.durable === true && joinTimeOf(peer.id.incarnation) < youngest
   return !isBack && peer.isNewcomer(s.now, s.options.timing.newcomerDelay) ? 'new' : 'ready'
 }

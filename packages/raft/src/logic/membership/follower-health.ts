@@ -5,6 +5,9 @@ import type { State } from '../state.ts'
 
 // This file holds the leader's checks of whether a follower is responsive and up to date.
 
+/** Time for which a follower that was caught up may lag before the choice of voters changes, in election timeouts. */
+const LAG_TIMEOUTS = 5
+
 /** Returns the bonded peer that is this voter, in the same incarnation. */
 export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
   const peer = s.peers.get(voter.peerId)
@@ -26,7 +29,8 @@ export function isSilent(s: State, peer: Peer): boolean {
   // The case applies while the peer has acknowledged no entry (`match === 0`) and the leader is waiting for its
   // response (`isProbed`).
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
-  return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
+  const heardAt = Math.max(peer.lastContactAt, peer.idleBeat?.ackedAt ?? -Infinity)
+  return Math.max(s.now - heardAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
 
 /**
@@ -37,6 +41,15 @@ export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
   if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
   return progress.match >= s.commit || s.now - progress.currentAt < s.options.timing.electionTimeout / 2
+}
+
+/**
+ * Whether a follower responds and was caught up recently. A change of the voters is an entry too, which a distant follower
+ * lacks for a while. If that changed the choice of voters, each change would cause the next.
+ */
+export function wasCaughtUp(s: State, peer: Peer): boolean {
+  const isRecent = s.now - peer.caughtUpAt < LAG_TIMEOUTS * s.options.timing.electionTimeout
+  return isRecent && peer.progress?.state === 'replicate' && !isSilent(s, peer)
 }
 
 /**

@@ -51,6 +51,7 @@ export function reviewMembership(s: State, responder?: Peer): void {
   // Zones take no seat from three voters, and room takes none from the `coreSize` best.
   const isSmall = s.peers.size < Math.min(3, coreSize(s.options))
   if (!mayReconfigure(s) || (isSmall && isSettled(s)) || handOverToSuccessor(s)) return
+  for (const peer of s.peers.values()) if (isCaughtUp(s, peer)) peer.caughtUpAt = s.now
   const choice = wantedVoters(s)
   const next = nextConfiguration(s, choice)
   if (next === undefined) return handOverToWantedVoter(s, choice.voters)
@@ -108,7 +109,10 @@ function nextConfiguration(s: State, { voters: wanted, excluded }: VoterChoice):
   if (unwanted.some((voter) => mayBeShuttingDown(s, voter)) || isShuttingDown(s)) return undefined
   if (isNewlyMixed(s, s.options.timing.newcomerDelay)) return { ...configuration, isMixed: true }
   const suspects = unwanted.filter(({ presence }) => presence === 'silent' || presence === 'absent')
-  const missing = s.closing === undefined ? wanted.find((member) => !member.isVoter) : missingSuccessor(s)
+  const learners = wanted.filter((member) => !member.isVoter)
+  const caughtUp = learners.find((member) => isCaughtUp(s, peerOfVoter(s, member) as Peer))
+  if (learners.length > 0 && caughtUp === undefined) return undefined
+  const missing = s.closing === undefined ? caughtUp : missingSuccessor(s)
   const isAtLimit = length >= MAX_NAMED || (length >= 5 && length >= 2 * (s.options.replicas ?? Infinity) - 1 && s.closing === undefined)
   if (missing !== undefined && suspects.length === 0 && !isAtLimit) {
     const { peerId, incarnation, durable } = missing
