@@ -51,8 +51,9 @@ export abstract class RuledRun<Rule extends string, Count extends string> extend
     return new Promise((resolve) => void this.world.clock.after(ms, resolve))
   }
 
-  /** Calls `task` now, and then every `ms` of virtual time. */
+  /** Calls `task` now, and then every `ms` of virtual time until the idle minute. */
   every(ms: number, task: () => void): void {
+    if (this.isResting) return
     task()
     this.world.clock.after(ms, () => this.every(ms, task))
   }

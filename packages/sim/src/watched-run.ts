@@ -1,4 +1,6 @@
+import type { Clock } from '@mosaik/core'
 import { GatheredCounts } from './gathered-counts.ts'
+import { awaitIdleMinute, REST_RULE, type RestingGroup } from './idle-minute.ts'
 import type { Violation } from './outcome.ts'
 
 /**
@@ -14,6 +16,7 @@ export interface InvariantSpec<Run, Probe> {
 interface World {
   /** The current virtual time in ms. */
   readonly now: number
+  readonly clock: Clock
   readonly trace: { lines(): readonly string[] }
 }
 
@@ -33,6 +36,8 @@ export abstract class WatchedRun<Probe> {
   readonly gathering: GatheredCounts = new GatheredCounts()
   /** Resolves at the first violation. */
   readonly failed: Promise<void>
+  /** Whether the idle minute has begun. */
+  isResting = false
   readonly #storyLines: number
   readonly #onLine: ((line: string) => void) | undefined
   #probes: readonly Probe[] = []
@@ -66,6 +71,14 @@ export abstract class WatchedRun<Probe> {
       if (answer !== undefined) return answer
     }
     return undefined
+  }
+
+  /** Ends a run with an idle minute. `groups` are the handles of all running members. */
+  async rest(groups: readonly RestingGroup[]): Promise<void> {
+    this.isResting = true
+    this.log('the idle minute begins')
+    const change = await awaitIdleMinute(this.world.clock, groups)
+    if (change !== undefined) this.fail('voters-come-to-rest', REST_RULE, change)
   }
 
   fail(invariant: string, rule: string, what: string): void {

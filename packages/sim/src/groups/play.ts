@@ -142,6 +142,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   await reach(sim, [oneLineage, rightVoters, sameEverywhere, ...goals, allArrives], VOTES_MS)
   for (const until = sim.now + PRUNE_MS; sim.now < until && overlongLog(sim) !== undefined;) await elapse(sim, POLL_MS)
   sim.notify((probe) => probe.end?.())
+  await sim.rest(sim.plan.groups.flatMap(({ index }) => sim.runsOf(index).map(({ group }) => group)))
   if (sim.draw.chance(0.3)) await leaveAll(sim)
   return took
 }

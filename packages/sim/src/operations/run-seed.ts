@@ -41,5 +41,7 @@ async function play(run: OperationsRun, cluster: OperationsCluster, scenario: Sc
   await scenario?.play({ run, cluster, load, operator })
   const endedAt = run.now
   await operator.conclude()
-  return run.now - endedAt
+  const convergedInMs = run.now - endedAt
+  await run.rest(cluster.running.flatMap(({ replicas }) => replicas.map(({ handle }) => handle.group)))
+  return convergedInMs
 }

@@ -40,6 +40,7 @@ async function playEpisodes(stage: Stage): Promise<number> {
     await load.checkWrites()
     for (const { name } of service.replicas) run.world.disk(name).shape({ size: AMPLE_BYTES })
   }
+  await run.rest(service.running.flatMap(({ process: { files, counters, tasks } }) => [files.group, counters.group, tasks.group]))
   return longest
 }
 

@@ -34,6 +34,7 @@ export class ReleaseOperator {
     for (let i = 0; i < service.replicas; i++) await this.#platform.create(this.#release)
     let settledInMs = await this.#settle()
     for (const episode of episodes) settledInMs = await this.#playEpisode(episode)
+    await this.#run.rest(this.#platform.processes.flatMap(({ maps }) => [...maps.values()].map(({ group }) => group)))
     return settledInMs
   }
 

@@ -2,6 +2,7 @@ import { describePlan } from '../operations/plan.ts'
 import type { RunOptions, SeedOutcome } from '../outcome.ts'
 import { isOfChanges } from './changes/run.ts'
 import { runChangesSeed } from './changes/operator.ts'
+import { isOfDistances, runDistancesSeed } from './distances.ts'
 import { isFleet } from './fleets/plan.ts'
 import { runFleetSeed } from './fleets/run-seed.ts'
 import { ReleaseOperator } from './operator.ts'
@@ -11,6 +12,7 @@ import { ReleasesRun } from './run.ts'
 
 /** Runs the simulation of a service on a platform for one seed. `nodes` is the number of replicas. */
 export async function runReleasesSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
+  if (isOfDistances(seed)) return runDistancesSeed(seed, options)
   if (isFleet(seed)) return runFleetSeed(seed, options)
   if (isOfChanges(seed)) return runChangesSeed(seed, options)
   const plan = drawReleasesPlan(seed, options.nodes)

@@ -67,6 +67,7 @@ async function play(run: CoordinationRun, cluster: CoordinationCluster, workload
   )
   await operator.converge()
   workload.conclude?.(first)
+  await run.rest(cluster.members.map(({ handle }) => handle.group))
   await Promise.all(cluster.members.map((member) => cluster.close(member)))
   return healedInMs
 }

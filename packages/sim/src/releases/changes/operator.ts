@@ -47,7 +47,9 @@ class ChangesOperator {
       endedAt = run.now
       await service.settle()
     }
-    return run.now - endedAt
+    const settledInMs = run.now - endedAt
+    await run.rest(service.members.flatMap(({ process }) => process?.group ?? []))
+    return settledInMs
   }
 
   #some(hosts: readonly LedgerHost[], most = hosts.length): LedgerHost[] {

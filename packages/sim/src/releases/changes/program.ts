@@ -3,6 +3,7 @@ import { issueJwt, jwtValidator, publicJwtKey } from '@mosaik/core/jwt'
 import { type ApplyContext, defineMap, groupKey, type Network } from '@mosaik/node'
 import { attest, teeValidator } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
+import type { RestingGroup } from '../../idle-minute.ts'
 import type { ChangesPlan, ChangesRun } from './run.ts'
 
 /** One release of the program. A *generation* is the number of an issuer's key, or of an attested image. */
@@ -46,6 +47,7 @@ export function issuerOf({ plan, world }: ChangesRun): (network: Network, releas
 
 /** The program's data: for each numbered write, the version of the rules that applied it. */
 export interface Ledger {
+  readonly group: RestingGroup
   write(key: number): Promise<unknown>
   read(): ReadonlyMap<number, number>
   upgrade(): Promise<void>
@@ -71,11 +73,16 @@ export function openLedger(
       install: (entries: [number, number][]) => void (state = new Map(entries)),
     }
     const group = network.groups.join({ key: groupKey(secret), machine, retention, ...shared })
-    return { write: (key) => group.execute(key), read: () => state, upgrade: () => group.upgrade() }
+    return { group, write: (key) => group.execute(key), read: () => state, upgrade: () => group.upgrade() }
   }
   const map =
     form === 'database'
       ? network.database('bank', { secret, retention, ...shared }).writer(defineMap<number, number>('ledger'))
       : network.collections.writer(defineMap<number, number>('ledger', {}, { secret, version, ...shared }), { retention })
-  return { write: (key) => map.set(key, 0), read: () => new Map(map.version.index > 0 ? map : []), upgrade: async () => {} }
+  return {
+    group: map.group,
+    write: (key) => map.set(key, 0),
+    read: () => new Map(map.version.index > 0 ? map : []),
+    upgrade: async () => {},
+  }
 }

@@ -37,6 +37,7 @@ export class FleetOperator {
       await this.#perform(episode)
       healedInMs = await this.#heal()
     }
+    await run.rest(this.#fleet.running.flatMap(({ process }) => process?.store.group ?? []))
     return healedInMs
   }
 
