@@ -219,8 +219,8 @@ export const FLEET_FAULTS: readonly Fault[] = [
     find: 'mayWait && wasCaughtUp(s, peer)',
     replacement: 'false',
     invariant: 'voters-come-to-rest',
-    seed: 326,
-    from: 326,
+    seed: 830,
+    from: 830,
   },
   {
     name: 'distant-voter-seems-silent-at-rest',
@@ -228,7 +228,7 @@ export const FLEET_FAULTS: readonly Fault[] = [
     find: '  noteIdleBeats(s, leading, elapsed)\n',
     replacement: '',
     invariant: 'voters-come-to-rest',
-    seed: 326,
-    from: 326,
+    seed: 558,
+    from: 558,
   },
 ]
