@@ -40,12 +40,13 @@ test(
     expect(nodes.slice(SIZE).filter(({ id }) => hub.endpoint.connections.value.has(id)).length).toBeLessThan(6) // its neighbours on the ring stay
     await converged(world, nodes, 1_000)
 
-    const old = await previous.createDiscovery(await world.endpoint('net'), { bootstrap: hub.address })
+    const oldEndpoint = await world.endpoint('net')
+    const old = await previous.createDiscovery(oldEndpoint, { bootstrap: hub.address })
     expect(await bootstrapped(world, old)).toBe(nodes.length)
 
     // A firewall lets this one reach only the bootstrap node.
     const walled = await simNode(world, { bootstrap: hub.address })
-    world.partition(walled.endpoint, [old.endpoint, ...nodes.slice(1).map(({ endpoint }) => endpoint)])
+    world.partition(walled.endpoint, [oldEndpoint, ...nodes.slice(1).map(({ endpoint }) => endpoint)])
     await world.run(500)
     expect(walled.discovery.isLoading).toBe(true)
     expect(await bootstrapped(world, walled.discovery)).toBe(nodes.length + 1)
