@@ -59,6 +59,21 @@ it('a leader stays while it is blocked or one follower cannot hear it, and goes 
     expect(await pauseOfWrites(shop)).toBeLessThan(1_100)
   }))
 
+it('the followers of an idle leader wait for a block of 1.5 s, wherever it falls between two heartbeats', () =>
+  inDeployment(async (shop) => {
+    const { world } = shop
+    const [leader, ...followers] = (await nearby(shop)).sort((a, b) => (a.endpoint.id < b.endpoint.id ? -1 : 1))
+    for (const pod of [...shop.web, ...shop.workers]) await shop.stop(pod)
+    await leader.db.group.transferLeadership(leader.endpoint.id)
+    for (let n = 0; n < 8; n++) {
+      await sleep(world.clock, 5_000 + 60 * n)
+      world.pause(leader.endpoint)
+      await sleep(world.clock, 1_500)
+      for (const { db } of followers) expect(db.group.leader).toBe(leader.endpoint.id)
+      world.resume(leader.endpoint)
+    }
+  }))
+
 it.each([
   [1, 2_700],
   [2, 1_100],

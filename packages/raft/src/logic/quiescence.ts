@@ -96,7 +96,11 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
     // count at most the longer of these two times as silence:
     // - the time since the last contact, by the core's own clock;
     // - half an election timeout.
-    const silence = heard.get(s.leader) ?? Infinity
+    //
+    // A leader with the lower id sets the pace of the bond, and acknowledges a beat only with its next one. That wait is
+    // not silence, and must not shorten the time for which its event loop may be blocked.
+    const wait = s.leader < s.options.me.peerId ? s.options.timing.heartbeatInterval : 0
+    const silence = Math.max(0, (heard.get(s.leader) ?? Infinity) - wait)
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)
   }
