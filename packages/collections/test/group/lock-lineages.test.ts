@@ -173,7 +173,7 @@ describe('with quorum', () => {
     const away = waits ? [b, witness] : [b]
     for (const member of away) world.sim.pause(member.node.endpoint)
     await world.pass(18_000)
-    world.crash(a.node)
+    world.sim.pause(a.node.endpoint) // after a crash, the witness would be elected before `b` has reconnected
     for (const member of away) world.sim.resume(member.node.endpoint)
     const resumedAt = world.sim.now
     const attempt = follow(world, witness.locks.acquire('x'))

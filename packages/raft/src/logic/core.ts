@@ -229,7 +229,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     lastContactAt: 0,
     randomizedElectionTimeout: 0,
     fastElectionsLeft: 0,
-    isEarlyCampaigner: false,
+    awaitsVotersUntil: 0,
     stored: 0,
     writes: [],
     isStoreStalled: false,

@@ -107,10 +107,10 @@ export interface State {
    */
   fastElectionsLeft: number
   /**
-   * Whether this member has given up a leader with a silent host, and has seen no leader or new term since. The other
-   * voters may notice the silence only after its fast elections are used up.
+   * Until when other voters may still notice the silent host for which this member has given up its leader. Its fast
+   * elections may be used up by then. It is 0 once there is a leader or a new term.
    */
-  isEarlyCampaigner: boolean
+  awaitsVotersUntil: number
   /** Highest log index that is durable in this member's store. */
   stored: Index
   readonly writes: PendingWrite[]

@@ -4,6 +4,7 @@ import { advanceCommit } from '../replication/commit.ts'
 import { isVoter, sameMember } from '../configuration.ts'
 import { reachesEnoughMembers } from '../membership/reachability.ts'
 import type { VoteVerdict, VoteResponse, VoteRequest } from '../messages.ts'
+import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { tallyVotes, type VoteResult } from '../quorum.ts'
 import { startReplication } from '../replication/replication.ts'
@@ -130,8 +131,18 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
   //
   // Asking again is worthwhile even if the requester denied this member's previous request. It may have done so because
   // it still trusted the old leader, and its own campaign shows that it no longer does.
-  const isWaiting = s.fastElectionsLeft === 0 && (s.role === 'pre-candidate' || (s.isEarlyCampaigner && canCampaign(s)))
-  if (m.pre && isWaiting && !isUpToDate(m.last, s.log.last)) preCampaign(s)
+  const isWaiting = s.fastElectionsLeft === 0 && (s.role === 'pre-candidate' || awaitsVoters(s))
+  if (m.pre && isWaiting && (!isUpToDate(m.last, s.log.last) || overtakesReluctant(s, peer, m))) preCampaign(s)
+}
+
+function awaitsVoters(s: State): boolean {
+  return s.now < s.awaitsVotersUntil && canCampaign(s)
+}
+
+/** Whether this member goes before a more reluctant one, which asks only because it was the last to notice a silent host. */
+function overtakesReluctant(s: State, { introduction }: Peer, m: VoteRequest): boolean {
+  if (!awaitsVoters(s) || introduction === undefined || !isUpToDate(s.log.last, m.last)) return false
+  return electionDelayFactor(introduction.preference) > electionDelayFactor(s.options.preference)
 }
 
 function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
@@ -148,6 +159,7 @@ function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
  * first. Without a tie-break, both would win the pre-vote and then split the real vote.
  */
 function hasPriorityOver(s: State, peer: Peer, m: VoteRequest): boolean {
+  if (overtakesReluctant(s, peer, m)) return true
   const isRival = s.fastElectionsLeft > 0 ? s.role === 'pre-candidate' : hasJustPreCampaigned(s) && !s.votes.has(peer.id.peerId)
   return isRival && isUpToDate(s.log.last, m.last) && !campaignsBefore(s, peer.id.peerId)
 }

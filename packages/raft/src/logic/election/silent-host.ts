@@ -21,5 +21,5 @@ export function watchesHost(s: Readonly<State>, peerId: PeerId): boolean {
 export function onHostSilent(s: State, peerId: PeerId): void {
   if (peerId !== s.leader) return
   startFastElection(s)
-  s.isEarlyCampaigner = true
+  s.awaitsVotersUntil = s.now + s.options.timing.electionTimeout
 }
