@@ -96,6 +96,16 @@ it.each([
   expect((await run(after)).warnings).toEqual([])
 })
 
+it('a group that is restored beside its earlier store is not said to start empty', async () => {
+  await using world = simWorld({ seed: 1 })
+  const restore = await world.run(async () => own()(await world.node('other', { replicas: 1 })).backup())
+  const run = machineIn(world)
+  const { directory } = await run(own())
+  expect((await run(own({ restore, requireTicket: one }))).error.message).toContain('would start from the backup')
+  const { warnings } = await run(own({ restore, key: groupKey('b') }))
+  expect(warnings).toEqual([expect.stringContaining(`since the backup stay in that store; directory: ${directory}`)])
+})
+
 it('stores that are open or unrelated cause no warning', async () => {
   await using world = simWorld({ seed: 1 })
   const run = machineIn(world)

@@ -112,7 +112,7 @@ export class UpgradeGate implements Gate {
     const grace = `memberGrace (${env.settings.timing.memberGrace} ms)`
     if (obstacle.why === 'new-leader') return `${waits} until the leader has run for ${grace}, so that all members can connect to it`
     const detail = {
-      older: 'has not announced it; upgrade or stop that member',
+      older: 'has earlier rules; restart that member with the new rules',
       absent: 'is a voter and is absent; start that member with the new rules, or replace it',
       departed: `had earlier rules when it was last heard; it may return within ${grace}`,
     }[obstacle.why]

@@ -20,6 +20,12 @@ interface Layout {
   readonly rest: string
 }
 
+interface Opening extends OpenOptions {
+  readonly logger: Logger
+  /** Whether the group was joined with the option `restore`. */
+  readonly hasBackup: boolean
+}
+
 interface FoundStore {
   readonly directory: string
   readonly manifest: StoreManifest | undefined
@@ -53,13 +59,13 @@ export class StoreInventory {
   }
 
   /** Opens a group's store. Rejects with `ERR_STORAGE` instead of creating it beside the same group's earlier store. */
-  async open(store: LogStore, id: GroupId, describe: () => StoreManifest, options: OpenOptions & { logger: Logger }): Promise<Opened> {
+  async open(store: LogStore, id: GroupId, describe: () => StoreManifest, options: Opening): Promise<Opened> {
     const layout = this.locate(store, id)
     if (layout === undefined || store.location === undefined) return store.open(options)
     const { disk, directory } = store.location
     const manifest = describe()
     const own = await readStore(disk, directory)
-    if (own === undefined) this.#check(manifest, await this.unopened(layout), options.logger)
+    if (own === undefined) this.#check(manifest, await this.unopened(layout), options)
     const opened = await store.open(options)
     if (JSON.stringify(own?.manifest) === JSON.stringify(manifest)) return opened
     await writeManifest(disk, directory, manifest).catch((error: unknown) =>
@@ -94,12 +100,12 @@ export class StoreInventory {
     return reading
   }
 
-  #check(next: StoreManifest, others: readonly FoundStore[], logger: Logger): void {
+  #check(next: StoreManifest, others: readonly FoundStore[], { logger, hasBackup }: Opening): void {
     for (const { directory, manifest } of others) {
       const changes = manifest === undefined ? [] : changesToOpen(manifest, next)
       if (changes.length > 0)
         throw storageError(
-          `${next.title} would start empty, because its data was stored with other validators or settings. To keep the data, ${changes.join(', and ')}. To start without it, remove ${directory}`,
+          `${next.title} would start ${hasBackup ? 'from the backup' : 'empty'}, because its data was stored with other validators or settings. To keep the data, ${changes.join(', and ')}. To start without it, remove ${directory}`,
         )
     }
     for (const [kinship, stores] of Map.groupBy(others, ({ manifest }) => kinshipOf(manifest, next))) {
@@ -108,7 +114,10 @@ export class StoreInventory {
       this.#warned.add(key)
       const named = stores.slice(0, MAX_NAMED).map(({ directory }) => directory)
       if (stores.length > MAX_NAMED) named.push(`and ${stores.length - MAX_NAMED} more`)
-      logger.warn(`it starts empty on this node, beside a store ${kinship}\ndirectory: %s`, named.join(', '))
+      const start = hasBackup
+        ? 'it has the option restore, and does not use the earlier store beside it; writes made since the backup stay in that store'
+        : `it starts empty on this node, beside a store ${kinship}`
+      logger.warn(`${start}\ndirectory: %s`, named.join(', '))
     }
   }
 }

@@ -49,7 +49,7 @@ it('an upgrade waits for an older observer and names it, while calls continue', 
   await cluster.run(leader.group.execute('a'))
   timeout.abort(new DOMException('timed out', 'TimeoutError'))
   await cluster.pass('2s')
-  expect(limited.outcome.message).toContain(`rulesVersion 2 waits for the member ${observer.id}`)
+  expect(limited.outcome.message).toContain(`rulesVersion 2 waits for the member ${observer.id}, which has earlier rules; restart`)
   expect(call.outcome).toBe('pending')
   await cluster.leave(observer)
   await cluster.until(() => call.outcome === 'done', 'the upgrade')
