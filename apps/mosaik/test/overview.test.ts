@@ -168,6 +168,12 @@ describe('groups', () => {
     expect(advice).toEqual([expect.stringContaining('Wait for c to get a vote')])
   })
 
+  it('without a report get advice, and are not said to tolerate a failure', () => {
+    const overview = look(observedNode('a', { groups: [group('book')] }, { report: undefined }))
+    expect(groupAdvice(overview.groups[0]!, NOW)).toEqual([expect.stringContaining('createInspector')])
+    expect(diagnose(overview, NOW).find(({ check }) => check === 'groups')?.text).toContain('1 not checked')
+  })
+
   it('report leaders of separate lineages', () => {
     const lead = (name: string): ObservedNode =>
       observedNode(name, {

@@ -118,8 +118,12 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
     unknown: 'no member has sent a report',
   }[health]
   screen.line(`${screen.paint('bold', nameOrId(state))}  ${sanitize(kind)}, ${screen.paint(HEALTH_COLOURS[health], verdict)}`)
-  screen.line(`leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${formatCount(committed)} entries committed`)
-  screen.line(`voters ${voters.up} of ${voters.total} up, ${voters.needed} needed`)
+  if (health !== 'unknown') {
+    screen.line(
+      `leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${formatCount(committed)} entries committed`,
+    )
+    screen.line(`voters ${voters.up} of ${voters.total} up, ${voters.needed} needed`)
+  }
   const rules = describeRules(state)
   if (rules !== undefined) screen.line(`rules ${rules}`)
   screen.line()

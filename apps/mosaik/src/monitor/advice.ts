@@ -20,6 +20,8 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
   const apart = members.filter(({ standing }) => standing === 'apart')
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
   const advice: string[] = []
+  if (health === 'unknown' && members.some(({ isReachable }) => isReachable))
+    advice.push("Check the members' option inspect. A node without createNetwork sends reports only if it calls createInspector.")
   if (health === 'stopped') advice.push(`Writes wait: ${missing ?? 'no leader is known'}.`)
   if (health === 'at-risk' && learners.length > 0) {
     advice.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)

@@ -222,8 +222,10 @@ function unopenedStores({ name, report }: NodeState): readonly Finding[] {
 
 function groups(all: readonly GroupState[], now: number): readonly Finding[] {
   const ailing = all.filter((group) => group.health === 'stopped' || group.health === 'at-risk' || group.rivals.length > 0)
+  const unknown = all.filter(({ health }) => health === 'unknown').length
+  const margin = unknown === 0 ? 'each may lose a voter' : `${unknown} not checked because no member has sent a report`
   if (ailing.length === 0)
-    return all.length === 0 ? [] : [{ check: 'groups', verdict: 'ok', text: `${plural(all.length, 'group')}, each may lose a voter` }]
+    return all.length === 0 ? [] : [{ check: 'groups', verdict: 'ok', text: `${plural(all.length, 'group')}, ${margin}` }]
   return ailing.map((group): Finding => {
     const { name, id, health, voters } = group
     const [help] = groupAdvice(group, now)

@@ -32,7 +32,10 @@ async function copyWith({ network, monitor }: NetworkClient, state: GroupState, 
     .flatMap((node) => node.report?.groups.filter(({ id }) => id === group).map(({ applied }) => ({ node, applied })) ?? [])
     .sort((a, b) => b.applied - a.applied)
   if (members.length === 0)
-    throw new MosaikError('ERR_UNREACHABLE', 'no member reports the group: its nodes are unreachable, or have inspect turned off')
+    throw new MosaikError(
+      'ERR_UNREACHABLE',
+      'no member reports the group: its nodes are unreachable, have inspect turned off, or call neither createNetwork nor createInspector',
+    )
   const read = (isStale: boolean): Promise<GroupCopy> =>
     firstOf(members, signal, async ({ node }) => {
       const asking = { member: node.peerId, group, key: groupKey(secret), stale: isStale, signal, onProgress }
