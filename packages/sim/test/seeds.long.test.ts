@@ -26,6 +26,7 @@ const KEPT = {
   network: [
     450, // a node whose clock was set back sends its entry to a node that can admit it
     3279, // an entry expires during a sync, which then brings its next version without the content
+    5251, // a consumer returns after a partition, and is refused 70 ms later
   ],
   map: [
     1579, // a watch continues on a member that is behind its version

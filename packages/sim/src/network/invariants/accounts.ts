@@ -1,5 +1,6 @@
 import { type ChannelInfo, StreamCloseReasons } from '@mosaik/streams'
 import { FILTERS } from '../actors/filters.ts'
+import { connectedConsumers } from '../world/channels.ts'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerRun, NodeProcess, ProducerRun } from '../world/records.ts'
 
@@ -39,7 +40,11 @@ export const accounts: NetworkInvariant = {
           if (!account.hasLapsed && item.seq > account.last && FILTERS[run.plan.where].holds(item)) account.owed.push(item.seq)
         }
       },
-      onEvent: (proc, event) => event.type === 'departed' && lapse(proc, event.peerId),
+      onEvent: (proc, event) => {
+        if (event.type === 'departed') lapse(proc, event.peerId)
+        // A changed entry may make a producer refuse a channel that no tick has seen yet.
+        else for (const producer of proc.producers) connectedConsumers(sim, producer)
+      },
       onProducerChannelEnd: ({ run: producer, info, ended }) => {
         if (!isRefusal(ended?.reason.code)) return
         lapse(producer.proc, info.peerId)
