@@ -67,8 +67,7 @@ export class AntiEntropy {
    */
   #deferred: Set<PeerId> | undefined
   #neighbourSyncs = 0
-  /** Counts the calls of `syncAfterJoining`, so that a later call stops the syncs of an earlier one. */
-  #round = 0
+  #cancelJoinSync = (): void => {}
   #spreading = false
   #unreachable = 0
 
@@ -76,6 +75,7 @@ export class AntiEntropy {
     this.#node = node
     this.#syncer = syncer
     this.#neighbours = neighbours
+    node.scope.add(() => this.#cancelJoinSync())
   }
 
   /**
@@ -129,17 +129,18 @@ export class AntiEntropy {
    * up. These syncs fetch the entries that were missed.
    */
   syncAfterJoining(): void {
-    const round = ++this.#round
     const { endpoint, config, scope } = this.#node
-    scope.spawn(async (signal) => {
-      const pauses = backoff(JOIN_BACKOFF, endpoint.prng).take(JOIN_ROUNDS)
-      for (const pause of pauses) {
-        if (pause >= config.announceInterval) return
-        await sleep(endpoint.clock, pause, { signal })
-        if (this.#round !== round) return
+    const pauses = backoff(JOIN_BACKOFF, endpoint.prng).take(JOIN_ROUNDS)
+    const schedule = (): void => {
+      const pause = pauses.next().value ?? Infinity
+      if (pause >= config.announceInterval || scope.signal.aborted) return
+      this.#cancelJoinSync = endpoint.clock.after(pause, () => {
         this.#compareWithSome(1)
-      }
-    })
+        schedule()
+      })
+    }
+    this.#cancelJoinSync()
+    schedule()
   }
 
   /** Syncs with a new neighbour. Only the node with the lower id starts the sync, since it works in both directions. */
