@@ -19,6 +19,7 @@ const KEPT = {
     161, // a snapshot names the parent for entries that only the child has committed
     345, // a new leader and a snapshot overtake a member's first call
     435, // the run ends while a member saves the snapshot that follows a burst
+    5359, // a learner hears of a commit before it has the configuration that has made it
     466, // as 345, on a member that had caught up
     1660, // a deposed leader replaces, on a learner, an entry that a later term has committed
   ],

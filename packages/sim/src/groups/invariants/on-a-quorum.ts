@@ -7,7 +7,7 @@ import { configurationOf, type SeenEntry, type GroupOracle } from '../world/orac
  *
  * The set of voters can change over time. A majority of any one of these configurations is enough:
  * - the configuration in effect at the entry's index;
- * - a later configuration in the log of the member that considers the entry committed.
+ * - a later configuration in the log of the member that considers the entry committed, or of its leader, which decides by the latest one.
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',
@@ -22,7 +22,13 @@ export const onAQuorum: MemberInvariant = {
       const { log } = run.asked
       const inForce = configurationBefore(run.oracle, entry, log.entries)
       if (inForce !== undefined && hasMajority(inForce, entry.holders)) return
-      const later = log.entries.flatMap((one) => (one.index >= entry.index ? (configurationOf(one) ?? []) : []))
+      const leader = sim.runs.findLast(
+        ({ oracle, lineage, group }) =>
+          oracle === run.oracle && lineage === run.lineage && group.isLeader && group.committed.value >= entry.index,
+      )
+      const later = [...log.entries, ...(leader?.asked.log.entries ?? [])].flatMap((one) =>
+        one.index >= entry.index ? (configurationOf(one) ?? []) : [],
+      )
       const choices = [...(inForce === undefined ? [] : [inForce]), ...later]
       if (choices.length === 0 || choices.some((choice) => hasMajority(choice, entry.holders))) return
       const holders = [...entry.holders].map((holder) => sim.nameOf(holder.split('/')[0] as never))
