@@ -54,7 +54,7 @@ const allBenches: readonly Bench[] = [
   largeState,
   functions,
   coordination,
-  networkSize,
+  ...(settings.only === '' ? [] : [networkSize]), // it takes an hour
   original,
 ]
 const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))
