@@ -39,6 +39,7 @@ it('a call whose reply was discarded during a partition is not applied again', a
   await sim.pass('45s')
   await sim.run(leader.group.transferLeadership())
   for (let i = 0; i < 20; i++) await sim.run(leader.group.execute(0))
+  await sim.pass('1s') // the snapshots replace the entry, from which the client would compute the reply itself
   heal()
   expect(await sim.run(call)).toBe('ERR_UNKNOWN')
   await sim.run(client.group.execute(0))
