@@ -61,10 +61,12 @@ export class PeerAdmission {
   }
 
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void {
-    for (const [peerId, peer] of this.#peers) {
-      const heardAt = now - (heard.get(peerId) ?? Infinity)
-      if (peer !== 'refused' && heardAt - peer.since >= STATUS_MS) this.#refuse(peerId)
-    }
+    if (this.#peers.size === 0) return
+    const waits = [...this.#peers].flatMap(([peerId, peer]) =>
+      peer === 'refused' ? [] : [{ peerId, ms: now - (heard.get(peerId) ?? Infinity) - peer.since }],
+    )
+    // The core reports a refused peer as absent. Others of 0.1.0 cannot read that, and would close each bond before their wait ends.
+    if (waits.some(({ ms }) => ms >= STATUS_MS)) for (const { peerId, ms } of waits) if (ms >= STATUS_MS / 2) this.#refuse(peerId)
   }
 
   #runsOldRelease(peerId: PeerId): boolean {
