@@ -81,7 +81,6 @@ class GossipOverRouter implements Gossip {
   readonly #schedule: HeartbeatSchedule
   #interval: number = BUSY_MS
   #cancelHeartbeat = (): void => {}
-  #endBatching = (): void => {}
   readonly #topics = new Map<string, Topic>()
   readonly #counters: Counters
   #unsubscribe: readonly (() => void)[] = []
@@ -136,7 +135,7 @@ class GossipOverRouter implements Gossip {
     const host = this.#host
     const score = (peer: string): number => POINTS_PER_PENALTY * this.#peerScore.penalty(peer, this.#now())
     const router = await createRouter(componentsOf(host.libp2p), this.#gossipStreams, score)
-    this.#endBatching = batchMessages(router, host.clock)
+    batchMessages(router, (task) => host.clock.turn(task))
     // One validator handles all topics, including those that were never joined, so that no message is cached or
     // forwarded unchecked.
     const validate: TopicValidatorFn = (peer, message) => this.#validate(peer.toString() as PeerId, message)
@@ -177,7 +176,6 @@ class GossipOverRouter implements Gossip {
     this.#closed = true
     for (const remove of this.#unsubscribe) remove()
     this.#cancelHeartbeat()
-    this.#endBatching()
     this.#departed.close()
     this.#gossipStreams.close()
     await this.#starting

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { GossipSub, GossipSubComponents } from '@libp2p/gossipsub'
-import { type Clock, MAX_GOSSIP_BYTES } from '@mosaik/core'
+import { MAX_GOSSIP_BYTES } from '@mosaik/core'
 import type { GossipStreams } from './streams.ts'
 
 /** Heartbeat interval of the router while the mesh is changing (`BUSY_MS`) and while it is stable (`QUIET_MS`), ms. */
@@ -161,18 +161,13 @@ export async function startRouter(router: GossipSub): Promise<void> {
  */
 const BATCH_BYTES = 4 * MAX_GOSSIP_BYTES
 const BATCH_MESSAGES = 256
-/**
- * Pause after batches were sent to at least `peers` peers. A bootstrap node accepts one connection per event-loop iteration, and would
- * otherwise write to every peer for each of them.
- */
-const PAUSE = { peers: 32, msPerPeer: 4, longestMs: 250 }
 
 /**
  * Makes the router send each peer a single RPC with all the messages of one event-loop iteration. Many nodes renew
  * their catalog entries at the same time, and each message would otherwise be framed, sent and parsed separately.
- * Returns a function that sends what is left, for a router that stops.
+ * `turn` runs a task at the end of the current iteration.
  */
-export function batchMessages(router: GossipSub, clock: Pick<Clock, 'turn' | 'after'>): () => void {
+export function batchMessages(router: GossipSub, turn: (task: () => void) => void): void {
   const inner = internals(router)
   const send = inner.sendRpc.bind(router)
   const batches = new Map<string, { readonly messages: Rpc['messages'][number][]; bytes: number }>()
@@ -181,30 +176,19 @@ export function batchMessages(router: GossipSub, clock: Pick<Clock, 'turn' | 'af
     batches.delete(peer)
     if (messages !== undefined) send(peer, { subscriptions: [], messages })
   }
-  let cancelPause: (() => void) | undefined
-  const flushAll = (): void => {
-    const peers = [...batches.keys()]
-    peers.forEach(flush)
-    cancelPause?.()
-    cancelPause = peers.length < PAUSE.peers ? undefined : clock.after(Math.min(PAUSE.longestMs, peers.length * PAUSE.msPerPeer), flushAll)
-  }
   inner.sendRpc = (peer, rpc) => {
     if (rpc.messages.length === 0 || rpc.subscriptions.length > 0 || rpc.control !== undefined) {
       flush(peer) // Send the batched messages first, to preserve the order.
       return send(peer, rpc)
     }
     if (!inner.streamsOutbound.has(peer)) return false
-    if (batches.size === 0 && cancelPause === undefined) clock.turn(flushAll)
+    if (batches.size === 0) turn(() => [...batches.keys()].forEach(flush))
     const batch = batches.get(peer) ?? { messages: [], bytes: 0 }
     batches.set(peer, batch)
     batch.messages.push(...rpc.messages)
     for (const { data } of rpc.messages) batch.bytes += data?.byteLength ?? 0
     if (batch.bytes >= BATCH_BYTES || batch.messages.length >= BATCH_MESSAGES) flush(peer)
     return true
-  }
-  return () => {
-    flushAll()
-    cancelPause?.()
   }
 }
 

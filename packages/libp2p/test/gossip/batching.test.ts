@@ -19,13 +19,11 @@ function setUp(peers: readonly string[]) {
     },
   }
   const tasks: (() => void)[] = []
-  const timers = new Set<() => void>()
-  const after = (_: number, task: () => void) => (timers.add(task), () => void timers.delete(task))
-  const stop = batchMessages(router as unknown as GossipSub, { turn: (task) => void tasks.push(task), after })
+  batchMessages(router as unknown as GossipSub, (task) => void tasks.push(task))
   const say = (peer: string, length: number): boolean =>
     router.sendRpc(peer, { subscriptions: [], messages: [{ data: new Uint8Array(length) }] })
   const endTurn = (): void => tasks.splice(0).forEach((task) => task())
-  return { router, sent, say, endTurn, timers, stop }
+  return { router, sent, say, endTurn }
 }
 
 test('messages of one event-loop iteration go to each peer in one batch', () => {
@@ -57,17 +55,4 @@ test('batches stay far below the size limit of an RPC', () => {
   for (let i = 0; i < 300; i++) say('a', 1)
   endTurn()
   expect(sent.map(([, bytes]) => (bytes as number[]).length)).toEqual([4, 4, 256, 45])
-})
-
-test('a node with many peers gathers messages for a while after each round of writes', () => {
-  const peers = Array.from({ length: 40 }, (_, n) => `p${n}`)
-  const { sent, say, endTurn, timers, stop } = setUp(peers)
-  const sayToAll = (length: number): void => (peers.forEach((peer) => say(peer, length)), endTurn())
-  for (const length of [1, 2, 3]) sayToAll(length)
-  expect(sent.splice(0)).toEqual(peers.map((peer) => [peer, [1]]))
-  for (const fire of [...timers]) fire()
-  expect(sent.splice(0)).toEqual(peers.map((peer) => [peer, [2, 3]]))
-  sayToAll(4)
-  stop()
-  expect([sent.length, timers.size]).toEqual([40, 0])
 })
