@@ -12,6 +12,7 @@ import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import type { ClientArguments, ClientReport } from './client.ts'
 
 export const PLACES = [0, 1, 2]
+const MOSAIK = ['--conditions=@mosaik/source', join(import.meta.dirname, '../../src/main.ts')]
 
 interface Replica {
   readonly child: ChildProcess
@@ -44,10 +45,11 @@ export class Shop {
     return this.clients.filter(({ process }) => !process.isKilled)
   }
 
-  async startReplica(place: number): Promise<void> {
+  /** `project` is a folder in which another release is installed. Without it, a process runs the workspace's sources. */
+  async startReplica(place: number, project?: string): Promise<void> {
     const own = { MOSAIK_DATA_DIR: join(this.#directory, `${place}`), MOSAIK_REPLICAS: `${PLACES.length}` }
     const env = { ...process.env, XDG_CONFIG_HOME: this.#directory, ...this.env, ...own }
-    const argv = ['--conditions=@mosaik/source', join(import.meta.dirname, '../../src/main.ts'), 'serve', 'shop', '--json']
+    const argv = [...(project ? [join(project, 'node_modules/.bin/mosaik')] : MOSAIK), 'serve', 'shop', '--json']
     const child = spawn(process.execPath, argv, { env, stdio: ['ignore', 'pipe', 'pipe'] })
     const replica: Replica = { child, closed: once(child, 'close'), addresses: [], isReady: false }
     this.replicas.set(place, replica)
@@ -71,15 +73,20 @@ export class Shop {
     return this.until('the replicas to be ready', () => this.replicas.values().every(({ isReady }) => isReady))
   }
 
-  async startClient(name: string, copy: boolean, program = 'client.ts'): Promise<void> {
+  async startClient(name: string, copy: boolean, program = 'client.ts', project?: string): Promise<void> {
     const onReport = ({ type }: ClientReport) =>
       Object.assign(client, { lastReport: type, rounds: client.rounds + Number(type === 'done') })
     const env = { ...this.env, MOSAIK_CLIENT: 'true' }
-    const process = new MemberProcess({ name, env, copy }, onReport, join(import.meta.dirname, program))
+    const process = new MemberProcess(
+      { name, env, copy },
+      onReport,
+      join(project ?? import.meta.dirname, program),
+      project ? [] : undefined,
+    )
     const client: Client = { process, rounds: 0 }
     this.clients.push(client)
     void process.over.then((how) => how !== undefined && (this.#failure ??= `a client has failed:\n${process.recentOutput()}`))
-    await this.until(`${name} to be online`, () => client.lastReport === 'online')
+    await this.until(`${name} to be online`, () => client.lastReport !== undefined)
   }
 
   /** Waits until each living client has made three more rounds. */

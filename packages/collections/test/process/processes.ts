@@ -85,9 +85,9 @@ export class MemberProcess<
   #isStopped = false
 
   /** The callback receives every event that the process prints. */
-  constructor(args: Args, onReport: (report: Report) => void, program: string = PROGRAM) {
+  constructor(args: Args, onReport: (report: Report) => void, program: string = PROGRAM, flags = ['--conditions=@mosaik/source']) {
     this.name = args.name
-    this.#child = spawn(process.execPath, ['--conditions=@mosaik/source', program, JSON.stringify(args)], { stdio: 'pipe' })
+    this.#child = spawn(process.execPath, [...flags, program, JSON.stringify(args)], { stdio: 'pipe' })
     this.#child.stdin.on('error', () => {}) // it was killed
     createInterface({ input: this.#child.stderr }).on('line', (line) => this.#remember(line))
     createInterface({ input: this.#child.stdout }).on('line', (line) => {

@@ -1,0 +1,57 @@
+/**
+ * Like `client.ts`, with BullMQ beside a WorkQueue. It also runs on the previous release, so it imports no file of the
+ * workspace. The line `stop` on stdin closes it as a release would.
+ */
+import { equal } from 'node:assert/strict'
+import { createInterface } from 'node:readline'
+import { setTimeout as delay } from 'node:timers/promises'
+import { bullmqBackend } from '@mosaik/adapters/bullmq'
+import { createNetwork, defineLocks, defineMap, defineWorkQueue } from '@mosaik/node'
+import { FlowProducer, Queue, Worker } from 'bullmq'
+
+const PACE_MS = 100
+const report = (type) => console.log(JSON.stringify({ type }))
+function fail(...details) {
+  console.error(...details)
+  process.exit(1)
+}
+const { name, env, copy } = JSON.parse(process.argv[2])
+const stopping = new AbortController()
+createInterface({ input: process.stdin })
+  .on('line', () => stopping.abort())
+  .on('close', () => process.exit())
+
+const network = await createNetwork(env.MOSAIK_NETWORK_ID, { env })
+const db = network.database('shop')
+const counts = db.writer(defineMap('counts'), { copy })
+const jobs = db.writer(defineWorkQueue('jobs'), { copy: false })
+const [settings, backend] = [{ connection: {} }, bullmqBackend(db)]
+const [mail, flows] = [new Queue('mail', settings, backend), new FlowProducer(settings, backend)]
+await network.ready()
+const lock = await db.writer(defineLocks('locks')).acquire(name)
+
+jobs.work((job) => db.transaction((tx) => (tx.in(counts).increment(`job ${job.data}`), tx.complete(job))).catch(fail), { concurrency: 4 })
+async function send(job) {
+  equal(await counts.fetch(`${job.name === 'parent' ? 'child' : 'order'} ${job.data}`), 1)
+  await delay(PACE_MS) // so that the restarts hit running jobs
+  await counts.increment(`${job.name} ${job.data}`)
+}
+const worker = new Worker('mail', send, { ...settings, concurrency: 16, removeOnComplete: { count: 100 } }, backend)
+for (const event of ['error', 'failed', 'stalled']) worker.on(event, (first, second) => fail(event, first?.data ?? first, second))
+report('online')
+
+for (let round = 1; !stopping.signal.aborted; round++) {
+  const data = `${name} ${round}`
+  await db.transaction((tx) => {
+    tx.holds(lock)
+    tx.in(counts).increment(`order ${data}`)
+    tx.in(jobs).add(data)
+  })
+  await mail.add('delayed', data, { delay: 2_000 })
+  await flows.add({ name: 'parent', queueName: 'mail', data, children: [{ name: 'child', queueName: 'mail', data }] })
+  report('done')
+  await delay(PACE_MS)
+}
+await worker.close()
+await network.close()
+report('stopped')
