@@ -111,6 +111,10 @@ describe('the package mosaik', () => {
     expect(read('packages/core/src/version.ts')).toContain(`VERSION = '${about.version}'`)
   })
 
+  it('accepts its own release as compatibleWith, which is still set after a rollback to it', () => {
+    expect(read('packages/raft/src/logic/level.ts')).toContain(`'${about.version.split('.', 2).join('.')}':`)
+  })
+
   it('has its version in every program, in the name of its archive, and at the top of the changelog', () => {
     const programs = files('apps/*/package.json').filter((path) => manifest(dirname(path)).version !== about.version)
     const archives = files('docs/*.md', 'examples/service/{Dockerfile,*.json,*.md}').filter((path) =>
