@@ -64,6 +64,25 @@ var register = porcupine.Model{
 	},
 }
 
+// withoutUnseen removes each swap of unknown outcome whose value no call has returned, since each doubles the search. Such a swap may
+// never have taken effect, so the removal cannot hide a violation. A cas depends on values that it does not return, so its key keeps all.
+func withoutUnseen(history []porcupine.Operation) []porcupine.Operation {
+	seen := map[int]bool{}
+	for _, operation := range history {
+		c := operation.Input.(call)
+		if c.Kind == "cas" {
+			return history
+		}
+		if c.Result != nil {
+			seen[*c.Result] = true
+		}
+	}
+	return slices.DeleteFunc(history, func(operation porcupine.Operation) bool {
+		c := operation.Input.(call)
+		return c.Result == nil && !seen[c.Value]
+	})
+}
+
 func byKey(calls []call) map[string][]porcupine.Operation {
 	histories := map[string][]porcupine.Operation{}
 	for _, c := range calls {
@@ -88,7 +107,7 @@ func check(path string) (verdict porcupine.CheckResult, key string, err error) {
 	}
 	histories := byKey(calls)
 	for _, key := range slices.Sorted(maps.Keys(histories)) {
-		verdict, info := porcupine.CheckOperationsVerbose(register, histories[key], timeout)
+		verdict, info := porcupine.CheckOperationsVerbose(register, withoutUnseen(histories[key]), timeout)
 		if verdict == porcupine.Illegal {
 			return verdict, key, porcupine.VisualizePath(register, info, path+".html")
 		}
