@@ -101,9 +101,13 @@ export class CoordinationOperator {
     const leaders = (): CoordinationMember[] => cluster.running.filter(({ handle }) => handle.group.isLeader)
     const deposed = leaders()
     const heir = (): CoordinationMember | undefined => leaders().find((leader) => !deposed.includes(leader))
-    this.#faults.cut(deposed, false, ELECTED_MS)
+    // The heir must get calls that are made long after the last tick. A leader that is cut off would be replaced too soon for that.
+    for (const leader of deposed) this.#faults.pause(leader, ELECTED_MS)
     const healed = this.#interrupt(ELECTED_MS)
-    await run.until(() => heir() !== undefined, ELECTED_MS, 2)
+    for (const end = run.now + ELECTED_MS; heir() === undefined && run.now < end;) {
+      for (const member of this.#awake()) if (member.handle.group.leader === undefined) member.stir()
+      await run.until(() => heir() !== undefined, 100, 2)
+    }
     const last = heir()
     for (const member of cluster.running) if (member !== last) cluster.kill(member, false)
     for (let i = 0; i < 5; i++) await this.#stir().then(() => run.pass(200))
