@@ -10,7 +10,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'view.get(key) === text',
     replacement: "key.endsWith('/head') || view.get(key) === text",
     invariant: 'started-once',
-    seed: 21,
+    seed: 22,
   },
   {
     name: 'bullmq-without-receipts',

@@ -58,7 +58,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     replacement: 'record.index >= index &&',
     world: 'map',
     invariant: 'watches-tell-all',
-    seed: 5009,
+    seed: 5001,
   },
   {
     name: 'resent-call-gets-a-new-number',
@@ -84,7 +84,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     find: 'record[1] ? [] : this.#copies.values()',
     replacement: '[]',
     world: 'database',
-    invariant: 'exactly-once',
+    invariant: 'copies-are-equal',
     seed: 5001,
   },
   {
@@ -138,7 +138,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     find: 'tracker?.sendEntries(added, false)',
     replacement: '',
     world: 'database',
-    invariant: 'clients-are-served',
+    invariant: 'bodies-see-earlier-writes',
     seed: 5001,
   },
   {
@@ -148,7 +148,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     replacement: '',
     world: 'collections',
     invariant: 'online-is-current',
-    seed: 5027,
+    seed: 5241,
   },
   {
     name: 'change-has-the-lineage-before-a-recovery',

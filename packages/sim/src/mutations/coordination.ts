@@ -123,7 +123,7 @@ export const LOCKS_FAULTS: readonly Fault[] = [
     find: 'this.#replica.clock.monotonic() + lease.timeout',
     replacement: 'this.#replica.clock.monotonic() + 3 * lease.timeout',
     invariant: 'leases-end',
-    seed: 2,
+    seed: 1,
   },
   {
     name: 'token-follows-the-clock',
@@ -191,7 +191,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: "registration.giveBack(job, 'closing')",
     replacement: 'return',
     invariant: 'leases-end',
-    seed: 22,
+    seed: 3,
   },
   {
     name: 'blocking-job-moves-on',

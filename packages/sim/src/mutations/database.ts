@@ -32,7 +32,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     find: 'return isHeld ? {}',
     replacement: 'return true ? {}',
     invariant: 'holders-are-current',
-    seed: 76,
+    seed: 7,
   },
   {
     name: 'drop-keeps-the-entries',

@@ -16,7 +16,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: '(this.#lost < settings.attempts && !this.#hasItems)',
     replacement: 'this.#lost < settings.attempts',
     invariant: 'results-keep-order',
-    seed: 4,
+    seed: 5,
   },
   {
     name: 'hedge-beyond-attempts',
@@ -32,7 +32,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: 'if (this.#lost > 0 || this.#attempts.some(',
     replacement: 'if (this.#attempts.some(',
     invariant: 'not-run-holds',
-    seed: 38,
+    seed: 15,
   },
   {
     name: 'deadline-a-second-late',
@@ -47,8 +47,8 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     file: 'functions/src/driver/caller/outbound-link.ts',
     find: 'attempt.number > lastAccepted',
     replacement: 'attempt.number >= lastAccepted',
-    invariant: 'at-most-once',
-    seed: 3,
+    invariant: 'attempts-hold',
+    seed: 2,
   },
   {
     name: 'goodbye-returns-no-call',
@@ -96,7 +96,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: "for (const run of [...this.#runs.values()]) run.stop('lost')",
     replacement: '',
     invariant: 'nothing-leaks',
-    seed: 2,
+    seed: 6,
   },
   {
     name: 'room-never-reported',

@@ -41,7 +41,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'if (confirmed < majorityOf(s.log.configuration)) return',
     replacement: '',
     invariant: 'strong-reads-are-current',
-    seed: 21,
+    seed: 9,
   },
   {
     name: 'read-before-term-commits',
@@ -57,7 +57,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'read.index <= s.applied',
     replacement: 'true',
     invariant: 'strong-reads-are-current',
-    seed: 2,
+    seed: 3,
   },
   {
     name: 'commit-quorum-of-connected-voters',
@@ -106,7 +106,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: ' && s.log.termAt(index) === s.term',
     replacement: '',
     invariant: 'own-term-commits',
-    seed: 13,
+    seed: 11,
   },
   {
     name: 'conflicting-entries-kept',
@@ -131,7 +131,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    emitApply(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
-    seed: 3,
+    seed: 4,
   },
   {
     name: 'snapshot-without-sessions',
@@ -147,7 +147,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined)',
     replacement: 'true',
     invariant: 'one-leader-a-term',
-    seed: 11,
+    seed: 32,
   },
   {
     name: 'vote-for-outdated-log',
@@ -163,7 +163,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else sendMerge(s, other)",
     replacement: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else appendOwn(s, { kind: 'yield', to: other })",
     invariant: 'yields-to-a-bound-lineage',
-    seed: 40,
+    seed: 87,
   },
   {
     name: 'call-resolves-on-append',
@@ -208,10 +208,10 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'nothing-resubmitted',
     file: 'raft/src/driver/lineage/resubmission.ts',
-    find: '.concat(proposals)',
-    replacement: '',
+    find: 'isOlder ? proposals.concat(queued) : queued.concat(proposals)',
+    replacement: 'queued',
     invariant: 'no-silent-loss',
-    seed: 114,
+    seed: 978,
   },
   {
     name: 'hard-state-written-once',

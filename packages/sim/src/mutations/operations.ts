@@ -233,7 +233,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
       { file: 'raft/src/logic/lineage/recovery.ts', find: 'if (1 + granters.length < recoveryQuorum(s))', replacement: 'if (false)' },
     ],
     invariant: 'quorum-excludes',
-    seed: 145,
+    seed: 273,
   },
   {
     name: 'merge-puts-new-elements-first',

@@ -74,7 +74,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
     find: 'hasDeparted: code === GroupCloseReasons.Departed.code',
     replacement: 'hasDeparted: false',
     invariant: 'jobs-move',
-    seed: 1001,
+    seed: 1027,
   },
   {
     name: 'overdue-workers-get-jobs',
@@ -94,7 +94,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
       },
     ],
     invariant: 'jobs-move',
-    seed: 1156,
+    seed: 1015,
   },
   {
     name: 'crashed-voter-is-not-awaited',
