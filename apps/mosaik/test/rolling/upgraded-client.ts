@@ -7,15 +7,15 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { bullmqBackend } from '@mosaik/adapters/bullmq'
 import { createNetwork, defineLocks, defineMap, defineWorkQueue } from '@mosaik/node'
-import { FlowProducer, Queue, Worker } from 'bullmq'
+import { FlowProducer, type Job, Queue, Worker } from 'bullmq'
 
 const PACE_MS = 100
-const report = (type) => console.log(JSON.stringify({ type }))
-function fail(...details) {
+const report = (type: string) => console.log(JSON.stringify({ type }))
+function fail(...details: unknown[]) {
   console.error(...details)
   process.exit(1)
 }
-const { name, env, copy } = JSON.parse(process.argv[2])
+const { name, env, copy } = JSON.parse(process.argv[2] as string)
 const stopping = new AbortController()
 createInterface({ input: process.stdin })
   .on('line', () => stopping.abort())
@@ -23,21 +23,26 @@ createInterface({ input: process.stdin })
 
 const network = await createNetwork(env.MOSAIK_NETWORK_ID, { env })
 const db = network.database('shop')
-const counts = db.writer(defineMap('counts'), { copy })
-const jobs = db.writer(defineWorkQueue('jobs'), { copy: false })
+const counts = db.writer(defineMap<string, number>('counts'), { copy })
+const jobs = db.writer(defineWorkQueue<string>('jobs'), { copy: false })
 const [settings, backend] = [{ connection: {} }, bullmqBackend(db)]
 const [mail, flows] = [new Queue('mail', settings, backend), new FlowProducer(settings, backend)]
 await network.ready()
 const lock = await db.writer(defineLocks('locks')).acquire(name)
 
-jobs.work((job) => db.transaction((tx) => (tx.in(counts).increment(`job ${job.data}`), tx.complete(job))).catch(fail), { concurrency: 4 })
-async function send(job) {
+jobs.work(
+  async (job) => {
+    await db.transaction((tx) => (tx.in(counts).increment(`job ${job.data}`), tx.complete(job))).catch(fail)
+  },
+  { concurrency: 4 },
+)
+async function send(job: Job<string>) {
   equal(await counts.fetch(`${job.name === 'parent' ? 'child' : 'order'} ${job.data}`), 1)
   await delay(PACE_MS) // so that the restarts hit running jobs
   await counts.increment(`${job.name} ${job.data}`)
 }
 const worker = new Worker('mail', send, { ...settings, concurrency: 16, removeOnComplete: { count: 100 } }, backend)
-for (const event of ['error', 'failed', 'stalled']) worker.on(event, (first, second) => fail(event, first?.data ?? first, second))
+for (const event of ['error', 'failed', 'stalled'] as const) worker.on(event, (...details: unknown[]) => fail(event, ...details))
 report('online')
 
 for (let round = 1; !stopping.signal.aborted; round++) {
