@@ -74,6 +74,23 @@ it('the followers of an idle leader wait for a block of 1.5 s, wherever it falls
     }
   }))
 
+it.each([450, 600, 800])('an idle leader stays when the latency of all links jumps to %d ms', (latency) =>
+  inDeployment(async (shop) => {
+    const { world } = shop
+    const replicas = await nearby(shop)
+    for (const pod of [...shop.web, ...shop.workers]) await shop.stop(pod)
+    const views = () => replicas.map(({ db }) => [db.group.leader, db.group.term])
+    const before = views()
+    for (let n = 0; n < 4; n++) {
+      await nearby(shop)
+      await sleep(world.clock, 60_000 + 130 * n)
+      for (const a of replicas) for (const b of replicas) world.shapePath(a.endpoint, b.endpoint, { latency })
+      await sleep(world.clock, 8_000)
+      expect(views()).toEqual(before)
+    }
+  }),
+)
+
 it.each([
   [1, 2_700],
   [2, 1_100],

@@ -95,6 +95,8 @@ export interface BondingOptions {
   watchesHost?(peer: PeerId): boolean
   /** Called when a watched host has stopped responding. The bond stays up. */
   onHostSilent?(peer: PeerId): void
+  /** Called before the first frame from a host that was silent. That frame may belong to another group. */
+  onHostHeard?(peer: PeerId): void
   /** Called when the send queue has room again after `send` returned false. */
   onReady?(peer: PeerId): void
 }

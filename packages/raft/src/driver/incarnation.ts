@@ -445,6 +445,7 @@ class RunningIncarnation implements Incarnation {
         this.#passNow()
         this.runner.submit({ type: 'host-silent', peerId })
       },
+      onHostHeard: (peerId) => this.runner.submit({ type: 'host-heard', peerId }),
       onStatus: (peerId, status) => {
         const announced = decodeStatus(status)
         const held = this.#admission.admit(peerId, announced.version)

@@ -7,7 +7,7 @@ import { onSnapshotInstalled } from './replication/follower.ts'
 import { sendHellos } from './hello.ts'
 import { announceRoundTrips, onTransferRequest } from './election/leader-placement.ts'
 import { advanceTransfer, onLoopStalling } from './election/leader-transfer.ts'
-import { onHostSilent } from './election/silent-host.ts'
+import { onHostHeard, onHostSilent } from './election/silent-host.ts'
 import { onAllMet, onBackupInstalled } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
 import { recoverNow } from './lineage/recovery.ts'
@@ -100,6 +100,8 @@ function dispatch(s: State, event: Event): void {
       return onBondDown(s, event.peerId, event.broken === true)
     case 'host-silent':
       return onHostSilent(s, event.peerId)
+    case 'host-heard':
+      return onHostHeard(s, event.peerId)
     case 'process-ended':
       return onPeerGone(s, event.member, false)
     case 'peer-status':
@@ -230,6 +232,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     randomizedElectionTimeout: 0,
     fastElectionsLeft: 0,
     awaitsVotersUntil: 0,
+    idleLeader: undefined,
     stored: 0,
     writes: [],
     isStoreStalled: false,

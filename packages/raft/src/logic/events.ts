@@ -40,6 +40,8 @@ export type Event =
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
   /** The host of a bonded peer has stopped responding to probes. */
   | { readonly type: 'host-silent'; readonly peerId: PeerId }
+  /** A frame has arrived from a host that was silent. */
+  | { readonly type: 'host-heard'; readonly peerId: PeerId }
   /** The operating system reports that the process that ran `member` has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }
   /** A connected peer has announced the protocol version that it speaks, together with its status in the group. */

@@ -111,6 +111,8 @@ export interface State {
    * elections may be used up by then. It is 0 once there is a leader or a new term.
    */
   awaitsVotersUntil: number
+  /** The leader on that silent host, if the group was quiescent. It counts only until `awaitsVotersUntil`. */
+  idleLeader: PeerId | undefined
   /** Highest log index that is durable in this member's store. */
   stored: Index
   readonly writes: PendingWrite[]

@@ -59,6 +59,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   readonly #hostWatch: HostWatch
   readonly #opener: ChannelOpener
   #isOver = false
+  #isHostSilent = false
   #cancelLinger: (() => void) | undefined
 
   constructor(context: BondContext, link: Link, host: BondHost) {
@@ -207,12 +208,19 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
 
   #onHostSilent(): void {
     this.#context.logger.info('the host of the leader %s does not respond, so this node asks for an election', this.peerId)
+    this.#isHostSilent = true
     for (const { group } of this.up) group.hostSilent(this.peerId)
+  }
+
+  #onHostHeard(): void {
+    this.#isHostSilent = false
+    for (const { group } of this.up) group.hostHeard(this.peerId)
   }
 
   #onMessage(message: Uint8Array): void {
     this.#context.metrics.receivedBytes.add(message.length)
     if (this.#isOver) return
+    if (this.#isHostSilent) this.#onHostHeard()
     this.#hostWatch.heard()
     const frame = decodeFrame(message)
     if (frame.type !== 'beat') this.#heartbeat.receivedData(message.length)

@@ -156,6 +156,10 @@ export class LocalGroup {
     if (this.watchesHost(peer)) this.#guard(() => this.#options.onHostSilent?.(peer))
   }
 
+  hostHeard(peer: PeerId): void {
+    this.#guard(() => this.#options.onHostHeard?.(peer))
+  }
+
   ready(peer: PeerId): void {
     this.#guard(() => this.#options.onReady?.(peer))
   }

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import { startFastElection } from '../role.ts'
+import { becomeFollower, startFastElection } from '../role.ts'
 import { standingOf, type State } from '../state.ts'
 
 // This file replaces a leader whose host has vanished, without waiting for the election timeout. A false report is as
@@ -20,6 +20,15 @@ export function watchesHost(s: Readonly<State>, peerId: PeerId): boolean {
 
 export function onHostSilent(s: State, peerId: PeerId): void {
   if (peerId !== s.leader) return
+  s.idleLeader = s.isQuiescent ? peerId : undefined
   startFastElection(s)
   s.awaitsVotersUntil = s.now + s.options.timing.electionTimeout
+}
+
+/**
+ * Returns to a quiescent leader whose host was only late. That leader sends no heartbeat until it learns of the
+ * pre-votes, so its heartbeat would arrive no sooner than the pre-votes that depose it.
+ */
+export function onHostHeard(s: State, peerId: PeerId): void {
+  if (peerId === s.idleLeader && s.now < s.awaitsVotersUntil && s.peers.has(peerId)) becomeFollower(s, s.term, peerId)
 }
