@@ -65,8 +65,9 @@ export class LogOracle {
       run.violate('one-log', `${name} has the value ${value} at position ${position}, where another member has ${known.value}`)
     if (known !== undefined) return
     const other = append.positions.get(lineage)
-    // An id prevents a second entry only while the first one is kept.
-    if (other !== undefined && (append.calls === 1 || (this.keepsAll ? true : Math.min(other, position) >= handle.start)))
+    // An id prevents a second entry only while the first one is kept. A member that lags may keep the first, but not yet have the second.
+    const hasBoth = (seen: number): boolean => Math.min(seen, position) >= handle.start && seen < Math.max(handle.end, position)
+    if (other !== undefined && (append.calls === 1 || this.keepsAll || hasBoth(other)))
       run.violate('one-log', `${name} has the value ${value} at the positions ${other} and ${position}`)
     if (other === undefined && [...append.positions.values()].some((earlier) => earlier !== position)) run.count('entries moved by a merge')
     append.positions.set(lineage, position)
