@@ -1,5 +1,5 @@
 /**
- * `pnpm campaign [--minutes 90] [--only PART,…] [--seed N]` spends the given time on the checks that are too long or
+ * `pnpm campaign [--minutes N] [--only PART,…] [--seed N]` spends the given time on the checks that are too long or
  * too random for CI.
  *
  * Exit codes: 0 every part that ran passed; 1 a part failed, or the campaign was interrupted; 2 bad arguments.

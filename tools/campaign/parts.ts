@@ -143,7 +143,7 @@ export const PARTS: readonly Part[] = [
   { name: 'platforms', least: 300, weight: 0, command: () => node('tools/platforms/main.ts'), covered: /^(passed on .+)$/m },
   { name: 'both-forms', least: 60, weight: 0, command: () => vitest('database'), covered: TESTS },
   { name: 'on-clients', least: 120, weight: 0, command: () => vitest('client'), covered: TESTS },
-  { name: 'suites', least: 480, weight: 0, command: () => vitest('campaign'), covered: TESTS },
+  { name: 'suites', least: 780, weight: 0, command: () => vitest('campaign'), covered: TESTS },
   { name: 'full-size', least: 960, weight: 0, command: () => vitest('full-size'), covered: TESTS },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
   {

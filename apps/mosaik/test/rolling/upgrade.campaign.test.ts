@@ -37,23 +37,28 @@ it(
       await shop.until(`${client.process.name} to stop`, () => client.lastReport === 'stopped')
       await client.process.kill()
     }
+    const replace = async (clients, release) => {
+      for (const client of clients) {
+        await stop(client)
+        await start(release)
+        await shop.works()
+      }
+    }
     for (const place of PLACES) await shop.startReplica(place, previous)
     await shop.ready()
-    for (let n = 0; n < 3; n++) await start(previous)
+    for (let n = 0; n < 4; n++) await start(previous)
     await shop.works()
-    // The replicas also go first in the rollback, so that clients of each release meet replicas of the other.
     for (const release of [current, previous, current]) {
+      const clients = shop.living
+      // Two clients roll back first, as the manual advises. The other two meet replicas that are older than they are.
+      if (release === previous) await replace(clients.splice(0, 2), release)
       for (const place of PLACES) {
         await shop.stopReplica(place)
         await shop.startReplica(place, release)
         await shop.ready()
         await shop.works()
       }
-      for (const client of shop.living) {
-        await stop(client)
-        await start(release)
-        await shop.works()
-      }
+      await replace(clients, release)
     }
 
     await using judge = await createNetwork(shop.env.MOSAIK_NETWORK_ID, { env: shop.env, client: true })
