@@ -443,9 +443,9 @@ class RunningIncarnation implements Incarnation {
       watchesHost: (peerId) => watchesHost(this.core.state, peerId),
       onHostSilent: (peerId) => {
         this.#passNow()
-        this.runner.submit({ type: 'host-silent', peerId })
+        this.runner.submit({ type: 'host', peerId, isSilent: true })
       },
-      onHostHeard: (peerId) => this.runner.submit({ type: 'host-heard', peerId }),
+      onHostHeard: (peerId) => this.runner.submit({ type: 'host', peerId, isSilent: false }),
       onStatus: (peerId, status) => {
         const announced = decodeStatus(status)
         const held = this.#admission.admit(peerId, announced.version)

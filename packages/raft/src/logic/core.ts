@@ -98,10 +98,8 @@ function dispatch(s: State, event: Event): void {
       return onBondUp(s, event.member)
     case 'bond-down':
       return onBondDown(s, event.peerId, event.broken === true)
-    case 'host-silent':
-      return onHostSilent(s, event.peerId)
-    case 'host-heard':
-      return onHostHeard(s, event.peerId)
+    case 'host':
+      return event.isSilent ? onHostSilent(s, event.peerId) : onHostHeard(s, event.peerId)
     case 'process-ended':
       return onPeerGone(s, event.member, false)
     case 'peer-status':
@@ -231,8 +229,7 @@ function initialState(options: CoreOptions, prng: Prng, log: Log): State {
     lastContactAt: 0,
     randomizedElectionTimeout: 0,
     fastElectionsLeft: 0,
-    awaitsVotersUntil: 0,
-    idleLeader: undefined,
+    silentLeader: undefined,
     stored: 0,
     writes: [],
     isStoreStalled: false,

@@ -38,10 +38,8 @@ export type Event =
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /** A bond has ended. It is `broken` if there was no close message, as when the peer's process dies. */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
-  /** The host of a bonded peer has stopped responding to probes. */
-  | { readonly type: 'host-silent'; readonly peerId: PeerId }
-  /** A frame has arrived from a host that was silent. */
-  | { readonly type: 'host-heard'; readonly peerId: PeerId }
+  /** The host of a bonded peer has stopped responding to probes, or has sent its first frame since then. */
+  | { readonly type: 'host'; readonly peerId: PeerId; readonly isSilent: boolean }
   /** The operating system reports that the process that ran `member` has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }
   /** A connected peer has announced the protocol version that it speaks, together with its status in the group. */

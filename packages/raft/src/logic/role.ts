@@ -10,7 +10,7 @@ export function setTerm(s: State, term: Term): void {
   if (term === s.term) return
   s.term = term
   s.vote = undefined
-  s.awaitsVotersUntil = 0
+  s.silentLeader = undefined
   s.out.hardStateChanged()
 }
 
@@ -22,7 +22,7 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   s.leader = leader
   s.leaderCommit = 0
   s.remindAt = 0
-  s.awaitsVotersUntil = 0
+  s.silentLeader = undefined
   if (leader !== undefined) s.fastElectionsLeft = 0
   // Once there is a leader, cancel any fetch of log entries from another member. Such a fetch is part of recovering
   // from a lost majority, while there is no leader.

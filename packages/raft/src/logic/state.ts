@@ -107,12 +107,10 @@ export interface State {
    */
   fastElectionsLeft: number
   /**
-   * Until when other voters may still notice the silent host for which this member has given up its leader. Its fast
-   * elections may be used up by then. It is 0 once there is a leader or a new term.
+   * The leader that this member has given up because its host is silent. Other voters may notice that as late as `until`,
+   * when this member's fast elections may be used up. It is undefined once there is a leader or a new term.
    */
-  awaitsVotersUntil: number
-  /** The leader on that silent host, if the group was quiescent. It counts only until `awaitsVotersUntil`. */
-  idleLeader: PeerId | undefined
+  silentLeader: { readonly peerId: PeerId; readonly wasQuiescent: boolean; readonly until: number } | undefined
   /** Highest log index that is durable in this member's store. */
   stored: Index
   readonly writes: PendingWrite[]

@@ -136,7 +136,7 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
 }
 
 function awaitsVoters(s: State): boolean {
-  return s.now < s.awaitsVotersUntil && canCampaign(s)
+  return s.now < (s.silentLeader?.until ?? 0) && canCampaign(s)
 }
 
 /** Whether this member goes before a more reluctant one, which asks only because it was the last to notice a silent host. */

@@ -20,9 +20,9 @@ export function watchesHost(s: Readonly<State>, peerId: PeerId): boolean {
 
 export function onHostSilent(s: State, peerId: PeerId): void {
   if (peerId !== s.leader) return
-  s.idleLeader = s.isQuiescent ? peerId : undefined
+  const wasQuiescent = s.isQuiescent
   startFastElection(s)
-  s.awaitsVotersUntil = s.now + s.options.timing.electionTimeout
+  s.silentLeader = { peerId, wasQuiescent, until: s.now + s.options.timing.electionTimeout }
 }
 
 /**
@@ -30,5 +30,6 @@ export function onHostSilent(s: State, peerId: PeerId): void {
  * pre-votes, so its heartbeat would arrive no sooner than the pre-votes that depose it.
  */
 export function onHostHeard(s: State, peerId: PeerId): void {
-  if (peerId === s.idleLeader && s.now < s.awaitsVotersUntil && s.peers.has(peerId)) becomeFollower(s, s.term, peerId)
+  const silent = s.silentLeader
+  if (silent?.peerId === peerId && silent.wasQuiescent && s.now < silent.until && s.peers.has(peerId)) becomeFollower(s, s.term, peerId)
 }
