@@ -60,8 +60,11 @@ function cells(row: Row, figures: Figures): string[] {
   const ours = figures.get(row.ours) ?? []
   const peer = row.peer === undefined ? undefined : (figures.get(row.peer) ?? [])
   const ratio = median(ours.map((value, run) => value / (peer?.[run] ?? NaN)))
-  const shown = (value: number): string =>
-    Number.isNaN(value) ? '–' : unit === '' ? `${value}` : `${figure(value)} ${unit}`.replace(' /', '/')
+  const shown = (value: number): string => {
+    if (Number.isNaN(value)) return '–'
+    if (unit === 'µs' && value >= 10_000) return `${figure(value / 1_000)} ms`
+    return unit === '' ? `${value}` : `${figure(value)} ${unit}`.replace(' /', '/')
+  }
   const limit = (level: number | undefined): string =>
     level === undefined ? '–' : `${unit === '/s' ? '≥' : '≤'} ${level} ${peer === undefined ? unit : ''}`.trim()
   const judged = peer === undefined ? median(ours) : ratio
