@@ -1,4 +1,5 @@
 import { generateKeyPairSync, sign, verify } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { createNetwork, defineCell, defineMap } from 'mosaik'
 import { attest, teeValidator } from 'mosaik/tee'
 import { createMockTee } from 'mosaik/tee/testing'
@@ -18,7 +19,7 @@ function signList(serial: number, images: Image[]): SignedList {
 function readList({ text, signature }: SignedList) {
   if (!verify(null, Buffer.from(text), publicKey, signature)) throw new Error('the operator has not signed this list')
   const { serial, images } = JSON.parse(text) as { serial: number; images: Image[] }
-  return { serial, tdx: { measurements: images, roots } }
+  return { serial, images, tdx: { measurements: images, roots } }
 }
 
 // A guest gets its first list from the host, since it must accept a member before it can read the Cell.
@@ -43,11 +44,18 @@ async function startGuest(image: Image, firstList: SignedList) {
 
   // Any channel may deliver a list, such as an HTTP request, because only its signature counts.
   async function publish(signed: SignedList): Promise<void> {
-    const { serial, tdx } = readList(signed)
-    teeValidator({ id: 'vault guests', tdx }) // throws for a malformed policy
+    const { serial, images, tdx } = readList(signed)
     const before = accepted.get()
     if (serial <= readList(before ?? firstList).serial) throw new Error(`list ${serial} is outdated`)
-    if (!(await accepted.compareExchange(before, signed)).result) throw new Error('another list has arrived; try again')
+    if (!images.some((each) => isDeepStrictEqual(each, image))) throw new Error(`list ${serial} lacks this guest's image`)
+    // This throws for a malformed list. With a list that locks out the majority, the write fails.
+    guests.update({ tdx })
+    try {
+      if (!(await accepted.compareExchange(before, signed)).result) throw new Error('another list has arrived; try again')
+      follow()
+    } finally {
+      guests.update({ tdx: current.tdx })
+    }
   }
   return { secrets, publish, close: () => network.close().then(() => attestation.close()) }
 }
@@ -66,10 +74,12 @@ await b.publish(signList(3, [imageB]))
 console.log('image B reads:', b.secrets.get('signing key'))
 
 const forged = { ...both, text: JSON.stringify({ serial: 4, images: [imageA] }) }
-for (const list of [both, forged]) await b.publish(list).catch((error: Error) => console.log('refused:', error.message))
+const mistyped = signList(4, [{ rtmr1: 'b3'.repeat(48) }])
+for (const list of [both, forged, mistyped]) await b.publish(list).catch((error: Error) => console.log('refused:', error.message))
 await b.close()
 
 // Prints:
 // image B reads: kept only in guests
 // refused: list 2 is outdated
 // refused: the operator has not signed this list
+// refused: list 4 lacks this guest's image

@@ -297,7 +297,9 @@ describe('access', () => {
       expect([...counts(await load(20, 1, () => who.call())).keys()]).toEqual([open.id])
       const call = who.call(undefined, { peer: strict.id, timeout: '5m' })
       await sleep(200_000)
-      expect(handler.stats.refused).toBe(2)
+      // About 30 attempts fall into the first minute, and 5 into the rest.
+      expect(handler.stats.refused).toBeGreaterThan(30)
+      expect(handler.stats.refused).toBeLessThan(45)
       grant(client, 10_000)
       expect(await call).toBe(strict.id)
     }),

@@ -32,6 +32,8 @@ export interface ConsumerSettings {
   readonly where: EncodedCriteria | undefined
   readonly includeLocal: boolean
   retry(prng: Prng): RetrySchedule
+  /** Whether the program has set `giveUpAfter`, which then also ends the attempts at a producer that refuses this node. */
+  readonly givesUpWhenRefused: boolean
 }
 
 /** The codec and defaults of a stream definition. */
@@ -93,6 +95,7 @@ export function consumerSettings(
     where: resolveWhere(chosen.where),
     includeLocal: check.boolean('includeLocal', chosen.includeLocal, { default: false }),
     retry: (prng) => new RetrySchedule(() => backoff(backoffOptions, prng), backoffOptions.giveUpAfter),
+    givesUpWhenRefused: chosen.backoff?.giveUpAfter !== undefined,
   }
 }
 

@@ -16,7 +16,7 @@ export interface BackoffOptions {
   /**
    * Time without a stable connection to a producer after which the consumer stops retrying. Default 300 s; 0 stops at
    * the first failure. The limit does not apply to a producer that refuses because it has reached `maxConsumers`: such
-   * a producer is retried forever.
+   * a producer is retried forever. So is one whose rules refuse this node, unless this option is set.
    *
    * After giving up, the consumer tries again in three cases:
    *

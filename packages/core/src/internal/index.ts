@@ -61,7 +61,7 @@ export { type FixedValidator, identified, onPolicyChange, policyRevision, shareV
 export { createTicketCache, type TicketCache, type TicketCacheOptions } from '../ticket/validate.ts'
 export { Alarm } from '../time/alarm.ts'
 export { type Allowance, createAllowance } from '../time/allowance.ts'
-export { backoff, type BackoffPolicy } from '../time/backoff.ts'
+export { backoff, type BackoffPolicy, refusalDelays } from '../time/backoff.ts'
 export { MAX_UNMEASURED, ReaderPace, timeSlice, type TimeSlice } from '../time/time-slice.ts'
 export { MOSAIK_VERSION } from '../version.ts'
 export { BACKUP_LINE_BYTES, beginsAsBackup, damagedBackup, frameBackup, parseBackup } from './backup-file.ts'

@@ -38,7 +38,7 @@ const SHOWN_REASONS = 5
  * Creates a cache of accepted tickets, so that a signature is not verified again at every change of the catalog.
  * Results are keyed by validator object, its policy, ticket, peer and network.
  *
- * Rejections are not cached. A ticket may become valid later (`nbf`), and rejected peers are rarely checked again.
+ * Rejections are not cached, because a ticket may become valid later (`nbf`).
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

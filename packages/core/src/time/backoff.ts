@@ -33,3 +33,15 @@ export function* backoff(policy: BackoffPolicy, prng: Prng): Generator<number, n
     delay = Math.min(delay * policy.factor, policy.max)
   }
 }
+
+/**
+ * Yields the delays between attempts after a refusal, in ms: about 2 s for the first minute, and then about 30 s. The
+ * reason can pass without any event, as when a ticket's `nbf` is reached or its collateral arrives.
+ */
+export function* refusalDelays(prng: Prng): Generator<number, never, void> {
+  for (let waited = 0; ;) {
+    const delay = (waited < 60_000 ? 2_000 : 30_000) * (0.75 + prng.float() / 2)
+    waited += delay
+    yield delay
+  }
+}

@@ -4,7 +4,7 @@ import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
 import { BondNode } from './driver/node.ts'
 import { LocalGroup } from './driver/local-group.ts'
-import type { Bond, BondingOptions, Bonds, BondsOptions, GroupTransport } from './types.ts'
+import type { Bond, BondingOptions, Bonds, BondsOptions, GroupTransport, Refuser } from './types.ts'
 import { GroupCloseReasons, MAX_BULK_BYTES, MAX_GROUP_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
 
 /**
@@ -121,8 +121,8 @@ class BondedGroupTransport implements GroupTransport {
     return this.#node.knownMembers.unbonded(this.#group)
   }
 
-  admits(entry: PeerEntry): boolean {
-    return this.#node.knownMembers.admits(this.#group, entry)
+  refuserOf(peer: PeerId): Refuser | undefined {
+    return this.#group.refuserOf(peer)
   }
 
   refusals(): readonly string[] {

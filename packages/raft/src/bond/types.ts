@@ -31,6 +31,9 @@ export interface HeartbeatTiming {
   readonly maxMissed: number
 }
 
+/** The side that has refused the other's tickets. If both have, it is this node. */
+export type Refuser = 'this node' | 'the peer'
+
 /** Human-readable description of a group. */
 export interface GroupLabel {
   /** The group's name. Undefined if the group has no name, or if the node is configured not to publish names. */
@@ -151,8 +154,8 @@ export interface GroupTransport {
   isBondedWithAll(ms: number): boolean
   /** Returns the catalog entries of the nodes that advertise the group but have no link (bond) to this node. */
   unbonded(): readonly PeerEntry[]
-  /** Returns whether the tickets in `entry` are currently valid for the group. */
-  admits(entry: PeerEntry): boolean
+  /** Returns the side that refused the last attempt to bond with `peer`, if either did. */
+  refuserOf(peer: PeerId): Refuser | undefined
   /** Describes a few of the refusals of tickets that keep this node and other members apart. */
   refusals(): readonly string[]
   /**

@@ -307,8 +307,20 @@ class RunningIncarnation implements Incarnation {
   }
 
   #pass(now: number, heard: ReadonlyMap<PeerId, number>): void {
-    this.runner.submit({ type: 'tick', elapsed: now - this.#tickedAt, heard, isContactPending: this.#isContactPending() })
+    this.runner.submit({
+      type: 'tick',
+      elapsed: now - this.#tickedAt,
+      heard,
+      isContactPending: this.#isContactPending(),
+      refusals: this.#countRefusals(),
+    })
     this.#tickedAt = now
+  }
+
+  #countRefusals(): number {
+    if (this.core.state.lineage !== undefined) return 0
+    const reachable = this.membership.unbonded().filter(({ unreachableSince }) => unreachableSince === undefined)
+    return reachable.filter(({ peerId }) => this.membership.refuserOf(peerId) !== undefined).length
   }
 
   /** Whether this node is still trying to reach a bootstrap node or a member, which may know an existing lineage. */
@@ -316,7 +328,9 @@ class RunningIncarnation implements Incarnation {
     const { leader, absences } = this.core.state
     if (leader !== undefined) return false
     const isAwaited = (entry: PeerEntry): boolean =>
-      entry.unreachableSince === undefined && absences.get(entry.peerId)?.isWitnessed !== true && this.membership.admits(entry)
+      entry.unreachableSince === undefined &&
+      absences.get(entry.peerId)?.isWitnessed !== true &&
+      this.membership.refuserOf(entry.peerId) === undefined
     return this.#context.env.isBootstrapping() || this.membership.unbonded().some(isAwaited)
   }
 
@@ -467,6 +481,9 @@ class RunningIncarnation implements Incarnation {
     if (isSnapshotFrame(bytes)) return context.snapshots.receive(from, bytes)
     if (bytes[0] === NOTE_FRAME && context.leadership.onNote !== undefined) return context.leadership.onNote(from, bytes.subarray(1))
     const message = readMessage(bytes, this.#slabs)
+    // The follower that asks would serve the peers that this leader refuses.
+    if (message?.type === 'transfer' && message.stranded?.every((peerId) => this.membership.refuserOf(peerId) === 'this node') === true)
+      return
     if (message?.type === 'departure' || message?.type === 'absences') this.#passNow()
     this.runner.submit(message === undefined ? { type: 'unknown-message' } : { type: 'message', from, message })
   }

@@ -83,7 +83,7 @@ function assertIndexOrder({ applied, applying, commit, log }: State): void {
 function dispatch(s: State, event: Event): void {
   switch (event.type) {
     case 'tick':
-      return onTick(s, event.elapsed, event.heard, event.isContactPending === true)
+      return onTick(s, event)
     case 'message':
       return receive(s, event.from, event.message)
     case 'unknown-message':

@@ -20,8 +20,15 @@ export type Event =
    *   groups of a node may share one map.
    * - `isContactPending`: whether this member is still trying to reach a node that may already have started the group.
    *   If so, this member should not start the group itself yet, because that could create a second lineage.
+   * - `refusals`: the new value of `BootstrapState.refusals`.
    */
-  | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number>; readonly isContactPending?: boolean }
+  | {
+      readonly type: 'tick'
+      readonly elapsed: number
+      readonly heard?: ReadonlyMap<PeerId, number>
+      readonly isContactPending?: boolean
+      readonly refusals?: number
+    }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
   /** A message arrived that only a later version understands. The core counts it and does nothing else. */
   | { readonly type: 'unknown-message' }

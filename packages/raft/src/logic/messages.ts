@@ -204,7 +204,11 @@ export interface ForwardResponse {
 export interface TransferRequest {
   readonly type: 'transfer'
   readonly to: PeerId | undefined
+  /** The peers without a leader for whose sake a follower asks, at most `MAX_STRANDED`. */
+  readonly stranded?: readonly PeerId[]
 }
+
+export const MAX_STRANDED = 64
 
 /** Tells the target of a leadership transfer, which now has the whole log, to start an election at once. */
 export interface TimeoutNow {

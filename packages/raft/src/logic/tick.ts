@@ -1,9 +1,9 @@
-import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
 import { expireDivergenceCheck } from './snapshot/divergence.ts'
 import { canCampaign, preCampaign } from './election/election.ts'
 import { tickPlacement } from './election/leader-placement.ts'
 import { tickBridgeTransfer } from './election/leader-transfer.ts'
+import type { Event } from './events.ts'
 import { tickBootstrap } from './lineage/bootstrap.ts'
 import { tickHandoff } from './lineage/merge-handoff.ts'
 import { tickMerge } from './lineage/merge.ts'
@@ -34,7 +34,8 @@ const MAX_INTERVALS = 4
  * Otherwise, after this process has been paused, its peers would seem to have been silent for the whole pause and would
  * look dead.
  */
-export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined, isContactPending: boolean): void {
+export function onTick(s: State, { elapsed, heard, isContactPending = false, refusals = 0 }: Extract<Event, { type: 'tick' }>): void {
+  s.bootstrap.refusals = refusals
   s.bootstrap.isContactPending = isContactPending
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
   s.uptime += elapsed

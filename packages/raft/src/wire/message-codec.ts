@@ -2,7 +2,7 @@ import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SlabAllocator } from '@mosaik/core/internal'
 import type { Entry } from '../logic/entry.ts'
 import type { LineageSummary, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
-import type { AbsenceReport, MessageBody, Envelope, Message, RoundTrip } from '../logic/messages.ts'
+import { type AbsenceReport, type Envelope, MAX_STRANDED, type Message, type MessageBody, type RoundTrip } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 import { FieldWriter } from './bytes.ts'
@@ -119,7 +119,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
   }),
   vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
   'vote-answer': struct<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),
-  transfer: struct<Of<'transfer'>>({ to: maybe(peerIdShape) }),
+  transfer: struct<Of<'transfer'>>({ to: maybe(peerIdShape), stranded: optional(listOf(peerIdShape, MAX_STRANDED)) }),
   'timeout-now': struct<Of<'timeout-now'>>({}),
   'snapshot-offer': struct<Of<'snapshot-offer'>>({ snapshot: snapshotShape, fetched: optional(flag) }),
   'snapshot-report': struct<Of<'snapshot-report'>>({ mark: count, root: text }),

@@ -97,10 +97,7 @@ const TABLE = {
     [{ peers: { a: OURS, x: OURS } }, 'ready'],
   ],
   'a founder waits for a refused member': [[{ leader: 'me', refused: ['x'] }, 'merging', 'upgrade it one release at a time', 'founds']],
-  'a founder waits for a node without a ticket only while it is alone': [
-    [{ leader: 'me', unbonded: STRANGER, peers: {} }, 'merging', 'connect or merge with x'],
-    [{ peers: { a: OURS } }, 'ready'],
-  ],
+  'a member that is alone does not wait for a node without a ticket': [[{ leader: 'me', unbonded: STRANGER, peers: {} }, 'ready']],
   'the next leader inherits the wait of a founder': [
     [{ peers: { a: WAITING }, unbonded: X }, 'merging', 'waiting for a'],
     [{ peers: { b: OURS }, leader: 'me', term: 2, start: 5, now: 5_000 }, 'merging', 'connect or merge with x', 'founds'],

@@ -204,9 +204,10 @@ describe('admission', () => {
       },
     }
     await using world = new GroupWorld('tickets')
-    const [host, guest] = [await world.node({ requireTicket: Pass }), await world.node({ requireTicket: Pass, preference: 'observer' })]
+    const host = await world.node({ requireTicket: Pass })
     host.discovery.addTicket(createTicket('pass', 'ok'))
     await world.run(host.group.execute('secret'))
+    const guest = await world.node({ requireTicket: Pass, preference: 'observer' })
     guest.discovery.addTicket(createTicket('pass', 'wrong'))
     await world.run(world.pass(20_000))
     expect([guest.group.isOnline, guest.journal.lines]).toEqual([false, []])

@@ -205,8 +205,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'broken-channel-not-retried',
     file: 'streams/src/driver/consumer/upstream.ts',
-    find: 'return void this.#syncThenConnect(delay)\n    this.#connectIn(delay)',
-    replacement: 'return void this.#syncThenConnect(delay)\n    if (!this.#lost) this.#connectIn(delay)',
+    find: 'return void this.#syncThenConnect(delay)\n    this.#connectIn(',
+    replacement: 'return void this.#syncThenConnect(delay)\n    if (!this.#lost) this.#connectIn(',
     invariant: 'pairs-connect-once',
     seed: 6,
   },

@@ -270,7 +270,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'node-without-ticket-is-awaited',
     file: 'raft/src/driver/incarnation.ts',
-    find: ' && this.membership.admits(entry)',
+    find: ' && this.membership.refuserOf(entry.peerId) === undefined',
     replacement: '',
     invariant: 'replicas-converge',
     seed: 52,

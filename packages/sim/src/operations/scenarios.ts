@@ -60,7 +60,7 @@ const SCENARIOS: readonly Scenario[] = [
   { play: refusedLock, system: { kinds: ['map'] } },
   { play: closeDuringMerge },
   { play: closeAfterHeal, system: { writers: 3 } },
-  { play: nodeWithoutTicket, system: { writers: 2 } },
+  { play: nodeWithoutTicket, system: { writers: 3 } },
   { play: mergeDuringResubmission, system: { writers: 3 } },
 ]
 
@@ -313,13 +313,14 @@ async function closeAfterHeal(stage: ScenarioContext): Promise<void> {
     run.violate('nothing-lost', `${alone.name} has closed without merging its writes, and without a warning`)
 }
 
-/** Scenario: a node opens a collection whose ticket it lacks. It cannot be a member, so the founder must not wait for it. */
+/** Scenario: a node opens a collection whose ticket it lacks. It is less than a quorum, so the founders must not wait for it. */
 async function nodeWithoutTicket({ run, cluster }: ScenarioContext): Promise<void> {
-  const [founder, stranger] = cluster.writers as [Process, Process]
-  const guarded = defineMap('guarded', {}, { requireTicket: passValidator })
-  founder.network.discovery.addTicket(createPass('never'))
+  const [founder, other, stranger] = cluster.writers as [Process, Process, Process]
+  const guarded = defineMap('guarded', {}, { requireTicket: passValidator, quorum: 2 })
+  for (const { network } of [founder, other]) network.discovery.addTicket(createPass('never'))
   stranger.network.collections.reader(guarded)
   await run.pass(run.draw.int(500, 2_000))
+  other.network.collections.writer(guarded)
   const { group } = founder.network.collections.writer(guarded)
   await run.reach('replicas-converge', 5_000, () => (group.isOnline ? undefined : `${founder.name} waits beside a node without a ticket`))
 }

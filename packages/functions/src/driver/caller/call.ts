@@ -240,6 +240,7 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
       // A refusal counts only for the entry that the handler saw. If this node has changed since, the call tries again.
       if (attempt.isOutdated) return this.#carryOn(now)
       this.#denials = (this.#denials ?? new Set()).add((route.denial ??= { ...NotAllowed, detail: text }))
+      route.retryLater()
     } else if (this.#attempts.length === 0) {
       const refused = `the handler of function ${this.owner.parts.name} on ${route.peerId} rejected the input: ${text}`
       if (this.#lost === 0) return this.fail('ERR_INVALID_DATUM', refused)

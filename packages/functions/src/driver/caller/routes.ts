@@ -1,4 +1,5 @@
 import { type CloseReason, createWatch, type FunctionId, type PeerId, type WatchSource } from '@mosaik/core'
+import { refusalDelays } from '@mosaik/core/internal'
 import type { PeerEntry, PeerView } from '@mosaik/discovery'
 import { sameContent } from '@mosaik/discovery/internal'
 import type { CallerSettings } from '../../config.ts'
@@ -44,13 +45,16 @@ export class CallRoute implements HandlerNodeUser {
   view: PeerView
   /** Number of calls that may still be sent. It is finite from a refusal for lack of room until no call waits. */
   allowance: number = Infinity
-  /** The refusal by the handler's rules, until something happens that may change their verdict. */
+  /** The refusal by the handler's rules, until the next attempt is due or something may have changed their verdict. */
   denial: CloseReason | undefined
   /** Whether the node has said that it no longer serves the function, although its entry still lists it. */
   isWithdrawn = false
   /** The last refusal for lack of room. */
   fullness: CloseReason = FunctionCloseReasons.NoCapacity
   readonly #routes: CallRoutes
+  /** The delays between attempts while either side refuses the other. */
+  #refusalDelays: Iterator<number, never> | undefined
+  #cancelRetry: (() => void) | undefined
 
   constructor(routes: CallRoutes, node: HandlerNode, entry: PeerEntry) {
     this.peerId = entry.peerId
@@ -101,6 +105,28 @@ export class CallRoute implements HandlerNodeUser {
     if (this.denial === undefined) return
     this.denial = undefined
     this.#routes.events.onOpen(this)
+  }
+
+  /** Plans another attempt, after either side has refused the other. */
+  retryLater(): void {
+    const { clock, prng } = this.#routes.context
+    this.#refusalDelays ??= refusalDelays(prng)
+    this.#cancelRetry ??= clock.after(this.#refusalDelays.next().value, () => {
+      this.#cancelRetry = undefined
+      if (!this.#routes.has(this)) return
+      if (this.check.refusal(this.view) !== undefined) return this.retryLater()
+      // The delays start over once a whole delay has passed without a refusal.
+      if (this.denial === undefined) this.resetRetry()
+      else this.retryLater()
+      this.#routes.review()
+      this.pardon()
+    })
+  }
+
+  /** Cancels the planned attempt, and starts the delays over. */
+  resetRetry(): void {
+    this.#cancelRetry?.()
+    this.#cancelRetry = this.#refusalDelays = undefined
   }
 
   onLinkChange(): void {
@@ -163,6 +189,7 @@ export class CallRoutes {
     const isOffered = peerId === this.context.endpoint.id ? this.settings.includeLocal && (isListed || this.events.isDraining) : isListed
     if (entry === undefined || entry.unreachableSince !== undefined || !isOffered) {
       this.#offering.delete(peerId)
+      route?.resetRetry()
       route?.node.release(route)
     } else if (route === undefined) {
       const added = new CallRoute(this, this.#nodeOf(peerId), entry)
@@ -170,9 +197,13 @@ export class CallRoutes {
       added.node.use(added)
       void this.context.measured(this.settings.rules, peerId)
     } else {
-      if (route.denial !== undefined && !sameContent(route.entry, entry)) this.#pardoned.push(route)
+      if (!sameContent(route.entry, entry)) this.#pardoned.push(route)
       route.entry = entry
     }
+  }
+
+  has(route: CallRoute): boolean {
+    return this.#offering.get(route.peerId) === route
   }
 
   /** Lets refused calls try again, because the handlers' rules may accept this node's new entry. */
@@ -188,9 +219,14 @@ export class CallRoutes {
     const lastResort = this.#lastResort
     let expiry = Infinity
     this.#lastResort = undefined
+    for (const route of this.#pardoned) route.resetRetry()
     for (const route of this.#offering.values()) {
       route.view = context.refreshed(route.view, route.entry)
-      if (route.isWithdrawn || route.node.isDown || route.check.refusal(route.view) !== undefined) continue
+      if (route.isWithdrawn || route.node.isDown) continue
+      if (route.check.refusal(route.view) !== undefined) {
+        route.retryLater()
+        continue
+      }
       if (route.entry.functions?.has(this.id) === true) eligible.push(route)
       else this.#lastResort = route
       expiry = Math.min(expiry, route.check.until)
@@ -257,7 +293,10 @@ export class CallRoutes {
   }
 
   close(): void {
-    for (const route of this.#offering.values()) route.node.release(route)
+    for (const route of this.#offering.values()) {
+      route.resetRetry()
+      route.node.release(route)
+    }
     this.#offering.clear()
     this.review()
   }

@@ -52,10 +52,6 @@ export class KnownMembers {
     return [...unbonded].flatMap((peerId) => this.#context.discovery.catalog.value.get(peerId) ?? [])
   }
 
-  admits(group: LocalGroup, entry: PeerEntry): boolean {
-    return this.#context.checkTickets(group, entry).allowed
-  }
-
   #add({ peerId, groups }: PeerEntry): void {
     for (const groupId of groups) this.#advertisers.set(groupId, (this.#advertisers.get(groupId) ?? new Set<PeerId>()).add(peerId))
   }

@@ -3,7 +3,7 @@ import type { CloseReason, GroupId, Logger, PeerId, TicketValidator, WatchSource
 import { check } from '@mosaik/core/internal'
 import { groupHint } from '../../group-id.ts'
 import { secretOf } from '../../group-key.ts'
-import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, TrafficCounter } from '../types.ts'
+import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, Refuser, TrafficCounter } from '../types.ts'
 import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 
 /** Maximum number of peers for which a group remembers the reason for refusing them. */
@@ -11,6 +11,7 @@ const MAX_REMEMBERED_REFUSALS = 4096
 /** Number of a peer's refusals in a row at which this node warns. The first ones may concern an outdated entry. */
 const WARNING_REFUSAL = 3
 const SHOWN_REFUSALS = 3
+const NUMBERS = /[\d.]+/g
 
 /**
  * What the connection layer (the bonds) keeps about a group that this node has joined: its settings, its callbacks and
@@ -44,7 +45,7 @@ export class LocalGroup {
    * whether that frame is still making progress. The final fragment of a frame does not update the time.
    */
   readonly pieceTimes: Map<PeerId, number> = new Map()
-  /** For each refused peer, the reason that was last logged. */
+  /** For each refused peer, the latest reason. */
   readonly #refusals = new Map<PeerId, string>()
   /** For each peer that refuses this node's tickets, its latest reason and the number of its refusals in a row. */
   readonly #refusedBy = new Map<PeerId, { readonly why: string; readonly count: number }>()
@@ -81,15 +82,21 @@ export class LocalGroup {
   }
 
   /**
-   * Records the reason for refusing a peer, or undefined for an admitted peer. Returns true if the reason has changed.
+   * Records the reason for refusing a peer, or undefined for an admitted peer. Returns true if the reason has changed
+   * in more than its numbers, which often tell the time.
    */
   recordRefusal(peer: PeerId, reason: string | undefined): boolean {
-    if (this.#refusals.get(peer) === reason) return false
+    const hasChanged = this.#refusals.get(peer)?.replaceAll(NUMBERS, '') !== reason?.replaceAll(NUMBERS, '')
     this.#refusals.delete(peer)
-    if (reason === undefined) return true
+    if (reason === undefined) return hasChanged
     if (this.#refusals.size >= MAX_REMEMBERED_REFUSALS) this.#refusals.delete(this.#refusals.keys().next().value as PeerId)
     this.#refusals.set(peer, reason)
-    return true
+    return hasChanged
+  }
+
+  refuserOf(peer: PeerId): Refuser | undefined {
+    if (this.#refusals.has(peer)) return 'this node'
+    return this.#refusedBy.has(peer) ? 'the peer' : undefined
   }
 
   /** Records and logs that a peer has refused this node's tickets. */

@@ -1,5 +1,5 @@
 import { type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
-import { backoff } from '@mosaik/core/internal'
+import { backoff, refusalDelays } from '@mosaik/core/internal'
 import { type ExistingBond, resolveSimultaneousDial } from '../logic/simultaneous-dial.ts'
 import { encodeFrame, type StartFrame } from '../wire/frames.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
@@ -47,13 +47,15 @@ class Retry {
  *
  * `phase` says when this node attempts to open the channel:
  * - `now`: the channel is up or being opened, or will be opened as soon as the link exists.
- * - `later`: the peer refused or did not respond. The next attempt follows after a backoff.
+ * - `later`: either side refused, or the peer did not respond. The next attempt follows after a backoff.
  * - `parked`: no attempt is planned, because both sides are observers (members that never vote) and need no channel. If
  *   one side stops being an observer, it makes the next attempt.
  */
 interface DesiredGroup {
   phase: 'now' | 'later' | 'parked'
   readonly retry: Retry
+  /** The backoff after refused tickets. */
+  readonly recheck: Retry
   cancel: () => void
 }
 
@@ -95,11 +97,13 @@ class DesiredGroups {
   add(group: LocalGroup, hasChanged: boolean): boolean {
     const desired = this.#desiredGroups.get(group)
     if (desired === undefined) {
-      this.#desiredGroups.set(group, { phase: 'now', retry: new Retry(this.#delays), cancel: () => {} })
+      const recheck = new Retry(() => refusalDelays(this.#context.prng))
+      this.#desiredGroups.set(group, { phase: 'now', retry: new Retry(this.#delays), recheck, cancel: () => {} })
       return true
     }
     if (desired.phase !== 'now' && hasChanged) {
       desired.retry.reset()
+      desired.recheck.reset()
       this.#now(desired)
     }
     return desired.phase === 'now'
@@ -113,6 +117,7 @@ class DesiredGroups {
   /** Records that the group's channel is up. */
   up(group: LocalGroup): void {
     const desired = this.#desiredGroups.get(group)
+    desired?.recheck.reset()
     if (desired !== undefined) this.#now(desired)
   }
 
@@ -133,7 +138,9 @@ class DesiredGroups {
     desired.phase = reason?.code === GroupCloseReasons.BothObserve.code ? 'parked' : 'later'
     if (desired.phase === 'parked') return
     const { clock } = this.#context
-    desired.cancel = clock.after(desired.retry.failed(clock.monotonic(), upAt), () => {
+    const isRefusal = reason?.code === GroupCloseReasons.NotAllowed.code
+    if (isRefusal) desired.retry.reset()
+    desired.cancel = clock.after((isRefusal ? desired.recheck : desired.retry).failed(clock.monotonic(), upAt), () => {
       this.#now(desired)
       this.#onDue(group)
     })
@@ -318,8 +325,9 @@ export class PeerState implements BondHost {
 
   onDeclined(groupId: GroupId, { code, name, detail }: CloseReason): void {
     const group = this.#host.groupOf(groupId)
-    if (code === GroupCloseReasons.NotAllowed.code && group !== undefined && this.#host.isNamed(group, this.peerId))
-      group.refusedBy(this.peerId, detail ?? name)
+    if (code !== GroupCloseReasons.NotAllowed.code || group === undefined || !this.#isWanted(group)) return
+    group.refusedBy(this.peerId, detail ?? name)
+    if (this.#bond?.has(group) !== true) this.#desiredGroups.later(group, GroupCloseReasons.NotAllowed, undefined)
   }
 
   onGroupUp(group: LocalGroup): void {
@@ -353,8 +361,7 @@ export class PeerState implements BondHost {
   }
 
   #isWanted(group: LocalGroup): boolean {
-    if (group.left || !this.#host.isNamed(group, this.peerId)) return false
-    return this.checkTickets(group).allowed
+    return !group.left && this.#host.isNamed(group, this.peerId)
   }
 
   #attempt(group: LocalGroup): void {
@@ -362,7 +369,9 @@ export class PeerState implements BondHost {
       this.#desiredGroups.delete(group)
       return this.#releaseIfUnused()
     }
-    if (this.#bond === undefined) this.#ensureDial()
+    const admission = this.checkTickets(group)
+    if (!admission.allowed) this.#desiredGroups.later(group, admission.reason, undefined)
+    else if (this.#bond === undefined) this.#ensureDial()
     // Open the group's channel on the existing link to the peer. Only the node with the lower peer id may open
     // channels. So if the peer has the lower id, `request` merely asks the peer to open the channel, and returns false.
     // In that case, schedule a retry, because the peer may never respond.

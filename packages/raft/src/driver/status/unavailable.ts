@@ -1,7 +1,7 @@
 import { shortId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../../logic/configuration.ts'
 import { explainRefusal } from '../../logic/level.ts'
-import { canBootstrap } from '../../logic/lineage/bootstrap.ts'
+import { canBootstrap, isShutOut } from '../../logic/lineage/bootstrap.ts'
 import { formerMajority, MINORITY_WAIT_MS, recoveryQuorum, voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
 import { isGoneForGood, mayGatherQuorum, missingVoters, presentMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
 import type { Peer } from '../../logic/peer.ts'
@@ -51,6 +51,8 @@ function explainBootstrap(s: State): string {
   if (preference === 'observer') return `waiting for another member to start the group, since an observer cannot; ${connected(s)}`
   if (existing === true) return `waiting for a member of the running group, since the option existing forbids starting one; ${connected(s)}`
   if (s.bootstrap.restoring !== undefined) return 'this member is installing the backup from which the group starts'
+  if (isShutOut(s))
+    return 'this member does not start the group, because nodes that it cannot join may already run it; correct the tickets or policies, or stop those nodes'
   const here = countMembers(s, canBootstrap)
   // The core's `minMembers` is the largest of three options.
   if (replicas === minMembers && here < replicas)

@@ -1,6 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { campaign, canCampaign } from './election.ts'
 import { isCaughtUp } from '../membership/follower-health.ts'
+import { MAX_STRANDED } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { hasLiveLeader } from '../role.ts'
@@ -85,11 +86,12 @@ export function tickBridgeTransfer(s: State): void {
   if (!hasLiveLeader(s) || s.ended !== undefined || s.closing !== undefined || s.now - merge.bridgedAt < BRIDGE_INTERVAL * electionTimeout)
     return
   if (standingOf(s) !== 'voter' || options.preference === 'observer') return
-  for (const { leaderlessSince } of s.peers.values()) {
-    if (leaderlessSince === undefined || s.now - leaderlessSince < BRIDGE_DELAY * electionTimeout) continue
-    merge.bridgedAt = s.now
-    return transferLeadership(s, options.me.peerId)
-  }
+  const stranded: PeerId[] = []
+  for (const [peerId, { leaderlessSince = s.now }] of s.peers)
+    if (s.now - leaderlessSince >= BRIDGE_DELAY * electionTimeout) stranded.push(peerId)
+  if (stranded.length === 0 || s.leader === undefined || !s.peers.has(s.leader)) return
+  merge.bridgedAt = s.now
+  s.out.send(s.leader, { type: 'transfer', to: options.me.peerId, stranded: stranded.slice(0, MAX_STRANDED) }, 'nothing')
 }
 
 /** Transfers leadership to a voter whose event loop is calm. */

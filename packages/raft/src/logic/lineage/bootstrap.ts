@@ -36,6 +36,8 @@ const CONTACT_MS = 10_000
  * Advances the bootstrap of a member without a lineage: it waits, asks its peers for consent, then creates a lineage.
  */
 export function tickBootstrap(s: State): void {
+  // When the refusals end, the member needs as much time to meet those nodes as after joining.
+  if (isShutOut(s)) s.bootstrap.startedAt = s.now
   if (isBootstrapBlocked(s)) return
   const { ask } = s.bootstrap
   if (ask !== undefined) return concludeBootstrap(s, s.now - ask.at >= s.options.timing.electionTimeout && !hasJustJoined(s))
@@ -64,12 +66,20 @@ export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
+/**
+ * Whether tickets keep this member apart from enough nodes to be the running group. Those nodes have not proved the
+ * key, so they delay nothing but the first lineage.
+ */
+export function isShutOut(s: State): boolean {
+  return s.bootstrap.refusals >= s.options.quorum
+}
+
 /** Whether this member has a lineage, is closing, may not bootstrap, or has recently let a peer do so. */
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
   if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer' || options.existing === true) return true
   const { granted, restoring } = bootstrap
-  if (restoring !== undefined) return true
+  if (restoring !== undefined || isShutOut(s)) return true
   if (granted === undefined) return false
   if (s.now - granted.at < GRANT_TIMEOUT * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
   bootstrap.granted = undefined
@@ -182,7 +192,7 @@ function mayGrant(s: State, peer: Peer): boolean {
 
 /** Whether this member outranks `peer`, and so answers that peer's request with one of its own. */
 function insists(s: State, peer: Peer): boolean {
-  return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
+  return s.lineage === undefined && !s.bootstrap.wasDeclined && !isShutOut(s) && outranks(ownRank(s), rankOf(peer))
 }
 
 export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse): void {

@@ -55,7 +55,7 @@ export interface Surroundings {
   readonly now: number
   /** Whether this member still holds writes of a former lineage. */
   readonly isHandingOver: boolean
-  /** The reachable nodes that advertise the group without a bond. One that lacks a ticket is not admitted. */
+  /** The reachable nodes that advertise the group without a bond. One is not admitted if either side refuses the other's tickets. */
   readonly unbonded: readonly { readonly peerId: PeerId; readonly isAdmitted: boolean }[]
   /** Counts the replicas that share a ready group with this node, but do not have this group open. */
   readonly outsiders: () => number
@@ -155,7 +155,7 @@ function unbondedMembers(s: State, { unbonded }: Surroundings): PeerId[] {
 function unmetPeers(before: Readiness, s: State, around: Surroundings): PeerId[] {
   if (s.lineage === undefined) return unbondedMembers(s, around)
   const isAlone = !s.peers.values().some(({ introduction }) => introduction?.lineage === s.lineage?.id)
-  if (isAlone) return [...s.peers.keys(), ...s.refused, ...around.unbonded.map(({ peerId }) => peerId)]
+  if (isAlone) return [...s.peers.keys(), ...unbondedMembers(s, around)]
   return isFounder(before, s) ? unbondedMembers(s, around) : []
 }
 

@@ -1,5 +1,6 @@
 import { CloseReasons } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
+import { refusalDelays } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import { sameContent } from '@mosaik/discovery/internal'
 import type { RetrySchedule } from '../../logic/retry.ts'
@@ -84,6 +85,8 @@ export class Upstream implements Subscriber {
   #slow = false
   /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
+  /** The delays between attempts while either side refuses the other. */
+  #refusalDelays: Iterator<number, never> | undefined
   #cancelRetry: () => void = () => {}
   #cancelExpiry: () => void = () => {}
 
@@ -166,6 +169,7 @@ export class Upstream implements Subscriber {
     if (this.#host.isClosed) return // another subscriber's callback may have closed the consumer
     this.#host.skipTo(this.peerId, position)
     this.#host.bookmarks.delete(this.peerId)
+    this.#refusalDelays = undefined
     this.#synced = false
     this.#lost = false
     this.isCrowdedOut = false
@@ -215,8 +219,8 @@ export class Upstream implements Subscriber {
 
   onEnded(reason: CloseReason, lost: boolean): void {
     this.#lost = lost
-    // A producer that closes or refuses this node has reported all that it owed.
-    if (reason.code !== CloseReasons.GracefulShutdown.code && reason.code !== StreamCloseReasons.NotAllowed.code) this.#bookmark()
+    // A producer that closes has reported all that it owed.
+    if (reason.code !== CloseReasons.GracefulShutdown.code) this.#bookmark()
     this.#afterEnd(reason, reason)
   }
 
@@ -257,16 +261,24 @@ export class Upstream implements Subscriber {
     this.#cancelExpiry()
     const decision = context.checkPeer(settings.rules, entry)
     if (this.#host.isClosed) return
-    if (!decision.allowed) {
-      this.#host.bookmarks.delete(this.peerId)
-      return void this.stop(decision.reason)
-    }
+    if (news) this.#refusalDelays = undefined
+    if (!decision.allowed) return this.#refuse(decision.reason)
     this.#cancelExpiry = context.atExpiry(decision.until, () => this.#consider(false))
     if (news) {
       this.#synced = false
       this.#retry.reset()
     }
     if (this.#phase === 'idle' || (news && this.#phase !== 'joined')) this.#connect()
+  }
+
+  #refuse(reason: CloseReason): void {
+    this.#bookmark()
+    void this.stop(reason)
+    if (!this.#host.isClosed) this.#cancelExpiry = this.#host.context.clock.after(this.#nextRefusalDelay(), () => this.#consider(false))
+  }
+
+  #nextRefusalDelay(): number {
+    return (this.#refusalDelays ??= refusalDelays(this.#host.context.prng)).next().value
   }
 
   async #measure(): Promise<void> {
@@ -347,7 +359,8 @@ export class Upstream implements Subscriber {
     // Never stop retrying a producer that has reached `maxConsumers`, because a producer does not announce when it can
     // accept consumers again.
     const mayGiveUp = !this.#hasCaughtUp && !this.isCrowdedOut && reason.code !== StreamCloseReasons.NoCapacity.code
-    const delay = this.#retry.failed(context.clock.monotonic(), connectedAt, mayGiveUp)
+    const isRefusal = reason.code === StreamCloseReasons.NotAllowed.code
+    const delay = this.#retry.failed(context.clock.monotonic(), connectedAt, isRefusal ? this.#host.settings.givesUpWhenRefused : mayGiveUp)
     if (delay === undefined) {
       this.#phase = 'dormant'
       context.logger.info(
@@ -361,7 +374,7 @@ export class Upstream implements Subscriber {
     this.#newChannel()
     if (this.#host.isClosed) return
     if (reason.code === CloseReasons.UnknownPeer.code && !this.#synced) return void this.#syncThenConnect(delay)
-    this.#connectIn(delay)
+    this.#connectIn(isRefusal ? Math.min(delay, this.#nextRefusalDelay()) : delay)
   }
 
   /**

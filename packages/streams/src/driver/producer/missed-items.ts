@@ -17,6 +17,8 @@ interface EndedSubscription {
   readonly position: ItemPosition
   /** Number of items that were still unsent, if the consumer was too slow. */
   readonly lag: number | undefined
+  /** False after a refusal. The producer then owes nothing, and only the consumer counts its missed items if it returns. */
+  readonly isOwed: boolean
 }
 
 interface Absence extends EndedSubscription {
@@ -38,7 +40,9 @@ export class MissedItems {
 
   /** The absent consumers that have missed items. They learn of that only if they return. */
   get untold(): { readonly peerId: PeerId; readonly missed: number }[] {
-    return [...this.#absent.values()].filter(({ missed }) => missed > 0).map(({ entry, missed }) => ({ peerId: entry.peerId, missed }))
+    return [...this.#absent.values()]
+      .filter(({ isOwed, missed }) => isOwed && missed > 0)
+      .map(({ entry, missed }) => ({ peerId: entry.peerId, missed }))
   }
 
   /** Starts counting for the subscription with this key. */
@@ -56,7 +60,7 @@ export class MissedItems {
     for (const absence of this.#absent.values()) {
       if (absence.matches?.(datum) === false) continue
       absence.missed += 1
-      if (now < absence.awaitedUntil) awaited += 1
+      if (absence.isOwed && now < absence.awaitedUntil) awaited += 1
     }
     return awaited
   }

@@ -383,7 +383,9 @@ export class StreamProducer implements Producer<unknown> {
     if (!this.#fanout.downstreams.includes(downstream)) return
     const { key, channel, matches, position } = downstream
     const lag = reason.code === StreamCloseReasons.TooSlow.code ? unsent : undefined
-    if (!hasConsumerLeft(reason)) this.#missedItems.begin(key, { entry: channel.entry, matches, position, lag })
+    const isOwed = !hasConsumerLeft(reason)
+    if (isOwed || reason.code === StreamCloseReasons.NotAllowed.code)
+      this.#missedItems.begin(key, { entry: channel.entry, matches, position, lag, isOwed })
     this.#fanout.remove(downstream)
     this.#metrics.consumers.add(-1)
     this.#changed()
