@@ -270,8 +270,8 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'node-without-ticket-is-awaited',
     file: 'raft/src/driver/incarnation.ts',
-    find: ' && this.membership.refuserOf(entry.peerId) === undefined',
-    replacement: '',
+    find: 'this.membership.refuserOf(entry.peerId) === undefined',
+    replacement: 'true',
     invariant: 'replicas-converge',
     seed: 52,
   },
