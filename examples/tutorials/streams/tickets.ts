@@ -12,7 +12,7 @@ const producer = one.streams.produce(Secrets)
 const consumer = two.streams.consume(Secrets)
 
 const issue = () => issueJwt({ key, peer: two.local.id, issuer: 'tutorial', expiresIn: '10m' })
-const kept = await two.discovery.keepTicket(issue, { lifetime: '10m' }) // publishes a ticket, and renews it
+const kept = await two.discovery.keepTicket(issue) // publishes a ticket, and renews it
 await producer.send('the door is open')
 console.log(await consumer.receive())
 

@@ -167,7 +167,7 @@ class DiscoveryHandle implements Discovery {
     this.#change('replaceTicket', (own, now) => own.replaceTicket(ticket, now))
   }
 
-  keepTicket(next: TicketSource, options: KeepTicketOptions): Promise<KeptTicket> {
+  keepTicket(next: TicketSource, options: KeepTicketOptions = {}): Promise<KeptTicket> {
     return keepTicket(this, next, options, this.#closing.signal)
   }
 

@@ -197,14 +197,14 @@ export type TicketSource = (options: { readonly signal: AbortSignal }) => Ticket
 
 /** Options of `keepTicket`. The signal ends only the wait for the first ticket. */
 export interface KeepTicketOptions extends WaitOptions {
-  /** Time for which each ticket is valid, at least '1s'. A ticket is renewed after half of it. */
-  lifetime: Duration
+  /** Time for which each ticket is valid, at least '1s'. Optional for JWTs with `exp`; with both, the shorter counts. */
+  lifetime?: Duration
 }
 
 /** A ticket of this node that is renewed until it is closed. */
 export interface KeptTicket extends AsyncDisposable {
   readonly ticket: Watch<Ticket>
-  /** Stops the renewals and removes the ticket from this node's entry. Idempotent. */
+  /** Stops the renewals and removes their tickets from this node's entry. Idempotent. */
   close(): Promise<void>
 }
 
@@ -335,10 +335,12 @@ export interface Discovery extends AsyncDisposable {
    */
   replaceTicket(ticket: Ticket): void
   /**
-   * Publishes the ticket that `next` returns, and replaces it with the next one after half of each `lifetime`. Other
-   * tickets stay. Rejects if the first call fails or takes a minute. A later failure is logged, and the call is repeated.
+   * Publishes the ticket that `next` returns, and the next one after a third of its lifetime. Each stays until it
+   * expires, at most three. Other tickets stay.
+   *
+   * Rejects if the first call fails or takes a minute. A later failure is logged, and the call is repeated.
    */
-  keepTicket(next: TicketSource, options: KeepTicketOptions): Promise<KeptTicket>
+  keepTicket(next: TicketSource, options?: KeepTicketOptions): Promise<KeptTicket>
   /**
    * Adds a signed entry that was obtained out of band, from another node's `exportMe`. Returns whether it changed the
    * catalog. Never throws.

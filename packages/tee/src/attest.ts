@@ -1,15 +1,15 @@
 import { createWatch, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
 import type { ApplicationLogger, Clock, Duration, Metrics, Ticket, WaitOptions, Watch } from '@mosaik/core'
-import { check, componentLogger, createScope, loggerFor } from '@mosaik/core/internal'
+import { check, componentLogger, createScope, HeldTickets, loggerFor } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
-import { keepRenewed, makeTicket } from './driver/ticket-renewal.ts'
+import { holdTicket, keepRenewed, makeTicket } from './driver/ticket-renewal.ts'
 import { checkNames } from './logic/options.ts'
 import type { CollateralStore, Evidence, QuoteProvider, TicketBoard } from './types.ts'
 import { copyOfEvidence } from './wire/copies.ts'
 
 export interface AttestOptions extends WaitOptions {
   provider: QuoteProvider
-  /** Lifetime of each ticket. A ticket is renewed halfway through its lifetime. Default '720m', at least '1s'. */
+  /** Lifetime of each ticket. A ticket is renewed after a third of it. Default '720m', at least '1s'. */
   lifetime?: Duration
   /**
    * Source of the collateral (the vendor's certificates and revocation lists) to include in tickets. Verifiers need it
@@ -28,7 +28,7 @@ export interface Attestation extends AsyncDisposable {
   readonly ticket: Watch<Ticket>
   /** The hardware's attestation report in the current ticket. */
   readonly evidence: Evidence
-  /** Stops renewal and removes the ticket from this node's entry. Idempotent. */
+  /** Stops renewal and removes the tickets from this node's entry. Idempotent. */
   close(): Promise<void>
 }
 
@@ -47,8 +47,8 @@ const OPTIONS = [
  * publishes it as a ticket (a credential) in this node's catalog entry. Rejects with `ERR_TEE_UNAVAILABLE` if the first
  * evidence cannot be produced.
  *
- * The ticket is renewed until the returned attestation is closed. A renewal does not interrupt peers that accepted the
- * previous ticket. A failed renewal is logged, counted in the metrics, and retried with increasing delays.
+ * The ticket is renewed until the returned attestation is closed. Earlier tickets stay until they expire, at most three
+ * in all. A failed renewal is logged, counted in the metrics, and retried at least once a minute.
  *
  * A ticket may include collateral: the vendor's certificates and revocation lists, which peers need to verify the
  * evidence. If the collateral is missing or expires before the ticket, it is fetched again, with increasing delays.
@@ -58,7 +58,12 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
   checkNames('options', options, OPTIONS)
   const provider = check.having('provider', options.provider, ['quote'])
   if (provider === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'provider is missing; use tsmProvider(), or a mock')
+  const held = new HeldTickets({
+    addTicket: (ticket) => (board.addTicket === undefined ? board.replaceTicket(ticket) : board.addTicket(ticket)),
+    removeTicket: (id) => board.removeTicket(id),
+  })
   const settings = {
+    held,
     board,
     provider,
     lifetime: check.duration('lifetime', options.lifetime, { min: '1s', default: '720m' }),
@@ -68,19 +73,20 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
     metrics: options.metrics ?? noMetrics,
   }
   const first = await makeTicket(settings, options)
-  board.replaceTicket(first.ticket)
+  holdTicket(settings, first)
+  // The tickets of an earlier attestation must go.
+  if (board.addTicket !== undefined) board.replaceTicket(first.ticket)
   const [ticket, scope] = [createWatch(first.ticket), createScope()]
   let { evidence } = first
   scope.spawn((signal) =>
     keepRenewed(settings, first, signal, (next) => {
-      board.replaceTicket(next.ticket)
       evidence = next.evidence
       ticket.set(next.ticket)
     }),
   )
   scope.add(() => {
     ticket.close()
-    withdraw(board, ticket.value)
+    held.withdraw()
   })
   const close = (): Promise<void> => scope.close()
   return {
@@ -90,16 +96,5 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
     },
     close,
     [Symbol.asyncDispose]: close,
-  }
-}
-
-/**
- * Removes the ticket from the node's entry. Does nothing if the network has closed, since the node then has no entry.
- */
-function withdraw(board: TicketBoard, { id }: Ticket): void {
-  try {
-    board.removeTicket(id)
-  } catch (error) {
-    if (!MosaikError.is(error, 'ERR_CLOSED')) throw error
   }
 }

@@ -402,6 +402,8 @@ export interface QuoteProvider {
 /** The part of `@mosaik/discovery` that `attest` uses. `network.discovery` implements it. */
 export interface TicketBoard {
   readonly me: { readonly peerId: PeerId; readonly networkId: NetworkId }
+  /** Without this method, each renewal replaces the previous ticket at once. */
+  addTicket?(ticket: Ticket): void
   replaceTicket(ticket: Ticket): void
   removeTicket(id: UniqueId): void
 }

@@ -17,7 +17,7 @@ function board(): TicketBoard & { readonly shown: Ticket[] } {
   }
 }
 
-it('renews at half of the lifetime, tries again when that fails, and takes the ticket back', async () => {
+it('renews after a third of the lifetime, tries again when that fails, and takes the ticket back', async () => {
   await using world = simWorld({ seed: 1 })
   const { clock } = world
   const start = clock.now()
@@ -40,7 +40,7 @@ it('renews at half of the lifetime, tries again when that fails, and takes the t
     evidence: attestation.evidence,
   })
   await world.run('60s')
-  expect(asked).toEqual([0, 50_000])
+  expect(asked).toEqual([0, 33_334])
   expect(entry.shown).toEqual([attestation.ticket.value])
   isDown = true
   await world.run('60s')
@@ -63,5 +63,21 @@ it('fails when there is no first evidence, and shows nothing', async () => {
   const provider: QuoteProvider = { platform: 'tdx', quote: () => Promise.reject(new MosaikError('ERR_TEE_UNAVAILABLE', 'no guest')) }
   await expect(attest(entry, { provider })).rejects.toMatchObject({ code: 'ERR_TEE_UNAVAILABLE' })
   await expect(attest(entry, {} as never)).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
+  expect(entry.shown).toEqual([])
+})
+
+it('keeps three tickets on a board that can add them, and gives up a quote that hangs', async () => {
+  await using world = simWorld({ seed: 1 })
+  const { provider: mock } = createMockTee({ now: world.clock.now() })
+  let calls = 0
+  const provider: QuoteProvider = { platform: 'tdx', quote: (data) => (++calls === 2 ? new Promise(() => {}) : mock.quote(data)) }
+  const entry = board()
+  entry.addTicket = (ticket) => void entry.shown.push(ticket)
+  const attestation = await attest(entry, { provider, clock: world.clock, lifetime: '30m' })
+  await world.run('12m')
+  expect(entry.shown).toHaveLength(2)
+  await world.run('33m')
+  expect(entry.shown).toHaveLength(3)
+  await attestation.close()
   expect(entry.shown).toEqual([])
 })

@@ -82,13 +82,13 @@ describe.each(['tdx', 'snp'] as const)('for %s', (platform) => {
     await using _attestation = await attest(board, { provider, collateral, clock })
     await world.run(5 * MINUTE)
     expect(verify).toThrow('add a source or a bundle')
-    expect(vendor.calls).toBeOneOf([5, 6]) // The fetches happen after about 0, 10, 30, 70, 150 and 310 s.
+    expect(vendor.calls).toBeOneOf([7, 8, 9, 10]) // The fetches happen after about 0, 10, 30 and 70 s, and then every 50 s.
     vendor.answer = ofDay(0)
-    await world.run(7 * MINUTE)
+    await world.run(MINUTE)
     expect(verify).not.toThrow()
     await world.run(6 * HOUR)
     const [first = 0, ...times] = shown.map((ticket) => readTeeTicket(ticket).claims.quotedAt)
-    expect(times.map((time) => Math.round((time - first) / MINUTE))).toEqual([0, 360])
+    expect(times.map((time) => Math.round((time - first) / MINUTE))).toEqual([0, 240])
   })
 
   it('a ticket is replaced before its collateral expires, when the vendor publishes late', async () => {

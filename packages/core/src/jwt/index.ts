@@ -17,5 +17,6 @@
  */
 export { issueJwt } from './issue.ts'
 export { generateJwtKey, publicJwtKey } from './keys.ts'
-export { JWT_CLASS, jwtValidator } from './validator.ts'
+export { JWT_CLASS } from './token.ts'
+export { jwtValidator } from './validator.ts'
 export type { GivenJwtKey, JwtAlgorithm, JwtIssueOptions, JwtKey, JwtRefusal, JwtRefusalReason, JwtValidatorOptions } from './types.ts'

@@ -5,9 +5,8 @@ import { LAST_MS, readClaims } from './claims.ts'
 import type { Claims } from './claims.ts'
 import { copyJsonClaims, member } from './json.ts'
 import { signingKey } from './keys.ts'
-import { MAX_TOKEN_BYTES, signingInput, toBase64url } from './token.ts'
+import { JWT_CLASS, MAX_TOKEN_BYTES, signingInput, toBase64url } from './token.ts'
 import type { GivenJwtKey, JwtIssueOptions } from './types.ts'
-import { JWT_CLASS } from './validator.ts'
 
 const DEFAULT_EXPIRES_IN: Duration = '60m'
 

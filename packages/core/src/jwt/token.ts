@@ -1,5 +1,10 @@
+import type { UniqueId } from '../id/types.ts'
+import { uniqueId } from '../id/unique-id.ts'
 import { jwtRefusal } from './refusal.ts'
 import { isObject } from './json.ts'
+
+/** The ticket class of all JWT tickets. */
+export const JWT_CLASS: UniqueId = uniqueId('mosaik.tickets.jwt.v1')
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 

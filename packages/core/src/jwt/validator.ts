@@ -1,4 +1,4 @@
-import { canonical, deriveId, MosaikError, uniqueId } from '../index.ts'
+import { canonical, deriveId, MosaikError } from '../index.ts'
 import type { CanonicalValue, TicketHolder, TicketValidator, UniqueId, UpdatableValidator } from '../index.ts'
 import { check } from '../check/options.ts'
 import { type FixedValidator, identified } from '../ticket/updatable.ts'
@@ -10,11 +10,8 @@ import type { VerifyingKey } from './keys.ts'
 import { enforcePolicy } from './policy.ts'
 import type { Policy } from './policy.ts'
 import { quoteForLog, jwtRefusal } from './refusal.ts'
-import { parsePayload, parseToken } from './token.ts'
+import { JWT_CLASS, parsePayload, parseToken } from './token.ts'
 import type { GivenJwtKey, JwtValidatorOptions } from './types.ts'
-
-/** The ticket class of all JWT tickets. */
-export const JWT_CLASS: UniqueId = uniqueId('mosaik.tickets.jwt.v1')
 
 const MAX_KEYS = 64
 const MAX_LIST = 256

@@ -3,10 +3,12 @@ import {
   check,
   componentLogger,
   deadline,
+  HeldTickets,
   isBytes,
   optionNames,
   renderError,
   renewTickets,
+  statedPeriod,
   warnUnknownOptions,
 } from '@mosaik/core/internal'
 import type { Discovery, KeepTicketOptions, KeptTicket, TicketSource } from '../types.ts'
@@ -27,10 +29,9 @@ export async function keepTicket(
   if (typeof next !== 'function')
     throw invalid('keepTicket needs a function that returns the next ticket; for a single ticket, use addTicket')
   const lifetime = check.duration('lifetime', check.options('options', options).lifetime, { min: '1s', default: undefined })
-  if (lifetime === undefined)
-    throw invalid("lifetime is missing; give the time for which each ticket is valid, such as { lifetime: '10m' }")
   warnUnknownOptions(logger, OPTIONS, options)
 
+  const held = new HeldTickets(discovery)
   const publish = async (ms: number, ended: AbortSignal): Promise<Ticket> => {
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `the function of keepTicket has returned no ticket within ${ms} ms`)
     const made = await deadline(clock, ms, async (signal) => next({ signal }), late, { signal: ended })
@@ -38,27 +39,31 @@ export async function keepTicket(
     if (!isBytes(made?.data))
       throw invalid('the function of keepTicket did not return a ticket; wrap a token in createTicket(JWT_CLASS, token)')
     const copy = createTicket(made.class, made.data)
-    discovery.addTicket(copy)
+    const now = clock.now()
+    const period = statedPeriod(copy, now) ?? (lifetime === undefined ? undefined : { expiresAt: now + lifetime, lifetime })
+    if (period === undefined)
+      throw invalid(
+        "lifetime is missing, and the ticket is not a JWT with exp; give the time for which it is valid, such as { lifetime: '10m' }",
+      )
+    held.add(copy, { ...period, lifetime: Math.min(period.lifetime, lifetime ?? Infinity) }, now)
     return copy
   }
   const ticket = createWatch(await publish(ATTEMPT_MS, AbortSignal.any([closed, options.signal ?? closed])))
   const stop = new AbortController()
   const signal = AbortSignal.any([closed, stop.signal])
   const renew = async (): Promise<void> => {
-    const previous = ticket.value
+    // Once all tickets have expired, a late ticket is better than none.
+    const ms = held.expiresAt > clock.now() ? Math.min(Math.ceil(held.lifetime / 4), ATTEMPT_MS) : ATTEMPT_MS
     // The wrapper keeps an `ERR_CLOSED` of the program's function from ending the renewals.
-    const current = await publish(Math.min(lifetime / 4, ATTEMPT_MS), signal).catch((cause: unknown) => {
+    const current = await publish(ms, signal).catch((cause: unknown) => {
       throw new Error(renderError(cause).message)
     })
-    if (current.id === previous.id)
-      throw new Error('the function of keepTicket has returned the same ticket again; issue a new one in each call')
     ticket.set(current)
-    discovery.removeTicket(previous.id)
   }
   const failed = (error: unknown, delay: number): void =>
     logger.warn('cannot renew a ticket, so peers refuse this node once it expires; retrying in %d ms: %s', delay, (error as Error).message)
-  const ended = renewTickets({ clock, prng, lifetime, renew, failed }, signal).finally(() => {
-    if (!closed.aborted) discovery.removeTicket(ticket.value.id)
+  const ended = renewTickets({ clock, prng, held, renew, failed }, signal).finally(() => {
+    if (!closed.aborted) held.withdraw()
     ticket.close()
   })
   const close = (): Promise<void> => {

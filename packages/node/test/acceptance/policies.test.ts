@@ -163,13 +163,13 @@ it('keepTicket renews through failures and hangs without a gap, and leaves other
     await producer.when.subscribed()
     const { closed } = producer.consumers[0]!
     await scene.pass(60_000)
-    expect([await stateOf(closed), calls, ticketsOf(node).length]).toEqual(['pending', 8, 2])
+    expect([await stateOf(closed), ticketsOf(node).length]).toEqual(['pending', 4])
     await kept.close()
     expect(ticketsOf(node).map(({ id }) => id)).toEqual(others)
-    await expect(node.discovery.keepTicket(next, undefined as never)).rejects.toThrow('lifetime is missing')
     await expect(node.discovery.keepTicket(() => 'token' as never, { lifetime: '1m' })).rejects.toThrow('createTicket')
     await node.discovery.keepTicket(next, { lifetime: '20s' })
     await node.close()
+    calls = 0
     await scene.pass(60_000)
-    expect(calls).toBe(9)
+    expect(calls).toBe(0)
   }))

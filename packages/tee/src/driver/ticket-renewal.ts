@@ -1,5 +1,5 @@
 import { type Clock, type Logger, type Metrics, MosaikError, sleep, type Ticket, type WaitOptions } from '@mosaik/core'
-import { backoff, renewTickets } from '@mosaik/core/internal'
+import { backoff, createScope, deadline, type HeldTickets, renewTickets, type Scope } from '@mosaik/core/internal'
 import { systemPrng } from '@mosaik/core/system'
 import { lifetimeOf } from '../pki/collateral-key.ts'
 import { createTeeTicket, reportDataOf } from '../ticket.ts'
@@ -9,6 +9,7 @@ import { copyOfEvidence } from '../wire/copies.ts'
 /** Settings for creating tickets. */
 export interface TicketSettings {
   readonly board: TicketBoard
+  readonly held: HeldTickets
   readonly provider: QuoteProvider
   /** Lifetime of each ticket, in ms. */
   readonly lifetime: number
@@ -43,7 +44,9 @@ const LONGEST_RETRY = 1 / 16
  * collateral.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
-const LONGEST_FETCH_RETRY_MS = 300_000
+const LONGEST_FETCH_RETRY_MS = 50_000
+/** Longest time for which a renewal waits for the hardware, in ms. */
+const QUOTE_MS = 60_000
 
 export async function makeTicket(settings: TicketSettings, { signal }: WaitOptions): Promise<IssuedTicket> {
   const { board, provider, lifetime, clock } = settings
@@ -88,60 +91,79 @@ async function collateralFor(
   }
 }
 
-/** Replaces each ticket halfway through its lifetime. Runs until the signal aborts or the network closes. */
+export function holdTicket({ held, lifetime, clock }: TicketSettings, { ticket, claims }: IssuedTicket): void {
+  held.add(ticket, { expiresAt: claims.expiresAt, lifetime }, clock.now())
+}
+
+/** Renews the ticket until the signal aborts or the network closes. */
 export async function keepRenewed(
   settings: TicketSettings,
   first: IssuedTicket,
   signal: AbortSignal,
-  publish: (issued: IssuedTicket) => void,
+  onPublished: (issued: IssuedTicket) => void,
 ): Promise<void> {
-  const { clock, lifetime, logger, metrics } = settings
-  let issued = first
-  const due = (): Promise<void> => awaitRenewal(settings, issued, signal, publish)
+  const { clock, held, logger, metrics } = settings
+  const provider = withDeadline(settings, signal)
+  const complete = (issued: IssuedTicket): Scope => {
+    const scope = createScope()
+    scope.spawn((ended) => completeCollateral(settings, issued, ended, onPublished))
+    return scope
+  }
+  let completing = complete(first)
   const renew = async (): Promise<void> => {
-    issued = await makeTicket(settings, { signal })
-    publish(issued)
+    const issued = await makeTicket({ ...settings, provider }, { signal })
+    signal.throwIfAborted()
+    holdTicket(settings, issued)
+    void completing.close()
+    completing = complete(issued)
+    onPublished(issued)
     metrics.counter('mosaik.tee.renewals', { result: 'renewed' }).add()
   }
   const failed = (error: unknown, delay: number): void => {
     metrics.counter('mosaik.tee.renewals', { result: 'failed' }).add()
     logger.warn('cannot renew the attestation ticket; retrying in %d ms: %s', delay, String(error))
   }
-  await renewTickets({ clock, prng: systemPrng, lifetime, due, renew, failed }, signal)
+  await renewTickets({ clock, prng: systemPrng, held, renew, failed }, signal).finally(() => completing.close())
+}
+
+function withDeadline({ provider, clock, lifetime }: TicketSettings, ended: AbortSignal): QuoteProvider {
+  const ms = Math.min(Math.ceil(lifetime / 2), QUOTE_MS)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `the provider has returned no evidence within ${ms} ms`)
+  return {
+    platform: provider.platform,
+    quote: (data) => deadline(clock, ms, (signal) => provider.quote(data, { signal }), late, { signal: ended }),
+  }
 }
 
 /**
- * Waits until the ticket is due for renewal, which is after half of its lifetime.
- *
- * Meanwhile, it keeps asking the collateral store for newer collateral if the ticket needs it. Collateral is the
+ * Keeps asking the collateral store for newer collateral while the newest ticket needs it. Collateral is the
  * vendor's certificates and lists that a ticket includes so that it can be verified. A ticket needs newer collateral if
  * it has none, or if its collateral expires before the ticket does.
  */
-async function awaitRenewal(
+async function completeCollateral(
   settings: TicketSettings,
   issued: IssuedTicket,
   signal: AbortSignal,
-  publish: (issued: IssuedTicket) => void,
+  onPublished: (issued: IssuedTicket) => void,
 ): Promise<void> {
-  const { clock, lifetime, logger } = settings
+  const { clock, held, lifetime, logger } = settings
   const { claims, evidence } = issued
   const initial = Math.min(lifetime * FIRST_RETRY, FIRST_FETCH_RETRY_MS)
   const max = Math.min(lifetime * LONGEST_RETRY, LONGEST_FETCH_RETRY_MS)
   let ends = issued.collateralEnds
-  let left = lifetime / 2
   for (const delay of backoff({ initial, factor: 2, max, jitter: 0.2 }, systemPrng)) {
-    if (ends >= claims.expiresAt || delay >= left) break
+    if (ends >= claims.expiresAt || clock.now() >= claims.expiresAt) return
     await sleep(clock, delay, { signal })
-    const start = clock.now()
     try {
       const next = await withCollateral(settings, claims, evidence, { signal })
-      if (next.collateralEnds > ends) publish(next)
-      ends = Math.max(ends, next.collateralEnds)
+      signal.throwIfAborted()
+      if (next.collateralEnds <= ends) continue
+      held.amend(next.ticket)
+      ends = next.collateralEnds
+      onPublished(next)
     } catch (error) {
-      if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
+      if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) return
       logger.warn('cannot add collateral (vendor certificates and lists) to the attestation ticket: %s', String(error))
     }
-    left -= delay + Math.max(0, clock.now() - start)
   }
-  await sleep(clock, Math.max(0, left), { signal })
 }
