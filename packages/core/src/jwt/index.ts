@@ -19,4 +19,13 @@ export { issueJwt } from './issue.ts'
 export { generateJwtKey, publicJwtKey } from './keys.ts'
 export { JWT_CLASS } from './token.ts'
 export { jwtValidator } from './validator.ts'
-export type { GivenJwtKey, JwtAlgorithm, JwtIssueOptions, JwtKey, JwtRefusal, JwtRefusalReason, JwtValidatorOptions } from './types.ts'
+export type {
+  GivenJwtKey,
+  JwtAlgorithm,
+  JwtIssueOptions,
+  JwtKey,
+  JwtKeyInput,
+  JwtRefusal,
+  JwtRefusalReason,
+  JwtValidatorOptions,
+} from './types.ts'

@@ -6,7 +6,7 @@ import type { Claims } from './claims.ts'
 import { copyJsonClaims, member } from './json.ts'
 import { signingKey } from './keys.ts'
 import { JWT_CLASS, MAX_TOKEN_BYTES, signingInput, toBase64url } from './token.ts'
-import type { GivenJwtKey, JwtIssueOptions } from './types.ts'
+import type { JwtKeyInput, JwtIssueOptions } from './types.ts'
 
 const DEFAULT_EXPIRES_IN: Duration = '60m'
 
@@ -20,7 +20,7 @@ const DEFAULT_EXPIRES_IN: Duration = '60m'
  * Throws `ERR_INVALID_OPTION` for malformed or contradictory options, and `ERR_TOO_LARGE` if the token exceeds the 16
  * KiB that validators accept.
  */
-export function issueJwt(options: Omit<JwtIssueOptions, 'key'> & { readonly key: GivenJwtKey }): Ticket {
+export function issueJwt(options: Omit<JwtIssueOptions, 'key'> & { readonly key: JwtKeyInput }): Ticket {
   const key = signingKey(options.key, 'key')
   const input = signingInput({ alg: key.alg, typ: 'JWT' }, payloadOf(options))
   const token = `${input}.${toBase64url(key.sign(Buffer.from(input, 'latin1')))}`

@@ -1,10 +1,10 @@
 import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign, timingSafeEqual, verify } from 'node:crypto'
 import { deriveId, MosaikError, uniqueId, type UniqueId } from '../index.ts'
-import { isBytes } from '../check/bytes.ts'
 import { systemPrng } from '../system/index.ts'
 import { type Algorithm, algorithms, type EcAlgorithm, type EdAlgorithm, type HmacAlgorithm } from './algorithms.ts'
 import { compressPoint, ecPrivateJwk, ecPublicJwk, isPublicPoint, isScalar } from './curves.ts'
-import type { GivenJwtKey, JwtAlgorithm, JwtKey } from './types.ts'
+import { type RawKey, rawKey } from './key-formats.ts'
+import type { JwtKeyInput, JwtAlgorithm, JwtKey } from './types.ts'
 
 const MAX_SECRET_BYTES = 1024
 
@@ -33,14 +33,14 @@ export interface SigningKey {
  * Returns the public key that validators need for a signing key: the compressed point for `ES…`, or the Ed25519 public
  * key. Throws `ERR_INVALID_OPTION` for a malformed key, and for an `HS…` key, which is a shared secret.
  */
-export function publicJwtKey(key: GivenJwtKey): JwtKey {
-  const { algorithm, bytes } = material(key, 'key')
+export function publicJwtKey(key: JwtKeyInput): JwtKey {
+  const { algorithm, bytes, half } = material(key, 'key')
   if (algorithm.kind === 'hmac') throw invalid('key', `is for ${algorithm.alg}, which has no public key; give validators the secret itself`)
-  return { alg: algorithm.alg, key: publicBytes(algorithm, bytes, 'key') }
+  return { alg: algorithm.alg, key: half === 'public' ? bytes : publicBytes(algorithm, bytes, 'key') }
 }
 
 /** Generates a random signing key. Throws `ERR_INVALID_OPTION` for an unknown algorithm. */
-export function generateJwtKey(alg: GivenJwtKey['alg']): JwtKey {
+export function generateJwtKey(alg: JwtKeyInput['alg']): JwtKey {
   const algorithm = algorithmOf(alg, 'alg')
   for (;;) {
     const key = systemPrng.bytes(algorithm.size)
@@ -52,8 +52,8 @@ export function generateJwtKey(alg: GivenJwtKey['alg']): JwtKey {
   }
 }
 
-export function verifyingKey(key: GivenJwtKey, name: string): VerifyingKey {
-  const { algorithm, bytes } = material(key, name)
+export function verifyingKey(key: JwtKeyInput, name: string): VerifyingKey {
+  const { algorithm, bytes, half } = material(key, name)
   const { alg } = algorithm
   if (algorithm.kind === 'hmac') {
     const secret = checkedSecret(algorithm, bytes, name)
@@ -61,9 +61,10 @@ export function verifyingKey(key: GivenJwtKey, name: string): VerifyingKey {
     return { alg, fingerprint: fingerprint(algorithm, secret), secret: true, verify: ofLength(algorithm.size, sameMac) }
   }
   if (algorithm.kind === 'ed') {
-    const publicKey = ed25519PublicKey(algorithm, bytes, name)
+    const encoded = half === 'private' ? publicBytes(algorithm, bytes, name) : bytes
+    const publicKey = ed25519PublicKey(algorithm, encoded, name)
     const check = (signed: Uint8Array, signature: Uint8Array): boolean => verify(null, signed, publicKey, signature)
-    return { alg, fingerprint: fingerprint(algorithm, bytes), secret: false, verify: ofLength(64, check) }
+    return { alg, fingerprint: fingerprint(algorithm, encoded), secret: false, verify: ofLength(64, check) }
   }
   const point = bytes.length === algorithm.size ? publicBytes(algorithm, bytes, name) : bytes
   const options = { key: ecPublicKey(algorithm, point, name), dsaEncoding: 'ieee-p1363' as const }
@@ -71,13 +72,14 @@ export function verifyingKey(key: GivenJwtKey, name: string): VerifyingKey {
   return { alg, fingerprint: fingerprint(algorithm, point), secret: false, verify: ofLength(2 * algorithm.size, check) }
 }
 
-export function signingKey(key: GivenJwtKey, name: string): SigningKey {
-  const { algorithm, bytes } = material(key, name)
+export function signingKey(key: JwtKeyInput, name: string): SigningKey {
+  const { algorithm, bytes, half } = material(key, name)
   const { alg } = algorithm
   if (algorithm.kind === 'hmac') {
     const secret = checkedSecret(algorithm, bytes, name)
     return { alg, sign: (signed) => hmac(algorithm, secret, signed) }
   }
+  if (half === 'public') throw invalid(name, 'is a public key, which cannot sign; give the private key')
   const privateKey = privateKeyOf(algorithm, bytes, name)
   if (algorithm.kind === 'ed') return { alg, sign: (signed) => sign(null, signed, privateKey) }
   return { alg, sign: (signed) => sign(algorithm.hash, signed, { key: privateKey, dsaEncoding: 'ieee-p1363' }) }
@@ -157,13 +159,10 @@ function algorithmOf(alg: unknown, name: string): Algorithm {
  * Returns a key's algorithm and a copy of its bytes, so later changes by the caller have no effect. Error messages
  * never quote the bytes.
  */
-function material(key: GivenJwtKey, name: string): { algorithm: Algorithm; bytes: Uint8Array } {
+function material(key: JwtKeyInput, name: string): RawKey & { algorithm: Algorithm } {
   if (typeof key !== 'object' || key === null) throw invalid(name, 'is not a key; a JWT key must be an object { alg, key }')
   const algorithm = algorithmOf(key.alg, `${name}.alg`)
-  if (isBytes(key.key)) return { algorithm, bytes: Uint8Array.from(key.key) }
-  if (typeof key.key === 'string' && /^(?:[0-9a-f]{2})+$/i.test(key.key))
-    return { algorithm, bytes: Uint8Array.from(Buffer.from(key.key, 'hex')) }
-  throw invalid(`${name}.key`, 'is neither a Uint8Array nor an even number of hex digits')
+  return { algorithm, ...rawKey(algorithm, key.key, `${name}.key`) }
 }
 
 function wrongLength(algorithm: Algorithm, name: string, bytes: Uint8Array, expected: string): MosaikError {

@@ -20,8 +20,15 @@ export interface JwtKey {
   readonly key: Uint8Array | string
 }
 
-/** A key as passed to the JWT functions: a {@link JwtKey} whose `alg` may also be `Ed25519`, an alias of `EdDSA`. */
+/** A {@link JwtKey} whose `alg` may also be `Ed25519`, an alias of `EdDSA`. */
 export type GivenJwtKey = JwtKey | { readonly alg: 'Ed25519'; readonly key: JwtKey['key'] }
+
+/** A key as passed to the JWT functions. Its format does not affect a validator's `signature`. */
+export interface JwtKeyInput {
+  readonly alg: GivenJwtKey['alg']
+  /** The bytes or hex digits of a {@link JwtKey}, PEM, a JWK, or a `KeyObject` of `node:crypto`. */
+  readonly key: JwtKey['key'] | object
+}
 
 /** Options of `jwtValidator`. */
 export interface JwtValidatorOptions {

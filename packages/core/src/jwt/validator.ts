@@ -11,7 +11,7 @@ import { enforcePolicy } from './policy.ts'
 import type { Policy } from './policy.ts'
 import { quoteForLog, jwtRefusal } from './refusal.ts'
 import { JWT_CLASS, parsePayload, parseToken } from './token.ts'
-import type { GivenJwtKey, JwtValidatorOptions } from './types.ts'
+import type { JwtKeyInput, JwtValidatorOptions } from './types.ts'
 
 const MAX_KEYS = 64
 const MAX_LIST = 256
@@ -29,7 +29,7 @@ const OPTIONS: readonly string[] = [
   'leeway',
 ] satisfies (keyof JwtValidatorOptions)[]
 
-type GivenOptions = Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly GivenJwtKey[] }
+type GivenOptions = Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly JwtKeyInput[] }
 
 /**
  * Creates a validator for JWT tickets. It accepts a token that is signed by one of `keys`, names the presenting peer as
@@ -54,8 +54,8 @@ export function jwtValidator(options: GivenOptions): TicketValidator {
   return identified(options.id, fixedValidator(checkKeys(options.keys), checkPolicy(options)))
 }
 
-function checkKeys(keys: readonly GivenJwtKey[] | undefined): readonly VerifyingKey[] {
-  return check.list('keys', keys, (name, key) => verifyingKey(key as GivenJwtKey, name), { min: 1, max: MAX_KEYS })
+function checkKeys(keys: readonly JwtKeyInput[] | undefined): readonly VerifyingKey[] {
+  return check.list('keys', keys, (name, key) => verifyingKey(key as JwtKeyInput, name), { min: 1, max: MAX_KEYS })
 }
 
 function fixedValidator(keys: readonly VerifyingKey[], policy: Policy): FixedValidator<GivenOptions> {

@@ -1,0 +1,36 @@
+import { createSecretKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { jwtValidator, publicJwtKey } from '@mosaik/core/jwt'
+import { expect, it } from 'vitest'
+import { issue, judge, now } from './jwt-kit.ts'
+
+function formats(key: KeyObject) {
+  const pem = key.export({ format: 'pem', type: key.type === 'public' ? 'spki' : 'pkcs8' })
+  return [key, pem, Buffer.from(pem), { ...key.export({ format: 'jwk' }), kid: 'one', use: 'sig' }] as const
+}
+const signatureOf = (key) => jwtValidator({ keys: [key] }).signature
+
+it.each(Object.entries({ ES256: 'P-256', ES384: 'P-384', ES512: 'P-521', ES256K: 'secp256k1', EdDSA: '' }))(
+  '%s: every format means the same key, and a public key does not sign',
+  (alg, namedCurve) => {
+    const { publicKey, privateKey } = namedCurve ? generateKeyPairSync('ec', { namedCurve }) : generateKeyPairSync('ed25519')
+    const raw = publicJwtKey({ alg, key: Buffer.from(privateKey.export({ format: 'jwk' }).d, 'base64url') })
+    for (const key of formats(privateKey)) expect(judge({ keys: [raw] }, issue({ key: { alg, key } }))).toBeGreaterThan(now)
+    for (const key of formats(publicKey)) expect(() => issue({ key: { alg, key } })).toThrow('is a public key')
+    for (const key of [publicKey, privateKey].flatMap(formats))
+      expect([signatureOf({ alg, key }), publicJwtKey({ alg, key })]).toEqual([signatureOf(raw), raw])
+  },
+)
+
+it('a secret may be a JWK or a KeyObject', () => {
+  const secret = createSecretKey(Buffer.alloc(32, 7))
+  for (const key of [secret, secret.export({ format: 'jwk' })])
+    expect(signatureOf({ alg: 'HS256', key })).toBe(signatureOf({ alg: 'HS256', key: '07'.repeat(32) }))
+})
+
+it('refuses a key that is damaged or made for something else', () => {
+  const [object, pem, , jwk] = formats(generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey)
+  for (const alg of ['HS256', 'ES256K', 'EdDSA'])
+    for (const key of [object, pem, jwk]) expect(() => signatureOf({ alg, key })).toThrow('of type P-256')
+  for (const key of [pem.slice(0, 70), { ...jwk, y: jwk.x }, { ...jwk, use: 'enc' }, { ...jwk, alg: 'ES384' }, {}, null])
+    expect(() => signatureOf({ alg: 'ES256', key })).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION' }))
+})
