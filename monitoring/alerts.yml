@@ -296,6 +296,17 @@ groups:
           summary: The clocks of {{ $labels.instance }} and a peer in the network {{ $labels.name }} differ too much.
           description: The log of the node names the peer. Check the time synchronization of both hosts.
 
+      # A node renews while two thirds of the lifetime remain, so this rule needs no waiting time.
+      - alert: MosaikTicketExpiring
+        expr: |
+          (
+            mosaik_discovery_ticket_remaining_seconds < clamp_max(mosaik_discovery_ticket_lifetime_seconds / 4, 7 * 86400)
+          ) * on (network) group_left (name) mosaik:network:name
+        labels: { severity: critical }
+        annotations:
+          summary: A ticket of {{ $labels.instance }} in the network {{ $labels.name }} is about to expire, or has expired.
+          description: Peers refuse a node without a valid ticket. Check the issuer; the log of the node says why a renewal fails.
+
       - alert: MosaikMetricsOverflowed
         expr: mosaik_metrics_overflowed_total > 0 or mosaik_metrics_overflowed > 0
         labels: { severity: warning }

@@ -17,6 +17,7 @@ const BACKGROUND: Samples = {
   [`mosaik_collections_info{${GROUP},store="c",name="mails",kind="work-queue"}`]: '1x120',
   [`mosaik_groups_raft_term{${GROUP}}`]: '1x120',
   [`mosaik_groups_disk_size_bytes{${GROUP}}`]: '100x120',
+  [`mosaik_discovery_ticket_lifetime_seconds{${NETWORK}}`]: '4500x120',
 }
 
 /** With one sample a minute, an alert fires at minute 60 for `bad`, and never for `harmless`. */
@@ -67,6 +68,12 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikConnectionsRefused: steady(`mosaik_network_connections_refused*{${NETWORK},reason="secret"}`, 'shop'),
   MosaikConnectionsStall: steady(`mosaik_network_connections_suspect*{${NETWORK}}`, 'shop'),
   MosaikClockSkew: { ...steady(`mosaik_discovery_clock_skewed*{${NETWORK}}`, 'shop'), harmless: '0x20 1x100' },
+  MosaikTicketExpiring: {
+    series: `mosaik_discovery_ticket_remaining_seconds{${NETWORK}}`,
+    bad: '4500-60x120',
+    harmless: '4500-60x50 4500-60x25',
+    name: 'shop',
+  },
   MosaikMetricsOverflowed: { series: 'mosaik_metrics_overflowed*{instance="a"}', bad: '_x55 1x65', harmless: '_x120', name: '' },
 }
 const COMMITS: Samples = {

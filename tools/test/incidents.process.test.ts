@@ -1,5 +1,6 @@
 /** Causes each alert in the recommended deployment, and applies the shipped rules to the metrics of its pods. */
 import { shortId } from '@mosaik/core'
+import { generateJwtKey, issueJwt } from '@mosaik/core/jwt'
 import { defineMap, defineStream, defineTopic, defineWorkQueue } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
@@ -57,6 +58,20 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
     async play({ world, replicas }, scrape) {
       world.partition(replicas.map(({ network }) => network))
       await scrape(14)
+    },
+  },
+  'the workers cannot reach the issuer of their tickets': {
+    fires: ['TicketExpiring worker shop'],
+    async play({ pods }, scrape) {
+      const key = generateJwtKey('HS256')
+      let isCutOff = false
+      for (const { network, endpoint, role } of pods)
+        await network.discovery.keepTicket(() => {
+          if (isCutOff && role === 'worker') throw new Error('the issuer is unreachable')
+          return issueJwt({ key, peer: endpoint.id, issuedAt: endpoint.clock.now(), expiresIn: '1m' })
+        })
+      isCutOff = true
+      await scrape(11) // The first tickets are still valid.
     },
   },
   'a replica with a quorum of 1 is cut off with a web pod': {
@@ -202,7 +217,7 @@ describe.runIf(canRun('incidents', missingPromtool))('incidents', () => {
     expect(new Set(fired)).toEqual(new Set(rules.match(/(?<=alert: Mosaik)\w+/g)))
   })
 
-  it.each(Object.entries(INCIDENTS).slice(0, sized(4, Infinity)))('%s', async (_, incident) => {
+  it.each(Object.entries(INCIDENTS).slice(0, sized(5, Infinity)))('%s', async (_, incident) => {
     const { series, minutes } = await record(incident)
     const input_series = Array.from(series, ([key, values]) => ({
       series: key,

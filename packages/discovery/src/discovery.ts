@@ -1,7 +1,8 @@
 import { createTicket, isPeerId, isUniqueId, MosaikError, splitAddress, uniqueId } from '@mosaik/core'
 import type { Endpoint, FunctionId, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
-import { check, explained, isBytes, waitNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { check, explained, isBytes, waitNames, warnUnknownOptions, withoutContext, type TicketPeriod } from '@mosaik/core/internal'
 import { checkTags, DISCOVERY, type DiscoveryConfig, readOptions, checkDialTarget } from './config.ts'
+import { TicketExpiry } from './driver/ticket-expiry.ts'
 import { keepTicket } from './driver/kept-ticket.ts'
 import { DiscoveryNode } from './driver/node.ts'
 import type { CatalogState } from './driver/catalog/catalog-state.ts'
@@ -50,6 +51,7 @@ class DiscoveryHandle implements Discovery {
   readonly #node: DiscoveryNode
   readonly #state: CatalogState
   readonly #closing = new AbortController()
+  readonly #expiry: TicketExpiry = new TicketExpiry(this)
   #hasDialled: boolean
   /** Number of pending calls of `syncWith` for addresses of peers that are not in the catalog. */
   #firstSyncs = 0
@@ -148,27 +150,39 @@ class DiscoveryHandle implements Discovery {
   addTicket(ticket: Ticket): void {
     checkTicket('ticket', ticket)
     this.#change('addTicket', (own, now) => own.addTicket(ticket, now))
+    this.#expiry.update()
   }
 
   removeTicket(id: UniqueId): void {
     const text = check.text('id', id)
     const wanted = uniqueId(text)
     this.#change('removeTicket', (own, now) => own.removeTickets((ticket) => ticket.id === wanted, now))
+    this.#expiry.update()
   }
 
   removeTickets(cls: string): void {
     const name = check.text('cls', cls)
     const id = uniqueId(name)
     this.#change('removeTickets', (own, now) => own.removeTickets((ticket) => ticket.class === id, now))
+    this.#expiry.update()
   }
 
   replaceTicket(ticket: Ticket): void {
     checkTicket('ticket', ticket)
     this.#change('replaceTicket', (own, now) => own.replaceTicket(ticket, now))
+    this.#expiry.update()
   }
 
   keepTicket(next: TicketSource, options: KeepTicketOptions = {}): Promise<KeptTicket> {
     return keepTicket(this, next, options, this.#closing.signal)
+  }
+
+  noteTicket(id: UniqueId, period: TicketPeriod): void {
+    this.#expiry.note(id, period)
+  }
+
+  get urgentTicket(): TicketPeriod | undefined {
+    return this.#expiry.urgent
   }
 
   feed(signed: Uint8Array): boolean {
@@ -258,6 +272,7 @@ class DiscoveryHandle implements Discovery {
 
   close(): Promise<void> {
     this.#closing.abort(new MosaikError('ERR_CLOSED', "this node's discovery service was closed"))
+    this.#expiry.close()
     return this.#node.close()
   }
 

@@ -13,6 +13,7 @@ import type {
   WaitOptions,
   Watch,
 } from '@mosaik/core'
+import type { TicketPeriod } from '@mosaik/core/internal'
 
 export interface DhtOptions {
   /** Addresses of nodes that serve this DHT, at most 64. Leave it empty on the DHT's first node. */
@@ -341,6 +342,10 @@ export interface Discovery extends AsyncDisposable {
    * Rejects if the first call fails or takes a minute. A later failure is logged, and the call is repeated.
    */
   keepTicket(next: TicketSource, options?: KeepTicketOptions): Promise<KeptTicket>
+  /** @internal Records the period of a published ticket, for the node's report and metrics. */
+  noteTicket?(id: UniqueId, period: TicketPeriod): void
+  /** @internal The period of the ticket that needs a renewal most. */
+  readonly urgentTicket?: TicketPeriod | undefined
   /**
    * Adds a signed entry that was obtained out of band, from another node's `exportMe`. Returns whether it changed the
    * catalog. Never throws.

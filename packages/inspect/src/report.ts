@@ -30,6 +30,11 @@ export interface NodeReport {
    * are those of the heap. Missing without a limit, and before release 0.6.
    */
   readonly memory?: { readonly used: number; readonly limit: number }
+  /**
+   * The ticket that needs a renewal most: its expiry in ms since the epoch, and its lifetime in ms. Missing if the node
+   * knows no ticket's expiry, and before release 0.9.
+   */
+  readonly ticket?: { readonly expiresAt: number; readonly lifetime: number }
   /** Warnings and errors of the last hour, latest first. */
   readonly warnings: readonly WarningReport[]
   /** One item for each file system that holds a log store of this node. */
@@ -219,6 +224,8 @@ export interface GroupReport {
   readonly missing: string | undefined
   /** Whether this node keeps the log on disk. */
   readonly isDurable: boolean
+  /** A digest of the current policies of the validators that have an `id`. Missing without one, and before release 0.9. */
+  readonly policy?: string | undefined
   /** Up to 256 of the clients that this member serves, those with the most queued bytes first. Missing if it has none. */
   readonly clients?: readonly ServedClientReport[]
 }
@@ -300,6 +307,8 @@ export interface ClientReport extends Pick<DatabaseReport, 'name' | 'group'> {
   readonly replica: PeerId | undefined
   /** Explains why the client is not ready. Undefined while it is. */
   readonly missing: string | undefined
+  /** A digest of the current policies of the validators that have an `id`. Missing without one, and before release 0.9. */
+  readonly policy?: string | undefined
   /** The largest collections that the client has open. Their sizes count only what it holds. */
   readonly collections: readonly CollectionReport[]
 }

@@ -274,6 +274,8 @@ export interface GroupStatus {
  */
 export interface GroupDescription extends GroupStatus {
   readonly id: GroupId
+  /** A digest of the current policies of the validators that have an `id`. Missing without one. */
+  readonly policy?: string | undefined
   /** The `name` from `JoinOptions`. */
   readonly name: string | undefined
   readonly kind: string

@@ -60,6 +60,7 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
   if (provider === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'provider is missing; use tsmProvider(), or a mock')
   const held = new HeldTickets({
     addTicket: (ticket) => (board.addTicket === undefined ? board.replaceTicket(ticket) : board.addTicket(ticket)),
+    noteTicket: (id, period) => board.noteTicket?.(id, period),
     removeTicket: (id) => board.removeTicket(id),
   })
   const settings = {

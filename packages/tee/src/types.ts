@@ -1,4 +1,5 @@
 import type { ApplicationLogger, Clock, Metrics, NetworkId, PeerId, Ticket, UniqueId, WaitOptions } from '@mosaik/core'
+import type { TicketPeriod } from '@mosaik/core/internal'
 
 /** Kinds of trusted execution environments: Intel TDX, AMD SEV-SNP, Arm CCA. */
 export type Platform = 'tdx' | 'snp' | 'cca'
@@ -404,6 +405,8 @@ export interface TicketBoard {
   readonly me: { readonly peerId: PeerId; readonly networkId: NetworkId }
   /** Without this method, each renewal replaces the previous ticket at once. */
   addTicket?(ticket: Ticket): void
+  /** @internal Records the period of a published ticket, for the node's report and metrics. */
+  noteTicket?(id: UniqueId, period: TicketPeriod): void
   replaceTicket(ticket: Ticket): void
   removeTicket(id: UniqueId): void
 }

@@ -1,7 +1,7 @@
 import { isSecretMismatch } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
-import type { Finding } from './diagnose.ts'
+import type { Finding } from './types.ts'
 
 const HELP: Readonly<Record<string, string>> = {
   ERR_DIFFERENT_NETWORK: 'compare --network-id with the name that the other program uses, letter by letter',

@@ -1,18 +1,10 @@
+import { policyFindings, ticketFindings } from './admission.ts'
 import { summarizeClients, troubleOfClient } from './clients.ts'
 import { isCutShort, shapeOf } from './collections.ts'
 import type { PeerId } from '@mosaik/node'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
 import { groupAdvice, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
-
-/** The result of one check of `mosaik doctor`. */
-export interface Finding {
-  readonly check: string
-  readonly verdict: 'ok' | 'warning' | 'problem'
-  /** Description of the result. It may contain names and text that users chose. */
-  readonly text: string
-  /** The suggested remedy. */
-  readonly help?: string
-}
+import type { Finding } from './types.ts'
 
 /** Clock drift at which nodes reject a catalog entry as dated in the future, ms. */
 const MAX_DRIFT_MS = 10_000
@@ -45,6 +37,8 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     clocks(nodes),
     versions(nodes),
     ...options(overview),
+    ...policyFindings(nodes),
+    ...ticketFindings(nodes),
     linkRoutes(nodes),
     ...disks(nodes),
     ...nodes.flatMap(unopenedStores),

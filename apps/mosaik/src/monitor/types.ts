@@ -353,3 +353,13 @@ export interface NodeWarning extends WarningReport {
   /** Display name of the node that logged the warning. */
   readonly name: string
 }
+
+/** The result of one check of `mosaik doctor`. */
+export interface Finding {
+  readonly check: string
+  readonly verdict: 'ok' | 'warning' | 'problem'
+  /** Description of the result. It may contain names and text that users chose. */
+  readonly text: string
+  /** The suggested remedy. */
+  readonly help?: string
+}

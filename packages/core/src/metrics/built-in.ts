@@ -17,6 +17,8 @@ const GAUGES = {
   'discovery.catalog.size': 'Other nodes in the catalog.',
   'discovery.peers.unreachable': 'Nodes in the catalog that are unreachable.',
   'discovery.gossip.neighbors': 'Connected peers in the gossip topic.',
+  'discovery.ticket.remaining.seconds': "Time until this node's most urgent ticket expires. Negative once it has expired.",
+  'discovery.ticket.lifetime.seconds': "Lifetime of this node's most urgent ticket.",
   'streams.info': 'Always 1. Its labels give the name of a stream.',
   'streams.producers.active': 'Number of open stream producers on this node.',
   'streams.producer.consumers': 'Subscriptions that the producers of a stream serve.',

@@ -10,10 +10,13 @@ const MIN_LIFETIME_MS = 1000
 interface Board {
   addTicket(ticket: Ticket): void
   removeTicket(id: UniqueId): void
+  noteTicket?(id: UniqueId, period: TicketPeriod): void
 }
 
 interface Held extends TicketPeriod {
   readonly ticket: Ticket
+  /** End of the lifetime, in ms since the epoch. It precedes `expiresAt` if the program has given a shorter one. */
+  readonly endsAt: number
 }
 
 /** The tickets from one source in this node's entry. They overlap, so peers may refuse any one of them. */
@@ -44,7 +47,7 @@ export class HeldTickets {
       throw invalid('the issuer has returned the same ticket again; issue a new one in each call')
     // Peers may refuse the new ticket, also for its long lifetime. So its successor must come while an earlier one holds.
     const covered = this.expiresAt > now ? this.expiresAt - now : Infinity
-    this.#publish({ ticket, ...period })
+    this.#publish({ ticket, ...period, endsAt: now + left })
     this.prune(now)
     this.#remove(this.#held.slice(0, -MAX_HELD))
     this.lifetime = Math.max(period.lifetime, MIN_LIFETIME_MS)
@@ -83,6 +86,7 @@ export class HeldTickets {
     try {
       this.#board.addTicket(next.ticket)
       this.#held = [...before, next]
+      this.#board.noteTicket?.(next.ticket.id, { expiresAt: next.endsAt, lifetime: next.lifetime })
     } catch (error) {
       if (!MosaikError.is(error, 'ERR_TOO_LARGE') || before.length < 2) throw error
       const oldest = before[0] as Held

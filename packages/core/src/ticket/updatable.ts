@@ -1,3 +1,4 @@
+import { pbkdf2Sync } from 'node:crypto'
 import { withoutContext } from '../async/context.ts'
 import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
@@ -77,6 +78,16 @@ export function shareValidators(used: readonly TicketValidator[], given: readonl
 /** Returns the number of updates of these validators. A verdict holds only while that number stays the same. */
 export function policyRevision(validators: readonly TicketValidator[]): number {
   return validators.reduce((sum, validator) => sum + (updatesOf(validator)?.count ?? 0), 0)
+}
+
+/**
+ * Returns eight hex digits by which operators compare the current policies in a group, or undefined if no validator can
+ * be updated. A policy's own hash must stay private: it may be a group key, and is a fast test for a guessed secret.
+ * Against this digest a guess costs 128 HMACs, and against a ticket one.
+ */
+export function policyDigest(validators: readonly TicketValidator[], group: string): string | undefined {
+  const policies = validators.flatMap((validator) => updatesOf(validator)?.current.signature ?? [])
+  return policies.length === 0 ? undefined : pbkdf2Sync(policies.join(), `mosaik/policy/1 ${group}`, 128, 4, 'sha512').toString('hex')
 }
 
 /** Calls `listener` after each update of one of the validators. Returns a function that stops the calls. */

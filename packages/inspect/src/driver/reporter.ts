@@ -1,6 +1,6 @@
 import type { CollectionDescription } from '@mosaik/collections/internal'
 import { type ConnectionInfo, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
-import { deadline, scalarOptions } from '@mosaik/core/internal'
+import { deadline, policyDigest, scalarOptions } from '@mosaik/core/internal'
 import type { StoreSpace } from '@mosaik/raft'
 import type { GroupDescription } from '@mosaik/raft/internal'
 import type { Streams } from '@mosaik/streams'
@@ -54,6 +54,7 @@ export class NodeReporter {
       ...(databases.length > 0 && { databases }),
       ...(clientOf.length > 0 && { clientOf }),
       ...(memory !== undefined && { memory }),
+      ...(discovery.urgentTicket !== undefined && { ticket: discovery.urgentTicket }),
       warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings, groups.describe()),
       disks,
       ...(unopenedStores !== undefined && { unopenedStores }),
@@ -149,7 +150,8 @@ export class NodeReporter {
       if (client === undefined) databases.push({ ...database, collections, ...(collections.length === limit && { isCutShort: true }) })
       else {
         const missing = client.missing && (this.#named(client.missing) ?? 'it is not ready, and its own log says why')
-        clientOf.push({ name: database.name, group: database.group, replica: client.replica, missing, collections })
+        const policy = policyDigest([description.options.requireTicket ?? []].flat(), database.group)
+        clientOf.push({ name: database.name, group: database.group, replica: client.replica, missing, policy, collections })
       }
     }
     return { databases, clientOf }

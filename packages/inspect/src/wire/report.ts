@@ -70,6 +70,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     ...(databases.length > 0 && { databases }),
     ...(clientOf.length > 0 && { clientOf }),
     ...(memory.limit > 0 && { memory }),
+    ...(report.has('ticket') && { ticket: amounts(report.record('ticket'), ['expiresAt', 'lifetime']) }),
     warnings: report.list('warnings', MAX_ITEMS.warnings, readWarning),
     disks: report.list('disks', MAX_ITEMS.disks, readDisk),
     ...(report.has('unopenedStores') && { unopenedStores: readStores(report.record('unopenedStores')) }),
@@ -199,6 +200,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     voters: { total: voters.amount('total'), up: voters.amount('up'), needed: voters.amount('needed') },
     mayLose: group.number('mayLose') ?? 0,
     missing: group.text('missing', MAX_REPORT_TEXT),
+    ...(group.has('policy') && { policy: group.text('policy', MAX_REPORT_NAME) }),
     isDurable: group.flag('isDurable'),
     ...(clients.length > 0 && { clients }),
   }
@@ -233,6 +235,7 @@ function readClient(client: ReportFields): ClientReport | undefined {
       name: client.text('name', MAX_REPORT_NAME),
       group,
       replica: client.peer('replica'),
+      ...(client.has('policy') && { policy: client.text('policy', MAX_REPORT_NAME) }),
       missing: client.text('missing', MAX_REPORT_TEXT),
       collections: client.list('collections', MAX_ITEMS.collections, readCollection),
     }
