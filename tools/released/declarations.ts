@@ -33,10 +33,33 @@ const keepExports: Plugin = {
   transform: { order: 'pre', handler: (code) => code.replaceAll(/@internal(?=(?:(?!\*\/)[^])*\*\/\nexport )/g, '') },
 }
 
+/** Release 0.7.0 has exported these as internal names. Their declarations may change, so the record leaves them out. */
+export const UNRECORDED: readonly string[] = [
+  'ClientGroups',
+  'GroupClient',
+  'FeedClient',
+  'FeedSink',
+  'FeedSource',
+  'FeedSubscription',
+  'CLIENT_PROTOCOL',
+]
+
+const omitUnrecorded: Plugin = {
+  name: 'omit unrecorded',
+  transform: {
+    order: 'pre',
+    handler: (code) => code.replaceAll(/\/\*\* @deprecated \*\/ (\w+),?/g, (all, name: string) => (UNRECORDED.includes(name) ? '' : all)),
+  },
+}
+
 /** Removes from each `Pick` the members that are no longer declared, because they are internal. */
 function withoutInternalPicks(code: string): string {
-  const isDeclared = (quoted: string): boolean => new RegExp(`\\b${quoted.slice(1, -1)}[?(:<]`).test(code)
-  return code.replaceAll(/(?<=\bPick<\w+, )"\w+"(?: \| "\w+")+/g, (keys) => keys.split(' | ').filter(isDeclared).join(' | '))
+  return code.replaceAll(/(?<=\bPick<(\w+), )"\w+"(?: \| "\w+")+/g, (keys, type: string) => {
+    // Another type may have a member of the same name, so an interface that inherits no named members is searched alone.
+    const members = new RegExp(`^interface ${type} (?:extends AsyncDisposable )?\\{[^]*?^\\}`, 'm').exec(code)?.[0] ?? code
+    const isDeclared = (quoted: string): boolean => new RegExp(`\\b${quoted.slice(1, -1)}[?(:<]`).test(members)
+    return keys.split(' | ').filter(isDeclared).join(' | ')
+  })
 }
 
 /** Bundles the declarations of {@link publicModule}, one on each line, without comments and members tagged as internal. */
@@ -50,7 +73,7 @@ export async function declarationsOf(root: string): Promise<string> {
       write: false,
       resolve: { conditionNames: ['@mosaik/source'] },
       external: /^(?!@mosaik\/)[@a-z]/,
-      plugins: [keepExports, dts({ cwd: root, generator: 'oxc', dtsOnly: true, compilerOptions: { stripInternal: true } })],
+      plugins: [keepExports, omitUnrecorded, dts({ cwd: root, generator: 'oxc', dtsOnly: true, compilerOptions: { stripInternal: true } })],
     })
     const bare = output[0].code.replaceAll(/\/\*\*[^]*?\*\/|^\/\/.*/gm, '')
     return (

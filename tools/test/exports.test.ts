@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { UNRECORDED } from '../released/declarations.ts'
 import { files, manifest, read } from './workspace.ts'
 
 const matches = (text: string, pattern: RegExp): string[] => Array.from(text.matchAll(pattern), ([, found = '']) => found)
@@ -6,8 +7,6 @@ const matches = (text: string, pattern: RegExp): string[] => Array.from(text.mat
 const sources = files('packages/*/src/**/*.ts').map(read).join('\n')
 const internals = new Set(matches(sources, /@(?:category Internal|internal)\b.*\s+\*\/\nexport (?:async )?\S+ (\w+)/g))
 const entryPoints = Object.values(manifest('.').exports).flatMap((to) => to['@mosaik/source'] ?? [])
-/** Release 0.7.0 has exported these as internal names. Their declarations may change, so the record leaves them out. */
-const UNRECORDED = ['ClientGroups', 'GroupClient', 'FeedClient', 'FeedSink', 'FeedSource', 'FeedSubscription', 'CLIENT_PROTOCOL']
 const exportLists = [...entryPoints, 'packages/core/src/deprecated.ts']
   .flatMap((path) => matches(read(path), /^export (?:type )?\{([^}]*)\}/gm))
   .join()

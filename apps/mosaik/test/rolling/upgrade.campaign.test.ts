@@ -9,7 +9,7 @@ import { root } from '../../../../tools/test/workspace.ts'
 import { PLACES, Shop } from './shop.ts'
 
 /** The commit of the previous release. */
-const PREVIOUS = '6f3a7f98'
+const PREVIOUS = 'a727d969'
 const CLIENT = 'upgraded-client.ts'
 const STEPS = ['order', 'job', 'delayed', 'child', 'parent']
 

@@ -1,14 +1,15 @@
 import { readFileSync } from 'node:fs'
+import { groupKey } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { Worker } from 'bullmq'
 import { expect, it } from 'vitest'
 import { putFiles } from '../../../raft/test/releases/format-2/stores.ts'
-import { NAMES, startProgram, STORES } from './program.ts'
+import { keptFile, ledger, NAMES, startProgram } from './program.ts'
 
-const stored = JSON.parse(readFileSync(STORES, 'utf8'))
 const PARTS = ['snapshot', 'tail']
 
-it('an unchanged program of 0.7.0 keeps its group ids, and opens its stores whole', async () => {
+it.each(['0.7.0', '0.8.0'])('an unchanged program of %s keeps its group ids, and opens its stores whole', async (version) => {
+  const stored = JSON.parse(readFileSync(keptFile(`${version}.json`), 'utf8'))
   await using world = simWorld({ seed: 1 })
   NAMES.forEach((name, i) => putFiles(world.disk(name), stored.members[i]))
   await world.run(async () => {
@@ -30,5 +31,15 @@ it('an unchanged program of 0.7.0 keeps its group ids, and opens its stores whol
     const worker = new Worker('mail', null, { connection: {} }, backend)
     for (const part of PARTS) expect((await worker.getNextJob('token')).data).toBe(part)
     await Promise.all([worker.close(true), queue.close()])
+  })
+})
+
+it('a group starts from a backup of 0.8.0, with its rules', async () => {
+  await using world = simWorld({ seed: 1 })
+  await world.run(async () => {
+    const { groups } = await world.node('restored', { replicas: 1 })
+    const group = groups.join({ key: groupKey('restored'), machine: ledger(), restore: readFileSync(keptFile('0.8.0.backup')) })
+    await group.execute('later')
+    expect((await group.query(null)).result).toEqual(['first 0', 'snapshot 2', 'tail 2', 'later 2'])
   })
 })

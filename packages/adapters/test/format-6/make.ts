@@ -1,10 +1,11 @@
-/** Writes the stores that `format-6.test.ts` opens. It runs in a checkout of 0.7.0. */
+/** Writes the stores and the backup that `format-6.test.ts` opens. It runs in a checkout of the release that its argument names. */
 import { writeFileSync } from 'node:fs'
 import { simWorld } from '@mosaik/node/testing'
 import { Worker } from 'bullmq'
 import { filesOf } from '../../../raft/test/releases/format-2/stores.ts'
-import { NAMES, startProgram, STORES } from './program.ts'
+import { keptFile, NAMES, startProgram } from './program.ts'
 
+const [version] = process.argv.slice(2)
 const world = simWorld({ seed: 'format 6' })
 await world.run(async () => {
   const { ids, group, backend, queue, accounts, map, vec, set, cell, once, ranks, locks, jobs, topic } = await startProgram(world)
@@ -27,6 +28,7 @@ await world.run(async () => {
   }
   await world.run('1s')
   const members = NAMES.map((name) => filesOf(world.disk(name)))
-  writeFileSync(STORES, `${JSON.stringify({ ids, token, members }, undefined, 2)}\n`)
+  writeFileSync(keptFile(`${version}.json`), `${JSON.stringify({ ids, token, members }, undefined, 2)}\n`)
+  writeFileSync(keptFile(`${version}.backup`), await group.backup())
 })
 process.exit()

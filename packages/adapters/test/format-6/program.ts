@@ -4,12 +4,12 @@ import type { SimWorld } from '@mosaik/node/testing'
 import { Queue } from 'bullmq'
 import { bullmqBackend } from '../../src/bullmq.ts'
 
-export const STORES: URL = new URL('../../../raft/test/releases/format-6/stores.json', import.meta.url)
+export const keptFile = (name: string): URL => new URL(`../../../raft/test/releases/format-6/${name}`, import.meta.url)
 export const NAMES: readonly string[] = ['a', 'b', 'c']
 
 const ISSUER = { alg: 'EdDSA', key: new Uint8Array(32).fill(7) } as const
 
-function ledger() {
+export function ledger() {
   let lines: string[] = []
   return {
     name: 'ledger',

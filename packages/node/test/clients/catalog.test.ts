@@ -77,7 +77,7 @@ it('replaces the entry of an earlier run with the same key at once', async () =>
   expect(entryAt(bystander, client)?.hasTag('old')).toBe(false)
 })
 
-it('announces a client at once to a peer of the previous release', async () => {
+it('announces a client at once to a peer of 0.7.0', async () => {
   const { world, start } = await service()
   const old = await release('0.7.0').createDiscovery(await world.endpoint('net'), {})
   const client = await start()

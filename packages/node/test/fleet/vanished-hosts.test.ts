@@ -92,7 +92,7 @@ it.each([450, 600, 800])('an idle leader stays when the latency of all links jum
 )
 
 it.each([
-  [1, 2_700],
+  [1, 1_100],
   [2, 1_100],
 ])('with %d upgraded followers, a vanished leader of the previous release is replaced within %d ms', (upgraded, withinMs) =>
   inDeployment(

@@ -57,6 +57,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   '0.5.1': 'ab42982',
   '0.6.0': '1ff8d8da',
   '0.7.0': '6f3a7f98',
+  '0.8.0': 'a727d969',
 }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */
