@@ -120,5 +120,5 @@ it('a group and a map admit only guests with equal measurements', () =>
     expect((await here.query('')).result).toBe(2)
     await world.run('5m')
     expect([refused.isOnline, refused.size]).toEqual([false, 0])
-    expect([here.members.value.length, outside.members.value.length]).toEqual([2, 1])
+    expect([here.members.value.length, outside.members.value.length]).toEqual([2, 0])
   }))
