@@ -8,6 +8,7 @@ import { PRESSURE_COUNTS } from '../src/pressure/run.ts'
 import { CHANGE_COUNTS, isOfChanges } from '../src/releases/changes/run.ts'
 import { drawFleetPlan, FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
 import { FLEET_COUNTS } from '../src/releases/fleets/run.ts'
+import { ISSUER_COUNTS } from '../src/releases/issuers/run.ts'
 import { failureReport } from '../src/report.ts'
 import { WORLDS } from '../src/worlds.ts'
 
@@ -65,6 +66,7 @@ const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
 const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter(
   (seed) => isFleet(String(seed)) || isOfChanges(String(seed)),
 )
+const FIRST_ISSUERS = Array.from({ length: sized(0, 20) }, (_, i) => 900 + i)
 /** Seeds that keep their collections in a database. The first and every second one also place orders. */
 const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 + 2 * i)
 /** The worlds that have no collections, or only a database. */
@@ -96,12 +98,13 @@ const RELEASES = [
   'busy files',
   'restarts by the liveness probe',
   ...CHANGE_COUNTS,
+  ...ISSUER_COUNTS,
   ...FLEET_COUNTS.filter((name) => name !== 'writes that no survivor had' && name !== 'recoveries by hand'),
 ]
 
 function seedsOf(world: WorldName): string[] {
   const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
-  const seeds = [...FIRST, ...(world === 'releases' ? FIRST_FLEETS : []), ...recorded, ...(KEPT[world] ?? [])]
+  const seeds = [...FIRST, ...(world === 'releases' ? [...FIRST_FLEETS, ...FIRST_ISSUERS] : []), ...recorded, ...(KEPT[world] ?? [])]
   return [...new Set([...seeds, ...(WITH_ONE_FORM.has(world) ? [] : FIRST_IN_DATABASES)])].map(String)
 }
 

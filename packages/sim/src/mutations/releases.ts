@@ -231,4 +231,22 @@ export const FLEET_FAULTS: readonly Fault[] = [
     seed: 558,
     from: 558,
   },
+  {
+    name: 'refusals-are-final',
+    file: 'raft/src/bond/driver/peer-state.ts',
+    find: 'if (isRefusal) desired.retry.reset()',
+    replacement: 'if (isRefusal) return',
+    invariant: 'refusals-pass',
+    seed: 901,
+    from: 900,
+  },
+  {
+    name: 'renewal-drops-the-earlier-ticket',
+    file: 'core/src/ticket/held.ts',
+    find: 'const MAX_HELD = 3',
+    replacement: 'const MAX_HELD = 1',
+    invariant: 'renewals-interrupt-nothing',
+    seed: 900,
+    from: 900,
+  },
 ]

@@ -5,6 +5,8 @@ import { runChangesSeed } from './changes/operator.ts'
 import { isOfDistances, runDistancesSeed } from './distances.ts'
 import { isFleet } from './fleets/plan.ts'
 import { runFleetSeed } from './fleets/run-seed.ts'
+import { runIssuersSeed } from './issuers/operator.ts'
+import { isOfIssuers } from './issuers/run.ts'
 import { ReleaseOperator } from './operator.ts'
 import { drawReleasesPlan } from './plan.ts'
 import { PodPlatform } from './platform.ts'
@@ -12,6 +14,7 @@ import { ReleasesRun } from './run.ts'
 
 /** Runs the simulation of a service on a platform for one seed. `nodes` is the number of replicas. */
 export async function runReleasesSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
+  if (isOfIssuers(seed)) return runIssuersSeed(seed, options)
   if (isOfDistances(seed)) return runDistancesSeed(seed, options)
   if (isFleet(seed)) return runFleetSeed(seed, options)
   if (isOfChanges(seed)) return runChangesSeed(seed, options)

@@ -55,8 +55,8 @@ export interface Ledger {
 
 export function openLedger(
   network: Network,
-  { form, retained }: ChangesPlan,
-  { rulesVersion, mistake }: ProgramRelease,
+  { form, retained }: Pick<ChangesPlan, 'form' | 'retained'>,
+  { rulesVersion, mistake }: Pick<ProgramRelease, 'rulesVersion' | 'mistake'>,
   requireTicket: TicketValidator,
 ): Ledger {
   const secret = mistake === 'secret' ? 'another secret' : 'the secret'
