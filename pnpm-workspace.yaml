@@ -17,7 +17,7 @@ overrides:
 publicHoistPattern: ['*']
 catalog:
   '@arethetypeswrong/cli': 0.18.5
-  '@changesets/cli': 3.0.3
+  '@changesets/cli': 3.2.0
   '@chainsafe/libp2p-noise': 17.0.0
   '@chainsafe/libp2p-quic': 2.1.6
   '@chainsafe/libp2p-quic-darwin-arm64': 2.1.6
@@ -36,39 +36,39 @@ catalog:
   '@keyv/redis': 6.2.0
   '@keyv/test-suite': 2.1.2
   '@libp2p/circuit-relay-v2': 4.2.13
-  '@libp2p/crypto': 5.1.23
-  '@libp2p/gossipsub': 17.1.1
-  '@libp2p/identify': 4.1.14
-  '@libp2p/interface': 3.3.0
+  '@libp2p/crypto': 5.2.2
+  '@libp2p/gossipsub': 17.2.9
+  '@libp2p/identify': 4.1.19
+  '@libp2p/interface': 3.5.0
   '@libp2p/kad-dht': 16.4.5
-  '@libp2p/memory': 2.0.15
-  '@libp2p/peer-id': 6.0.15
+  '@libp2p/memory': 2.0.22
+  '@libp2p/peer-id': 6.0.20
   '@libp2p/ping': 3.1.13
-  '@libp2p/tcp': 11.0.28
+  '@libp2p/tcp': 11.0.30
   '@libp2p/tls': 3.1.10
   '@libp2p/upnp-nat': 4.0.28
-  '@libp2p/utils': 7.4.1
+  '@libp2p/utils': 7.4.9
   '@multiformats/multiaddr': 13.0.3
   '@multiformats/multiaddr-matcher': 3.0.2
   nats: 2.29.3
-  '@noble/hashes': 2.4.0
+  '@noble/hashes': 2.5.1
   '@opentelemetry/api': 1.10.0
   '@opentelemetry/context-async-hooks': 3.1.2
-  '@opentelemetry/core': 3.1.2
+  '@opentelemetry/core': 3.2.0
   '@opentelemetry/sdk-trace': 3.1.2
   '@socket.io/redis-adapter': 8.3.0
   '@standard-schema/spec': 1.1.0
   '@types/dns-packet': 5.6.5
   '@types/express': 5.0.6
   '@types/express-session': 1.19.0
-  '@types/node': 26.6.6
+  '@types/node': 26.6.12
   bittorrent-dht: 11.0.12
   bullmq: 6.9.0
-  cbor-x: 1.6.8
-  cborg: 6.1.5
+  cbor-x: 1.6.9
+  cborg: 7.0.0
   commander: 15.1.0
   connect-redis: 11.0.0
-  croner: 11.2.0
+  croner: 11.2.1
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   dns-packet: 5.6.1
@@ -79,16 +79,16 @@ catalog:
   fastify: 5.12.10
   graphql-redis-subscriptions: 2.7.0
   graphql-subscriptions: 3.1.0
-  hono: 5.0.5
+  hono: 5.0.7
   immutable: 5.2.1
-  ioredis: 6.1.0
+  ioredis: 6.2.0
   keyv: 6.2.0
   keyv-5: npm:keyv@5.6.0
-  libp2p: 3.3.11
+  libp2p: 3.6.2
   modern-tar: 0.8.7
-  multiformats: 14.0.5
+  multiformats: 14.0.8
   node: 26.10.0
-  oxfmt: 0.78.0
+  oxfmt: 0.83.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
   pino: 10.4.0
@@ -97,12 +97,12 @@ catalog:
   pm2: 7.0.4
   preact: 11.3.0
   publint: 0.3.25
-  race-signal: 2.0.0
+  race-signal: 2.0.2
   rate-limit-redis: 6.0.1
   rate-limiter-flexible: 11.7.1
   redis: 6.4.0
-  rolldown: 1.3.2
-  rolldown-plugin-dts: 0.30.5
+  rolldown: 1.6.0
+  rolldown-plugin-dts: 0.31.2
   rollup-plugin-license: 3.7.2
   socket.io: 4.8.4
   socket.io-adapter: 2.5.9
@@ -110,15 +110,15 @@ catalog:
   socket.io-msgpack-parser: 3.0.2
   sorted-btree: 2.1.0
   string-width: 9.0.0
-  turbo: 2.11.11
+  turbo: 2.11.18
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.1
-  typescript: 7.0.2
+  typescript: 7.1.2
   uint8arraylist: 3.0.2
   unstorage: 1.17.6
   uplot: 1.6.32
   vitepress: 1.6.4
-  vitest: 5.1.1
+  vitest: 5.1.2
   weald: 1.1.3
   winston: 3.19.0
   xz-decompress: 0.2.3

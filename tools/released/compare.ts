@@ -3,9 +3,10 @@
  * parameter or field and a method's narrowed parameter, and it refuses a new member of a handle that programs pass back.
  */
 import { join } from 'node:path'
-import type { Node, ParameterDeclaration, TypeParameterDeclaration } from 'typescript/unstable/ast'
-import { API, NodeBuilderFlags, ObjectFlags, SignatureKind, SymbolFlags, TypeFlags } from 'typescript/unstable/sync'
-import type { Checker, Signature, Symbol as Name, Type, TypeReference } from 'typescript/unstable/sync'
+import type { Node, ParameterDeclaration, TypeParameterDeclaration } from 'typescript/ast'
+import { createFileSystemLayer } from 'typescript/fs'
+import { API, NodeBuilderFlags, ObjectFlags, SignatureKind, SymbolFlags, TypeFlags } from 'typescript/sync'
+import type { Checker, Signature, Symbol as Name, Type, TypeReference } from 'typescript/sync'
 
 /** Types that programs pass to the library, but that only the library creates. They may gain required members. */
 const HANDLES: ReadonlySet<string> = new Set([
@@ -29,9 +30,10 @@ export function breaksBetween(released: string, current: string): Breaks {
   const compilerOptions = { skipLibCheck: false, rewriteRelativeImportExtensions: false, allowImportingTsExtensions: true }
   const settings = { extends: '../../tsconfig.json', compilerOptions, include: [], files: [before, after] }
   const texts = { [before]: released, [after]: current, [config]: JSON.stringify(settings) }
-  const api = new API({ fs: { readFile: (path) => texts[path], fileExists: (path) => path in texts || undefined } })
+  const api = new API()
   try {
-    const { checker, program } = api.updateSnapshot({ openProjects: [config] }).getProjects()[0]!
+    const fileSystem = createFileSystemLayer(Object.entries(texts))
+    const { checker, program } = api.createSnapshot({ openProjects: [config], fileSystem }).getProjects()[0]!
     const moduleOf = (path: string): Name => {
       // A name that does not resolve would be `any`, and match everything.
       const [error] = [...program.getSyntacticDiagnostics(path), ...program.getSemanticDiagnostics(path)]

@@ -25,8 +25,10 @@ it('records protocols only on request, and deletes the record of a peer after th
     await node.libp2p.handle('/early/1.0', () => {})
     await records.recordProtocols()
     expect((await peerStore.get(peerId)).protocols).toEqual(['/early/1.0'])
-    await connection.newStream('/mosaik/seen/1.0')
-    expect((await peerStore.get(connection.remotePeer)).protocols).toEqual(['/mosaik/seen/1.0'])
+    // libp2p records a protocol only once for each connection.
+    peer.handle('/late/1.0', () => {})
+    await connection.newStream('/late/1.0')
+    expect((await peerStore.get(connection.remotePeer)).protocols).toEqual(['/late/1.0'])
 
     connection.abort(new Error('leaving'))
     await expect.poll(() => peerStore.has(connection.remotePeer), PATIENT).toBe(false)
