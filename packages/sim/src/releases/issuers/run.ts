@@ -7,8 +7,8 @@ import type { ChangesPlan } from '../changes/run.ts'
 const STORY_LINES = 60
 
 const RULES = {
-  'renewals-interrupt-nothing': 'while every node has a valid ticket, no write waits longer than an election (docs/changing.md)',
-  'refusals-pass': 'a group is back within two minutes after every node has a valid ticket again (docs/changing.md)',
+  'renewals-interrupt-nothing': 'while every node has a valid ticket, no write waits longer than an election (docs/reference/discovery.md)',
+  'refusals-pass': 'a group is back within two minutes after every node has a valid ticket again (docs/reference/discovery.md)',
   'tickets-are-renewed':
     'one bad renewal leaves a node a valid ticket, and a failed one is retried each minute (docs/reference/discovery.md)',
   'writes-stay': 'every member has each acknowledged write (docs/consistency.md)',
