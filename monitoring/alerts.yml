@@ -62,6 +62,13 @@ groups:
           summary: '{{ $labels.name }} has failed on {{ $labels.instance }}, so calls fail there.'
           description: The log of the node and /readyz give the error. If the disk is full, make room, and the group continues by itself.
 
+      - alert: MosaikSnapshotsSkipped
+        expr: (mosaik_groups_snapshots_skipping > 0) * on (network, group) group_left (name) mosaik:group:name
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} skips its snapshots on {{ $labels.instance }}, so its log grows until commands fail.'
+          description: The log of the node and "mosaik doctor" name the value at fault. Release a corrected state machine.
+
       - alert: MosaikDiskFilling
         expr: min without (group) (mosaik_groups_disk_free_bytes / mosaik_groups_disk_size_bytes) < 0.1
         for: 5m

@@ -1,7 +1,7 @@
 /** Causes each alert in the recommended deployment, and applies the shipped rules to the metrics of its pods. */
 import { shortId } from '@mosaik/core'
 import { generateJwtKey, issueJwt } from '@mosaik/core/jwt'
-import { defineMap, defineStream, defineTopic, defineWorkQueue } from '@mosaik/node'
+import { defineMap, defineStream, defineTopic, defineWorkQueue, groupKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { networkMetrics, publishNetworkName } from '../../packages/libp2p/src/metrics.ts'
@@ -152,6 +152,17 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
     async play(shop, scrape) {
       shop.replicas[2].db.host.root.state.token++
       for (let n = 0; n < 20; n++) await shop.order()
+      await scrape(3)
+    },
+  },
+  "a group's state has a value that no snapshot can hold": {
+    fires: ['SnapshotsSkipped replica links'],
+    async play(shop, scrape) {
+      const machine = { name: 'links', apply() {}, query() {}, snapshot: () => new URL('https://example.com'), install() {} }
+      const [group] = shop.replicas.map(({ network }) =>
+        network.groups.join({ key: groupKey('links'), machine, retention: { entries: 4 } }),
+      )
+      for (let n = 0; n < 10; n++) await group.execute(n)
       await scrape(3)
     },
   },

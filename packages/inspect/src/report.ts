@@ -226,6 +226,8 @@ export interface GroupReport {
   readonly isDurable: boolean
   /** A digest of the current policies of the validators that have an `id`. Missing without one, and before release 0.9. */
   readonly policy?: string | undefined
+  /** Why this member has skipped its latest snapshot. Missing if it has not, and before release 0.9. */
+  readonly snapshotError?: string | undefined
   /** Up to 256 of the clients that this member serves, those with the most queued bytes first. Missing if it has none. */
   readonly clients?: readonly ServedClientReport[]
 }

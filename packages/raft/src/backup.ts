@@ -1,7 +1,7 @@
 /** Encodes and decodes the backup of a group that has a program's own state machine. See docs/protocol/backup.md. */
 import { gunzipSync } from 'node:zlib'
 import { deriveId, type GroupId, MosaikError, shortId } from '@mosaik/core'
-import { beginsAsBackup, damagedBackup, frameBackup, isBytes, parseBackup } from '@mosaik/core/internal'
+import { beginsAsBackup, damagedBackup, isBytes, joinBackup, parseBackup } from '@mosaik/core/internal'
 import type { MemberEnvironment } from './driver/context.ts'
 import type { MachineHost } from './driver/machine-host.ts'
 import type { Index, LineageId } from './logic/types.ts'
@@ -53,7 +53,7 @@ export async function encodeGroupBackup(
   }
   const bytes = data.reduce((sum, { length }) => sum + length, 0)
   const saved = { name: label.name, kind: 'group', group: groupId, machine, version: { lineage, index }, isStale: false, entries, bytes }
-  return Buffer.concat(frameBackup(FORMAT, { createdAt, collections: [], groups: [saved], missing: [] }, data))
+  return background.run(joinBackup(FORMAT, { createdAt, collections: [], groups: [saved], missing: [] }, data), signal)
 }
 
 /** Finds a group's state in the option `restore`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */

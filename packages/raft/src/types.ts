@@ -29,7 +29,7 @@ export interface ApplyContext {
 /**
  * The state machine that a group replicates. Every member applies the same commands in the same order, so `apply` must
  * depend only on the state and its arguments: no clock, no randomness, no other I/O. If `apply` throws, the group fails
- * on this node (`ERR_GROUP_FAILED`). To refuse a command, return a reply that says so.
+ * on this node (`ERR_GROUP_FAILED`). To refuse a command, return a reply that says so. Only `query` may be async.
  */
 export interface Machine<Command, Query, Result, Reply = void> {
   /**
@@ -276,6 +276,8 @@ export interface GroupDescription extends GroupStatus {
   readonly id: GroupId
   /** A digest of the current policies of the validators that have an `id`. Missing without one. */
   readonly policy?: string | undefined
+  /** Why this member has skipped its latest snapshot, if it has. */
+  readonly snapshotError?: string | undefined
   /** The `name` from `JoinOptions`. */
   readonly name: string | undefined
   readonly kind: string
@@ -376,6 +378,7 @@ export interface CallOptions extends WaitOptions {
  * - `ERR_UNKNOWN`: the commands may or may not be applied.
  * - `ERR_TOO_LARGE`: the commands exceed 16 MiB. `error.commands` has them.
  * - `ERR_INVALID_DATUM`: a command cannot be encoded, or it was applied and its reply cannot be.
+ * - `ERR_FULL`: nothing was sent, because the machine gives no complete snapshot, and the log has reached its limit.
  * - `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED` or `ERR_STORAGE`.
  */
 export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
@@ -427,7 +430,8 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   /**
    * Returns the contents of a backup file, from which a new group can start (`JoinOptions.restore`). It holds the state
    * at one index, with every command that was acknowledged before this call, and is not encrypted. The group keeps
-   * running. `timeout` limits the wait for a leader's confirmation. Rejects like a strong `query`.
+   * running. `timeout` limits the wait for a leader's confirmation. Rejects like a strong `query`, and with
+   * `ERR_INVALID_DATUM` if the snapshot would lose content.
    */
   backup(options?: CallOptions): Promise<Uint8Array>
   /** Returns the current status. Use the watches, such as `members`, to follow changes. */

@@ -83,6 +83,8 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     stale: options.stale === true,
     signal,
     onProgress: progress.show,
+    onLeftOut: (titles) =>
+      logger.warn('the backup leaves out %s; save a group with --group-secret, or skip it with --exclude', titles.join(', ')),
     onCopied: (each, staleFrom) => {
       progress.finish(each, formatBytes(each.items.length))
       if (staleFrom !== undefined)

@@ -42,6 +42,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     linkRoutes(nodes),
     ...disks(nodes),
     ...nodes.flatMap(unopenedStores),
+    ...nodes.flatMap(skippedSnapshots),
     ...groups(overview.groups, now),
     ...zones(overview.groups),
     ...clients(overview),
@@ -212,6 +213,18 @@ function unopenedStores({ name, report }: NodeState): readonly Finding[] {
     text: `nothing on ${name} has opened ${item}`,
     ...(i === items.length - 1 && { help }),
   }))
+}
+
+function skippedSnapshots({ name: node, report }: NodeState): readonly Finding[] {
+  const help = 'the log keeps all data, but commands fail once it is full; release a corrected state machine'
+  return (report?.groups ?? [])
+    .filter(({ snapshotError }) => snapshotError !== undefined)
+    .map(({ name = 'a group', snapshotError }) => ({
+      check: 'snapshots',
+      verdict: 'problem',
+      text: `${name} skips its snapshots on ${node}: ${snapshotError}`,
+      help,
+    }))
 }
 
 function groups(all: readonly GroupState[], now: number): readonly Finding[] {

@@ -15,7 +15,7 @@ export class NotData extends Error {}
  */
 const MAX_ELEMENTS = 2 ** 24
 
-const HALF_A_PAIR = 'half a surrogate pair, as text has that was cut within a character'
+export const HALF_A_PAIR = 'half a surrogate pair, as text has that was cut within a character'
 
 /** Throws `NotData` for text with a lone surrogate, which UTF-8 cannot represent. */
 export function checkText(text: string): void {
@@ -75,10 +75,15 @@ function elementsOf(iterable: Iterable<unknown>): unknown[] {
 }
 
 function refuse(value: object, advice: string = ''): never {
+  throw new NotData(describeKind(value) + advice)
+}
+
+/** Names an object's class, as in `is a Promise`. */
+export function describeKind(value: object): string {
   const name = (value.constructor as { name?: unknown } | undefined)?.name
   const known = typeof name === 'string' && name !== '' ? name : tagOf(value)
   const namesake = /^(?:Array|Date|Map|Object|Set)$/.test(known) ? ', but not the built-in one' : ''
-  throw new NotData(`is ${/^[AEIO]/.test(known) ? 'an' : 'a'} ${known}${namesake}${advice}`)
+  return `is ${/^[AEIO]/.test(known) ? 'an' : 'a'} ${known}${namesake}`
 }
 
 function tagOf(value: object): string {

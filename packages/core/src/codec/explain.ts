@@ -81,14 +81,22 @@ function* partsOf(value: unknown): Generator<readonly [step: string, part: unkno
   } else if (form instanceof Map) {
     for (const [key, each] of form) {
       yield ['.keys()', key]
-      yield [`.get(${typeof key === 'string' ? JSON.stringify(key) : String(typeof key === 'object' ? '…' : key)})`, each]
+      yield [stepToKey(key), each]
     }
   } else if (form instanceof Set) {
     for (const each of form) yield ['.values()', each]
   } else if (!ArrayBuffer.isView(form)) {
     for (const [name, each] of Object.entries(form)) {
       // Skip undefined properties, which cannot be the cause of an encoding error.
-      if (each !== undefined) yield [new RegExp(NAME, 'u').test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each]
+      if (each !== undefined) yield [stepToField(name), each]
     }
   }
+}
+
+export function stepToKey(key: unknown): string {
+  return `.get(${typeof key === 'string' ? JSON.stringify(key) : String(typeof key === 'object' ? '…' : key)})`
+}
+
+export function stepToField(name: string): string {
+  return new RegExp(NAME, 'u').test(name) ? `.${name}` : `[${JSON.stringify(name)}]`
 }

@@ -13,8 +13,28 @@ export const BACKUP_LINE_BYTES = 32
 
 /** Returns the parts of an uncompressed file. */
 export function frameBackup(format: number, manifest: object, data: readonly Uint8Array[]): Uint8Array[] {
-  const parts = [Buffer.from(`${MAGIC} ${format}\n${JSON.stringify(manifest)}\n`), ...data]
+  const parts = [headOf(format, manifest), ...data]
   return [...parts, hashOf(parts)]
+}
+
+/** Like `frameBackup`, but returns the file in one buffer. Each step copies and hashes one part of the data. */
+export function* joinBackup(format: number, manifest: object, data: readonly Uint8Array[]): Generator<undefined, Buffer, undefined> {
+  const parts = [headOf(format, manifest), ...data]
+  const file = Buffer.allocUnsafeSlow(parts.reduce((sum, { length }) => sum + length, HASH_BYTES))
+  const hash = createHash('sha256')
+  let at = 0
+  for (const part of parts) {
+    file.set(part, at)
+    hash.update(part)
+    at += part.length
+    yield
+  }
+  file.set(hash.digest(), at)
+  return file
+}
+
+function headOf(format: number, manifest: object): Buffer {
+  return Buffer.from(`${MAGIC} ${format}\n${JSON.stringify(manifest)}\n`)
 }
 
 /** Whether an uncompressed file begins as a backup does. Throws `ERR_INVALID_DATUM` for an unknown format. */

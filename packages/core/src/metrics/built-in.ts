@@ -34,6 +34,7 @@ const GAUGES = {
   'groups.clients.queued.bytes': 'Most bytes that wait on the link to one client.',
   'groups.client.online': 'On a client, 1 while the database is online, and otherwise 0. A label names its replica.',
   'groups.disk.free.bytes': "Free space on the disk that holds a group's store.",
+  'groups.snapshots.skipping': '1 while this member skips snapshots, because its state machine gives none that holds the state.',
   'groups.disk.shortage': "How short of room the disk of a group's store is: 0 not at all, 1 short, 2 full, 3 exhausted.",
   'groups.disk.size.bytes': "Size of the disk that holds a group's store.",
   'groups.bonds.active': 'Peers that this node has a bond with.',

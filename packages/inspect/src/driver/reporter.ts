@@ -117,7 +117,7 @@ export class NodeReporter {
     }))
   }
 
-  #group({ name, store, voters, members, ...group }: GroupDescription): GroupReport {
+  #group({ name, store, voters, members, snapshotError, ...group }: GroupDescription): GroupReport {
     return {
       ...group,
       name: this.#named(name),
@@ -131,6 +131,7 @@ export class NodeReporter {
         rulesVersion,
         reason,
       })),
+      ...(snapshotError !== undefined && { snapshotError: this.#named(snapshotError) ?? 'its own log says why' }),
       omittedMembers: 0,
       voters,
       mayLose: voters.up - voters.needed,

@@ -201,6 +201,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     mayLose: group.number('mayLose') ?? 0,
     missing: group.text('missing', MAX_REPORT_TEXT),
     ...(group.has('policy') && { policy: group.text('policy', MAX_REPORT_NAME) }),
+    ...(group.has('snapshotError') && { snapshotError: group.text('snapshotError', MAX_REPORT_TEXT) }),
     isDurable: group.flag('isDurable'),
     ...(clients.length > 0 && { clients }),
   }

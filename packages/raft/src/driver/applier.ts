@@ -20,7 +20,7 @@ import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '..
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
-import { keptSizeOf, type MachineHost, singleItem } from './machine-host.ts'
+import { failedSource, keptSizeOf, type MachineHost, singleItem } from './machine-host.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
@@ -54,7 +54,8 @@ export interface ApplyListener {
 /** A command that the machine has begun to apply, such as a large removal. No later entry may be applied before its last step. */
 export interface LongCommand {
   readonly index: Index
-  readonly steps: Steps<void>
+  /** Undefined if the command is complete, and has only used up the time. */
+  readonly steps: Steps<void> | undefined
 }
 
 const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
@@ -62,7 +63,7 @@ const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () 
 type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
 
 const SESSIONS = 0
-const MACHINE = 1
+export const MACHINE = 1
 /** The section that stands for the latest `rules` entry. The sections below it are reserved for later levels. */
 const RULES = 127
 
@@ -73,7 +74,9 @@ export class Applier {
   readonly #listener: ApplyListener
   readonly #sessions = new ClientSessions()
   /** The machine's state before the first command, kept for `reset`. */
-  readonly #genesis: SnapshotSource
+  readonly #genesis: ReturnType<MachineHost['lossySource']>
+  /** Set while the state comes from a `reset` that has lost content. No snapshot of it may replace the log. */
+  #loss: Error | undefined
   #level = 0
   #rulesVersion = 0
   #highestRulesVersion = 0
@@ -82,19 +85,26 @@ export class Applier {
     this.#env = env
     this.#listener = listener
     this.merger = new StateMerger(env.host.merging)
-    this.#genesis = env.host.source()
+    this.#genesis = env.host.lossySource()
   }
 
   /**
-   * Applies the entries of a span from the index `from` on. It stops at a command that needs further steps, and returns that
-   * command. Entries that always take long (see `isLongWork`) must be passed to `applyLong` instead. Throws `ERR_GROUP_FAILED`.
+   * Applies the entries of a span from the index `from` on. It stops at a command that needs further steps, or after which the
+   * time `isOver`, and returns that command. Entries that always take long (see `isLongWork`) must be passed to `applyLong`
+   * instead. Throws `ERR_GROUP_FAILED`.
    */
-  apply({ index, term, data }: Span, from: Index = index, listener: ApplyListener = this.#listener): LongCommand | undefined {
+  apply(
+    { index, term, data }: Span,
+    from: Index = index,
+    isOver?: () => boolean,
+    listener: ApplyListener = this.#listener,
+  ): LongCommand | undefined {
     if (data.kind === 'commands') return this.#applyBatch(index, term, data, listener) ?? undefined
     if (data.kind === 'run') {
       for (let i = from - index; i < entryCountOf(data); i++) {
         const long = this.#applyBatch(index + i, term, commandAt(data, i), listener)
         if (long !== undefined) return long
+        if (isOver?.() === true) return { index: index + i, steps: undefined }
       }
     } else if (data.kind === 'session-open') {
       const forgotten = this.#sessions.open(data.session, index)
@@ -133,7 +143,7 @@ export class Applier {
   *applyTail(entries: readonly Entry[]): Steps<void> {
     for (const [i, entry] of entries.entries()) {
       if (isLongWork(entry.data)) yield* this.applyLong(entry)
-      else yield* this.apply(entry, entry.index, QUIET)?.steps ?? []
+      else yield* this.apply(entry, entry.index, undefined, QUIET)?.steps ?? []
       if (i % 1_024 === 1_023) yield
     }
   }
@@ -170,11 +180,11 @@ export class Applier {
   /**
    * Returns the current state as immutable snapshot sources: one for the client sessions, one for the state machine,
    * and one each that records an `upgrade` and a `rules` entry. For the same state, the sources yield the same items on
-   * every member. Throws `ERR_GROUP_FAILED`.
+   * every member. If the machine gives no complete snapshot, its source throws when it is read.
    */
   view(): readonly SnapshotSource[] {
     const { host } = this.#env
-    const sections = [sessionSource(this.#sessions.store(), host), host.source()]
+    const sections = [sessionSource(this.#sessions.store(), host), this.#machineView()]
     const add = (section: number, value: Uint8Array): void => {
       while (sections.length < section) sections.push(NO_ITEMS)
       sections.push(singleItem(value))
@@ -182,6 +192,14 @@ export class Applier {
     if (this.#level > 0) add(sectionOfLevel(this.#level), new Uint8Array())
     if (this.#rulesVersion > 0) add(RULES, canonical(this.#rulesVersion))
     return sections
+  }
+
+  #machineView(): SnapshotSource {
+    try {
+      return this.#loss === undefined ? this.#env.host.source() : failedSource(this.#loss)
+    } catch (error) {
+      return failedSource(error as Error)
+    }
   }
 
   /** Returns the annex that belongs to the current `view`, if there is one. */
@@ -213,6 +231,7 @@ export class Applier {
       },
       commit: () => {
         machine.commit()
+        this.#loss = undefined
         this.#level = level
         this.#setRules(rulesVersion)
         this.merger.restore(annex)
@@ -225,13 +244,15 @@ export class Applier {
   /** Resets the state to what it was before the first command. */
   reset(): void {
     const machine = this.#env.host.receiver()
-    machine.add([...this.#genesis.items()])
+    machine.add([...this.#genesis.source.items()])
     this.startFrom(machine, 0)
+    this.#loss = this.#genesis.loss
   }
 
   /** Replaces the state with what `machine` has received, without client sessions. */
   startFrom(machine: SnapshotReceiver, rulesVersion: number): void {
     machine.commit()
+    this.#loss = undefined
     this.#level = 0
     this.#setRules(rulesVersion)
     this.merger.restore(undefined)

@@ -47,6 +47,8 @@ const COMMAND_STEPS = 8
 const STALLED = 'the store has not completed a write for %d ms; check the disk. If it stops altogether, this member gives up its leadership'
 const MOVED = 'this node transfers leadership to %s, which is nearer to the other voters'
 const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
+const DISPUTED =
+  "the state that this member has replayed up to index %d differs from the snapshot that the group took there. The member keeps its log, and compares again at the next snapshot. Unless a release has corrected the machine's snapshots, check that apply() is deterministic"
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
 
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
@@ -99,7 +101,7 @@ export class EffectExecutor {
         incarnation.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== env.me))
         return view.update(incarnation)
       case 'take-snapshot':
-        return this.queue.push(() => this.#takeSnapshot(effect.snapshot, incarnation))
+        return this.#takeSnapshot(effect.snapshot, incarnation)
       case 'snapshot-settled':
         return context.snapshots.settle(effect.snapshot)
       case 'need-snapshot':
@@ -113,7 +115,7 @@ export class EffectExecutor {
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':
-        return this.#onDiverged(effect.peerId, effect.index)
+        return effect.isReplay === true ? env.logger.warn(DISPUTED, effect.index) : this.#onDiverged(effect.peerId, effect.index)
       case 'fatal':
         return context.fail(new MosaikError('ERR_GROUP_FAILED', effect.reason + (effect.isOfState === true ? env.host.adviceOnState : '')))
       case 'departed':
@@ -198,10 +200,11 @@ export class EffectExecutor {
     const { metrics, clock } = env
     const began = clock.monotonic()
     const end = (entries[from] as Span).index + STEP_ENTRIES
+    const isOver = this.#sliceFrom(began)
     let next = from
     do {
       const span = entries[next++] as Span
-      const long = applier.apply(span)
+      const long = applier.apply(span, span.index, isOver)
       if (long !== undefined) return this.#finishSpan(entries, next - 1, long)
       if (span.data.kind === 'commands') compactEntryData(span.data)
     } while (next < entries.length && (entries[next] as Span).index < end && clock.monotonic() - began < STEP_MS)
@@ -210,14 +213,20 @@ export class EffectExecutor {
     return next
   }
 
+  /** Returns the test that ends a slice within a run. A collection's commands are quick, or else have steps of their own. */
+  #sliceFrom(began: number): (() => boolean) | undefined {
+    const { clock, host } = this.#context.env
+    return host.merging === undefined ? () => clock.monotonic() - began >= STEP_MS : undefined
+  }
+
   /** Finishes the span at the position `at`, whose command `first` has begun. Returns the next position. */
   *#finishSpan(entries: readonly Span[], at: number, first: LongCommand): Steps<number> {
     const { applier, env } = this.#context
     const span = entries[at] as Span
-    if (at > 0) this.#applied(entries[at - 1] as Span)
-    for (let long: LongCommand | undefined = first; long !== undefined; long = applier.apply(span, long.index + 1)) {
-      if (long.index > span.index) this.#applied(span, long.index - 1)
-      for (let count = 1, began = env.clock.monotonic(); long.steps.next().done !== true; count++) {
+    if (at > 0 && first.steps !== undefined) this.#applied(entries[at - 1] as Span)
+    for (let long: LongCommand | undefined = first; long !== undefined;) {
+      if (long.index > span.index && long.steps !== undefined) this.#applied(span, long.index - 1)
+      for (let count = 1, began = env.clock.monotonic(); long.steps?.next().done === false; count++) {
         if (count % COMMAND_STEPS !== 0 && env.clock.monotonic() - began < STEP_MS) continue
         yield
         began = env.clock.monotonic()
@@ -225,6 +234,7 @@ export class EffectExecutor {
       this.#applied(span, long.index)
       yield // a reader takes the command's changes before later ones fill its queue
       if (long.index === lastIndexOf(span)) return at + 1
+      long = applier.apply(span, long.index + 1, this.#sliceFrom(env.clock.monotonic()))
     }
     this.#applied(span)
     return at + 1
@@ -250,12 +260,17 @@ export class EffectExecutor {
   }
 
   #takeSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
-    const { snapshots, applier } = this.#context
-    if (this.#context.incarnation !== incarnation) return
-    snapshots.take(snapshot, applier.view()).then(
-      (taken) => taken !== undefined && incarnation.runner.submit({ type: 'snapshot-taken', index: snapshot.index, ...taken }),
-      (error: unknown) => this.#context.fail(error as Error),
-    )
+    const { snapshots, applier, readiness, env } = this.#context
+    const { index } = snapshot
+    const isReplay = readiness.phase === 'behind' && env.host.merging === undefined
+    this.queue.push(() => {
+      if (this.#context.incarnation !== incarnation) return
+      snapshots.take(snapshot, applier.view()).then(
+        (taken) => taken !== undefined && incarnation.runner.submit({ type: 'snapshot-taken', index, isReplay, ...taken }),
+        (error: unknown) =>
+          env.host.merging === undefined ? snapshots.skips.add(index, error as Error) : this.#context.fail(error as Error),
+      )
+    })
   }
 
   /** Fetches and installs a snapshot. The result is ignored if `incarnation` has ended by then. */
@@ -272,7 +287,7 @@ export class EffectExecutor {
         view.committed.set(index)
         view.position.set({ term, index })
       },
-      onDone: () => incarnation.runner.submit({ type: 'snapshot-installed', snapshot }),
+      onDone: () => incarnation.runner.submit({ type: 'snapshot-installed', snapshot, size: snapshots.size }),
       onGivenUp: () =>
         this.#context.life.isUnloaded ? this.#context.life.reload() : incarnation.runner.submit({ type: 'snapshot-failed' }),
       onError: (error) => this.#context.fail(error),

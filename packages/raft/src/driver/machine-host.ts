@@ -1,11 +1,13 @@
-import { cbor, type Codec, datumCodec, MosaikError } from '@mosaik/core'
-import { Unfinished, withoutCopies } from '@mosaik/core/internal'
+import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
+import { encodeCompatibly, type Loss, Unfinished, withoutCopies } from '@mosaik/core/internal'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
+import { abandonIfPromise, synchronous } from './synchronous.ts'
 
 const NO_KEY = new Uint8Array()
 const INSTALLING = 'installing a snapshot'
+const TAKING = 'taking a snapshot'
 const LISTING_ITEMS = 'listing the items of a snapshot'
 /**
  * Default codec for replies and snapshots. Its `compatible` option makes it encode and decode exactly as release 0.1.0
@@ -66,11 +68,12 @@ type Levels = Omit<Partial<MergingStateMachine<unknown, unknown, unknown, unknow
   needsUpgrade?(command: unknown): boolean
 }
 
+/** A reply that fails its call. One that has only lost content keeps its bytes, because they are part of the snapshot's root. */
 class FailedReply extends KeptReply {
   readonly reason: string
 
-  constructor(reason: string) {
-    super(NO_REPLY)
+  constructor(reason: string, bytes: Uint8Array = NO_REPLY) {
+    super(bytes)
     this.reason = reason
   }
 }
@@ -113,8 +116,13 @@ export class MachineHost {
   readonly #queries: Codec<unknown>
   readonly #replies: Codec<unknown>
   readonly #snapshots: Codec<unknown>
+  readonly #hasReplyCodec: boolean
+  readonly #logger: Logger
+  /** The content that the latest reply or snapshot has lost in the default codec. */
+  #loss: string | undefined
+  #hasWarnedOfText = false
 
-  constructor(machine: AnyMachine) {
+  constructor(machine: AnyMachine, logger: Logger = silentLogger) {
     const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
     this.#machine = machine
     this.merging = mergingOf(machine)
@@ -128,8 +136,26 @@ export class MachineHost {
     // A query is never sent to another node, and is encoded only to validate it. Nothing keeps the encoded bytes, so
     // they need no defensive copy.
     this.#queries = datumCodec(withoutCopies(query), GIVEN)
-    this.#replies = datumCodec(reply, KEPT)
-    this.#snapshots = datumCodec(snapshot, KEPT)
+    this.#replies = datumCodec(reply, this.merging === undefined ? this.#checked('reply') : KEPT)
+    this.#snapshots = datumCodec(snapshot, this.#checked('snapshot()'))
+    this.#hasReplyCodec = reply !== undefined
+    this.#logger = logger
+  }
+
+  /** Returns a codec with the bytes of `KEPT` that sets `#loss`. */
+  #checked(name: string): Codec<unknown> {
+    const onLoss = ({ text, isMinor }: Loss): void => {
+      if (!isMinor) return void (this.#loss = text)
+      if (!this.#hasWarnedOfText) this.#logger.warn('%s, and is stored with U+FFFD in its place; call toWellFormed() in apply()', text)
+      this.#hasWarnedOfText = true
+    }
+    return { encode: (value) => encodeCompatibly(value, name, onLoss), decode: KEPT.decode }
+  }
+
+  #takeLoss(): string | undefined {
+    const loss = this.#loss
+    this.#loss = undefined
+    return loss
   }
 
   get minLevel(): number {
@@ -261,14 +287,19 @@ export class MachineHost {
 
   #keep(reply: unknown): unknown {
     const isBuiltIn = this.merging !== undefined
+    const promised = !isBuiltIn && abandonIfPromise(reply) ? 'apply() has returned a promise, but must be synchronous' : undefined
     try {
-      if (typeof reply === 'object' && reply !== null)
-        return new KeptReply(this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply), isBuiltIn)
+      if (typeof reply === 'object' && reply !== null) {
+        const bytes = this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply)
+        const loss = this.#takeLoss()
+        const reason = promised ?? loss
+        return reason === undefined ? new KeptReply(bytes, isBuiltIn) : new FailedReply(reason, bytes as Uint8Array)
+      }
       // The next snapshot encodes the reply, and must not fail.
-      if (!isBuiltIn && (this.#replies !== KEPT || !isPlain(reply))) this.#replies.encode(reply)
+      if (!isBuiltIn && (this.#hasReplyCodec || !isPlain(reply))) this.#replies.encode(reply)
       return reply
     } catch (cause) {
-      return new FailedReply(messageOf(cause))
+      return new FailedReply(promised ?? messageOf(cause))
     }
   }
 
@@ -298,13 +329,25 @@ export class MachineHost {
   /**
    * Returns an immutable view of the current state, as snapshot items. If the state machine has no keyed items, the
    * only item is its encoded snapshot. Both this method and reading the items can throw `ERR_GROUP_FAILED`.
+   * Throws `ERR_INVALID_DATUM` if the snapshot would lose content.
    */
   source(): SnapshotSource {
+    const { source, loss } = this.lossySource()
+    if (loss !== undefined) throw loss
+    return source
+  }
+
+  /** Like `source`, but returns the error for lost content beside the view. */
+  lossySource(): { readonly source: SnapshotSource; readonly loss: Error | undefined } {
     const machine = this.#machine
-    const doing = 'taking a snapshot'
-    return this.#guarded(doing, () =>
-      isKeyed(machine) ? this.#guardedSource(machine.source()) : singleItem(new Uint8Array(this.#snapshots.encode(machine.snapshot()))),
+    const source = this.#guarded(TAKING, () =>
+      isKeyed(machine)
+        ? this.#guardedSource(synchronous('source', machine.source()))
+        : singleItem(new Uint8Array(this.#snapshots.encode(synchronous('snapshot', machine.snapshot())))),
     )
+    const lost = this.#takeLoss()
+    const message = `a snapshot of the state machine '${this.name}' would lose content: ${lost}; make snapshot() return plain data`
+    return { source, loss: lost === undefined ? undefined : new MosaikError('ERR_INVALID_DATUM', message) }
   }
 
   /**
@@ -316,7 +359,7 @@ export class MachineHost {
    */
   state(): unknown {
     const machine = this.#machine
-    return this.#guarded('taking a snapshot', () => (isKeyed(machine) ? machine.source() : machine.snapshot()))
+    return this.#guarded(TAKING, () => (isKeyed(machine) ? machine.source() : machine.snapshot()))
   }
 
   /**
@@ -328,11 +371,11 @@ export class MachineHost {
     const doing = INSTALLING
     const receiver = this.#guarded(doing, () => {
       if (stamps !== undefined && this.merging !== undefined) return this.merging.receiver(stamps, isOwn)
-      return isKeyed(machine) ? machine.receiver() : this.#valueReceiver(machine)
+      return isKeyed(machine) ? synchronous('receiver', machine.receiver()) : this.#valueReceiver(machine)
     })
     return {
-      add: (items) => this.#guarded(doing, () => receiver.add(items)),
-      commit: () => this.#guarded(doing, () => receiver.commit()),
+      add: (items) => this.#guarded(doing, () => synchronous('add', receiver.add(items))),
+      commit: () => this.#guarded(doing, () => synchronous('commit', receiver.commit())),
     }
   }
 
@@ -340,13 +383,17 @@ export class MachineHost {
     const items = (from?: Uint8Array): Iterable<SnapshotItem> => this.#guardedItems(source, from)
     const pack = source.packItems?.bind(source)
     if (pack === undefined) return { count: source.count, items }
-    return { count: source.count, items, packItems: (...args) => this.#guarded(LISTING_ITEMS, () => pack(...args)) }
+    return {
+      count: source.count,
+      items,
+      packItems: (...args) => this.#guarded(LISTING_ITEMS, () => synchronous('packItems', pack(...args))),
+    }
   }
 
   *#guardedItems(source: SnapshotSource, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
     try {
       let given = 0
-      for (const item of source.items(from)) {
+      for (const item of synchronous('items', source.items(from))) {
         given++
         yield item
       }
@@ -363,7 +410,7 @@ export class MachineHost {
       add: ([item]) => {
         state = this.#snapshots.decode((item as SnapshotItem)[1])
       },
-      commit: () => machine.install(state),
+      commit: () => synchronous('install', machine.install(state)),
     }
   }
 
@@ -402,6 +449,14 @@ function applying({ index, offset }: ApplyContext): string {
 
 function tooLarge(what: string, commands: readonly unknown[]): MosaikError {
   return new MosaikError('ERR_TOO_LARGE', `${what}; split the data over several calls`, { commands })
+}
+
+/** Returns a view that throws `error` when it is read. */
+export function failedSource(error: Error): SnapshotSource {
+  const items = (): never => {
+    throw error
+  }
+  return { count: 0, items }
 }
 
 export function singleItem(value: Uint8Array): SnapshotSource {

@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { explained } from '@mosaik/core/internal'
 import type { UpgradeCause } from '../logic/messages.ts'
-import { rulesObstacle } from '../logic/rules.ts'
+import { rulesObstacle, rulesOf } from '../logic/rules.ts'
 import { knowsOlderMember } from '../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from './context.ts'
@@ -16,6 +16,11 @@ const MERGE_WAITS =
 
 /** Time without an older member after which a group rises to its preferred level, ms. A rollback works until then. */
 const ROLLBACK_MS = 3_600_000
+/** Time for which a program may call `upgrade()` before the leader reminds it, ms. */
+const REMIND_MS = 5_000
+const OLDER_CALLER = 'upgrade() switches only to rulesVersion %d, which this member has, but the member %s has %d; call it on that member'
+const OLDER_RULES =
+  'the group follows rulesVersion %d, although all its members have %d. A new group starts at 0; call upgrade() once the release needs no rollback'
 
 /**
  * Keeps commands that older releases do not know out of the log, until this member has applied an `upgrade` entry.
@@ -36,6 +41,8 @@ export class UpgradeGate implements Gate {
   #upgrades = 0
   /** The obstacle to later rules that this member has last logged. */
   #awaited: string | undefined
+  /** Monotonic time at which this leader says that the group could be upgraded. It is infinite once it has. */
+  #remindAt: number | undefined
 
   constructor(context: GateContext) {
     this.#context = context
@@ -76,9 +83,11 @@ export class UpgradeGate implements Gate {
 
   /** See `Group.upgrade`. */
   async upgradeRules(signal: AbortSignal): Promise<void> {
-    const { applier, env, view } = this.#context
+    const { applier, env, view, state } = this.#context
     const { rulesVersion } = env.host
     signal.throwIfAborted()
+    const later = state?.peers.values().find((peer) => rulesOf(peer) > rulesVersion)
+    if (later !== undefined) env.logger.warn(OLDER_CALLER, rulesVersion, later.id.peerId, rulesOf(later))
     this.#upgrades++
     try {
       this.#requestRules()
@@ -129,12 +138,24 @@ export class UpgradeGate implements Gate {
     this.#awaited = obstacle
   }
 
+  #remind(now: number): void {
+    const { applier, env, state, readiness } = this.#context
+    if (applier.rulesVersion >= env.host.rulesVersion || this.#remindAt === Infinity) return
+    const isDue =
+      state?.leading !== undefined && readiness.phase === 'ready' && rulesObstacle(state, applier.rulesVersion + 1) === undefined
+    this.#remindAt = isDue ? (this.#remindAt ?? now + REMIND_MS) : undefined
+    if (!isDue || now < (this.#remindAt as number)) return
+    this.#remindAt = Infinity
+    env.logger.warn(OLDER_RULES, applier.rulesVersion, Math.min(env.host.rulesVersion, ...state.peers.values().map(rulesOf)))
+  }
+
   /**
    * Repeats a request for later rules. Also raises the group to its machine's preferred level once this leader has known
    * no older member for `ROLLBACK_MS`.
    */
   tick(now: number): void {
     this.#requestRules()
+    this.#remind(now)
     const { env, state } = this.#context
     const { preferredLevel } = env.host
     if (this.level >= preferredLevel || state?.lineage === undefined || knowsOlderMember(state, preferredLevel)) {

@@ -25,7 +25,7 @@ import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication/replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election/election-timeout.ts'
-import { onSnapshotTaken, proposeMark, pruneLog } from './snapshot/snapshot.ts'
+import { noteSnapshotSize, onSnapshotTaken, proposeMark, pruneLog } from './snapshot/snapshot.ts'
 import { advanceRules, requestRules } from './rules.ts'
 import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
@@ -107,13 +107,13 @@ function dispatch(s: State, event: Event): void {
     case 'peer-refused':
       return onPeerRefused(s, event.peerId)
     case 'snapshot-taken':
-      return onSnapshotTaken(s, event.index, event.root, event.chunks, event.bytes)
+      return onSnapshotTaken(s, event)
     case 'snapshot-due':
       return proposeMark(s, true)
     case 'log-aged':
       return pruneLog(s, event.index)
     case 'snapshot-installed':
-      return s.bootstrap.restoring === undefined ? onSnapshotInstalled(s, event.snapshot) : onBackupInstalled(s, event.snapshot)
+      return onInstalled(s, event)
     case 'snapshot-failed':
       return void (s.installing = undefined)
     case 'successor-failed':
@@ -195,6 +195,12 @@ function onStored(s: State, write: number): void {
   advanceCommit(s)
 }
 
+function onInstalled(s: State, { snapshot, size }: Extract<Event, { type: 'snapshot-installed' }>): void {
+  noteSnapshotSize(s, size)
+  if (s.bootstrap.restoring === undefined) onSnapshotInstalled(s, snapshot)
+  else onBackupInstalled(s, snapshot)
+}
+
 function restore(s: State, restored: RestoredState): void {
   const { hardState, snapshot, entries } = restored
   s.lineage = hardState.lineage
@@ -204,6 +210,7 @@ function restore(s: State, restored: RestoredState): void {
     if (restored.log === undefined) s.log.reset(snapshot)
     s.snapshot = snapshot
     s.lastMark = snapshot.index
+    noteSnapshotSize(s, restored.size)
   }
   // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.
   if (restored.log === undefined) for (const entry of entries) if (entry.index > s.log.base.index) s.log.append(entry)

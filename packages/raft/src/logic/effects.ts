@@ -4,7 +4,7 @@ import type { Span } from './entry.ts'
 import type { LogOutline, Lineage } from './lineage/lineage.ts'
 import type { Log } from './log.ts'
 import type { Message } from './messages.ts'
-import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
+import type { SnapshotMeta, SnapshotSize } from './snapshot/snapshot-meta.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
 
 /** The state that must survive a restart, apart from the log entries. */
@@ -84,8 +84,8 @@ export type Effect =
    * have to break one of Raft's rules: it would discard a vote that it has cast, or entries that it has acknowledged.
    */
   | { readonly type: 'breach'; readonly reason: string }
-  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id. */
-  | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }
+  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. */
+  | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId; readonly isReplay?: true }
   /** The leader appends no `upgrade` entry. `older` is the member that would stop at it, if that is the reason. */
   | { readonly type: 'upgrade-refused'; readonly older: PeerId | undefined; readonly level: number }
   /** Deliver the next tick in `ms` milliseconds, ahead of the regular schedule. */
@@ -133,4 +133,5 @@ export interface RestoredState {
   readonly entries: readonly Span[]
   /** The log of `snapshot` and `entries`, if the driver has built it already. The core takes it over. */
   readonly log?: Log
+  readonly size?: SnapshotSize | undefined
 }

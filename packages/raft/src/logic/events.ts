@@ -6,7 +6,7 @@ import type { MemoryUse } from './membership/voter-selection.ts'
 import type { Message, Proposal, RoundTrip, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
-import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
+import type { SnapshotMeta, SnapshotSize } from './snapshot/snapshot-meta.ts'
 import type { Index, MemberId } from './types.ts'
 
 /** An input to the core. */
@@ -55,9 +55,16 @@ export type Event =
   | { readonly type: 'peer-refused'; readonly peerId: PeerId }
   /**
    * The driver has finished the snapshot that a `take-snapshot` effect requested. `root` is its root hash, and `chunks`
-   * and `bytes` are its size. Larger snapshots are taken less often.
+   * and `bytes` are its size. `isReplay`: a program's machine reached the mark while this member was catching up.
    */
-  | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number; readonly bytes?: number }
+  | {
+      readonly type: 'snapshot-taken'
+      readonly index: Index
+      readonly root: string
+      readonly chunks?: number
+      readonly bytes?: number
+      readonly isReplay?: boolean
+    }
   | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse }
   /** This member's round trips to the voters have changed. */
   | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
@@ -68,7 +75,7 @@ export type Event =
   /** The entries up to `index` are too old for the log's tail. */
   | { readonly type: 'log-aged'; readonly index: Index }
   /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */
-  | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta }
+  | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta; readonly size?: SnapshotSize | undefined }
   /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */
   | { readonly type: 'snapshot-failed' }
   /**

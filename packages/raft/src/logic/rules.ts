@@ -68,7 +68,7 @@ export function rulesObstacle(s: Readonly<State>, version: number): RulesObstacl
   return leading === undefined || hasFounded || s.uptime >= options.timing.memberGrace ? undefined : { why: 'new-leader' }
 }
 
-function rulesOf({ introduction }: Peer): number {
+export function rulesOf({ introduction }: Peer): number {
   return introduction?.rulesVersion ?? 0
 }
 

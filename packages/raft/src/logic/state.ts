@@ -171,6 +171,8 @@ export interface State {
   rooted: { readonly mark: Index; readonly root: string } | undefined
   installing: SnapshotMeta | undefined
   lastMark: Index
+  /** The latest mark that this member has reached while it was catching up. Its root may be that of an earlier, faulty release. */
+  replayedMark?: Index
   /** Number of chunks in the latest local snapshot. */
   chunks: number
   /** Size of the latest local snapshot in bytes. */

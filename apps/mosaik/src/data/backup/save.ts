@@ -19,6 +19,8 @@ export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProg
    * names the replica that supplied it. Otherwise `staleFrom` is undefined.
    */
   readonly onCopied: (saved: SavedCollection | SavedGroup, staleFrom: string | undefined) => void
+  /** Called with the titles of the groups that are not saved, because no key was given. */
+  readonly onLeftOut?: (titles: readonly string[]) => void
 }
 
 /** Copies the selected collections into memory, one after the other, and each database at one version. Those that cannot be read are listed as missing. */
@@ -90,7 +92,7 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
 function ownGroups(
   overview: Overview,
   candidates: readonly Candidate[],
-  { groupSecrets = [], only }: SaveOptions,
+  { groupSecrets = [], only, exclude, onLeftOut }: SaveOptions,
 ): Map<Candidate, GroupState> {
   const others = [...candidates, ...overview.collections, ...overview.databases]
   const taken = new Set(others.map(({ group }) => group))
@@ -98,6 +100,8 @@ function ownGroups(
   const all = overview.groups
     .filter(({ id, kind }) => !taken.has(id) && kind !== 'locks')
     .map((state) => [{ name: state.name, kind: 'group', group: state.id }, state] as const)
+  const wanted = all.flatMap(([each]) => (exclude.some((word) => matches(each, word)) ? [] : collectionTitle(each)))
+  if (groupSecrets.length + only.length === 0 && wanted.length > 0) onLeftOut?.(wanted)
   return new Map(all.filter(([each]) => groupSecrets.length > 0 || unmatched.some((word) => matches(each, word))))
 }
 

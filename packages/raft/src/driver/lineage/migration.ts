@@ -40,6 +40,8 @@ const MAX_NAMED = 16
  * this member reports the lost value.
  */
 const MAX_PENDING = 3
+const DISCARDED =
+  'this member discards %s of its Raft log (lineage %s) that lineage %s lacks, although they may have been acknowledged. The event superseded has them%s. To prevent this, set replicas, and restore a backup only under a new key'
 
 export interface MigrationContext extends DriverContext {
   readonly calls: CallLanes
@@ -214,7 +216,7 @@ export class LineageMigration {
   }
 
   #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: LogOutline): void {
-    const { env, view, applier, resubmission, contributor } = this.#context
+    const { env, applier, resubmission, contributor } = this.#context
     const lineage = line.at(-1)?.id
     const heir = by.line.at(-1)?.id
     if (lineage === undefined || heir === undefined) return
@@ -234,8 +236,19 @@ export class LineageMigration {
       resubmission.enqueue(containmentTestOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
     if (unreported === undefined || legacy.entries.length === 0) return
-    const event = supersededEvent(env, { lineage, by: heir, legacy, ...unreported })
-    env.metrics.count('raft.superseded', event.entries.length)
+    this.#report({ lineage, by: heir, legacy, ...unreported })
+  }
+
+  #report(loss: Loss): void {
+    const { env, view } = this.#context
+    const event = supersededEvent(env, loss)
+    const { entries, complete, directory } = event
+    const count = env.settings.resubmit ? 0 : entries.length
+    if (env.host.merging === undefined && (count > 0 || !complete)) {
+      const what = complete ? `${count} commands` : count > 0 ? `${count} or more commands` : 'any earlier commands'
+      env.logger.warn(DISCARDED, what, loss.lineage, loss.by, directory === undefined ? '' : `, and its log is kept in ${directory}`)
+    }
+    env.metrics.count('raft.superseded', entries.length)
     view.events.publish(event)
   }
 
@@ -311,10 +324,8 @@ export class LineageMigration {
     const next = { hardState: encodeStoredState({ ...hardState, incarnation: id }), name: own.id }
     const directory = await snapshots.succeed(snapshot, views, { incarnation: id, ...next })
     if (this.#hasEnded()) return
-    const event = supersededEvent(env, { lineage: own.id, by: by.id, legacy, directory, former })
     env.metrics.count('raft.returns')
-    env.metrics.count('raft.superseded', event.entries.length)
-    view.events.publish(event)
+    this.#report({ lineage: own.id, by: by.id, legacy, directory, former })
     calls.supersede(
       new MosaikError(
         'ERR_SUPERSEDED',

@@ -1,8 +1,11 @@
 import { MosaikError } from '@mosaik/core'
 import type { SnapshotSource } from '../../types.ts'
 import { Chunker, type ChunkStart, hashOf } from '../../wire/chunks.ts'
-import { MAX_CHUNKS } from '../../wire/snapshot-frames.ts'
+import { HASH_BYTES, MAX_CHUNKS } from '../../wire/snapshot-frames.ts'
 import type { BackgroundQueue } from '../background-queue.ts'
+
+const CHANGED =
+  'the view from source() has changed since its snapshot was hashed; make it independent of later commands, for example with a copy. The stored log is intact, so a corrected release finds all data'
 
 export interface ChunkedStateInit {
   readonly sections: readonly SnapshotSource[]
@@ -65,17 +68,31 @@ export class ChunkedState {
     return root === this.root
   }
 
-  /** Yields all chunks, encoding one per event-loop iteration. */
-  async *chunks(background: BackgroundQueue): AsyncGenerator<Uint8Array, void, undefined> {
+  /**
+   * Yields all chunks, encoding one per event-loop iteration. With `onChanged`, it compares them with their hashes. If the
+   * view has changed, it calls that function and throws.
+   */
+  async *chunks(background: BackgroundQueue, onChanged?: (error: Error) => void): AsyncGenerator<Uint8Array, void, undefined> {
     if (this.#received !== undefined) return yield* this.#received
     const { sections, maxItems } = this.#init
-    const chunker = new Chunker(sections, maxItems)
-    for (;;) {
-      await background.next()
-      const chunk = chunker.next()
-      if (chunk === undefined) return
-      yield chunk.bytes
+    try {
+      const chunker = new Chunker(sections, maxItems)
+      for (let at = 0; ; at += HASH_BYTES) {
+        await background.next()
+        const chunk = chunker.next()
+        if (onChanged !== undefined) this.#compare(at, chunk?.bytes)
+        if (chunk === undefined) return
+        yield chunk.bytes
+      }
+    } catch (error) {
+      onChanged?.(error as Error)
+      throw error
     }
+  }
+
+  #compare(at: number, chunk: Uint8Array | undefined): void {
+    const hash = chunk === undefined ? new Uint8Array() : hashOf(chunk)
+    if (Buffer.compare(hash, this.hashes.subarray(at, at + HASH_BYTES)) !== 0) throw new MosaikError('ERR_GROUP_FAILED', CHANGED)
   }
 }
 

@@ -1,6 +1,6 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
-import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
+import type { SnapshotMeta, SnapshotSize } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import {
@@ -27,6 +27,7 @@ import { SnapshotInstaller } from './installer.ts'
 import { RemovedData } from './removed-data.ts'
 import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from './saver.ts'
 import { SnapshotSender } from './sender.ts'
+import { SnapshotSkips } from './skips.ts'
 
 /**
  * Maximum number of this member's own snapshots that wait to be hashed, and of those that wait for a majority to confirm
@@ -86,11 +87,8 @@ interface NextIncarnation {
 }
 
 /** A local snapshot that has been hashed. */
-export interface TakenSnapshot {
+export interface TakenSnapshot extends SnapshotSize {
   readonly root: string
-  /** Number of chunks, as a measure of the work that the snapshot took. */
-  readonly chunks: number
-  readonly bytes: number
 }
 
 /**
@@ -101,6 +99,9 @@ export class SnapshotManager {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
   readonly room: DiskRoom
   readonly saver: SnapshotSaver
+  readonly skips: SnapshotSkips
+  /** Size of the newest snapshot that this member serves. */
+  size: SnapshotSize | undefined
   readonly #context: SnapshotContext
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
@@ -131,6 +132,7 @@ export class SnapshotManager {
     this.#sender = new SnapshotSender(context, this.counts)
     this.room = new DiskRoom(context)
     this.saver = new SnapshotSaver(context, this.room)
+    this.skips = new SnapshotSkips(context)
   }
 
   /** Returns the members of this lineage that may have a snapshot. */
@@ -153,7 +155,7 @@ export class SnapshotManager {
    * - Too many later snapshots are waiting.
    * - This member stops, or starts over with a new log, before the hashing is done.
    *
-   * Throws `ERR_GROUP_FAILED`.
+   * Rejects if the machine gives no complete snapshot.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     const { applier, env } = this.#context
@@ -369,6 +371,7 @@ export class SnapshotManager {
 
   tick(now: number): void {
     this.room.tick(now)
+    this.skips.tick(now)
     this.#removedData.tick(now)
   }
 
@@ -393,6 +396,7 @@ export class SnapshotManager {
     this.#partial = undefined
     this.#requested = undefined
     this.#held.clear()
+    this.size = undefined
     this.#sender.close()
   }
 
@@ -413,6 +417,7 @@ export class SnapshotManager {
       this.#held.set(index, { state, ...rest })
       for (const oldest of this.#held.keys()) if (this.#held.size > MAX_HELD) this.#held.delete(oldest)
       this.counts.taken++
+      this.skips.end()
       return { root: state.root, chunks: state.count, bytes: state.bytes }
     } catch (error) {
       if (signal.aborted) return undefined
@@ -432,9 +437,10 @@ export class SnapshotManager {
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
     const { settings, background, logger, host } = this.#context.env
     const { signal } = this.#aborter
+    this.size = { chunks: state.count, bytes: state.bytes }
     state.verify(background, signal).then(
       (isSame) => isSame || logger.warn(REENCODED, meta.index, host.adviceOnState),
-      (error: unknown) => signal.aborted || this.#context.fail(failure(meta, error)),
+      (error: unknown) => signal.aborted || this.skips.add(meta.index, error as Error),
     )
     let held: Promise<ChunkedState> | undefined
     this.#sender.offer(
@@ -446,7 +452,7 @@ export class SnapshotManager {
 
   /** Returns the chunks to store: first the annex, then the state. Returns none if the store is not durable. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<SizedChunks> {
-    const { store, background, settings } = this.#context.env
+    const { store, background, settings, host } = this.#context.env
     if (!store.durable) return { chunks: [], bytes: 0 }
     const chunker = new Chunker(annexSections(snapshot?.annex, this.#context.contributor.pending), settings.sync.fetchBatchSize)
     const leading: Uint8Array[] = []
@@ -455,10 +461,11 @@ export class SnapshotManager {
       await background.next()
       signal?.throwIfAborted()
     }
+    const onChanged = host.merging === undefined ? (error: Error): void => this.#context.fail(error) : undefined
     return {
       // The lists of levels go into the snapshot's own file, so that releases that ignore the annex also refuse the store.
       annexChunks: leading.filter((chunk) => levelListedIn(sectionOf(chunk)) === undefined).length,
-      chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(background)),
+      chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(background, onChanged)),
       bytes: leading.reduce((sum, { length }) => sum + length, snapshot?.state.bytes ?? 0),
     }
   }

@@ -1,17 +1,19 @@
 import type { InitialState } from '../../backup.ts'
 import { NO_VOTERS } from '../../logic/configuration.ts'
 import type { LineageId } from '../../logic/types.ts'
+import type { SnapshotItem } from '../../types.ts'
 import { unpooledCopy } from '../../wire/bytes.ts'
 import { readItemRecords, recordSize } from '../../wire/chunks.ts'
-import type { Applier } from '../applier.ts'
+import { type Applier, MACHINE } from '../applier.ts'
 import type { DriverContext, Incarnation } from '../context.ts'
+import { singleItem } from '../machine-host.ts'
 import { discardStore, encodeStoredState, restoreFrom } from '../store.ts'
 import { chunkState } from './chunked-state.ts'
 import { ITEMS_PER_STEP } from './installer.ts'
 import type { SnapshotManager } from './manager.ts'
 
 const IGNORED =
-  'the option restore is ignored, because the group already exists and did not start from that backup. Remove the option; or, to restore, start all members with another key or with empty stores'
+  'the option restore is ignored, because the group already exists and did not start from that backup. Remove the option; or, to restore, start all members with a new key'
 
 interface RestorerContext extends DriverContext {
   readonly applier: Applier
@@ -76,7 +78,14 @@ export class BackupRestorer {
       signal.throwIfAborted()
     }
     applier.startFrom(receiver, rulesVersion)
-    const state = await chunkState(applier.view(), settings.sync.fetchBatchSize, { background, signal })
+    const sections = applier.view()
+    const state = await chunkState(sections, settings.sync.fetchBatchSize, { background, signal }).catch((error: unknown) => {
+      if (host.isKeyed || signal.aborted) throw error
+      // The machine gives no complete snapshot, but the backup is one.
+      snapshots.skips.add(index, error as Error)
+      const saved = singleItem(unpooledCopy((readItemRecords(items)[0] as SnapshotItem)[1]))
+      return chunkState(sections.with(MACHINE, saved), settings.sync.fetchBatchSize, { background, signal })
+    })
     // The backup counts as one command, since a lineage without commands gives way in a merge.
     const log = { index, term: 1, hash: 0, commands: 1, configuration: NO_VOTERS, configurationIndex: 0 }
     const snapshot = { ...log, lineage: { id: origin }, root: state.root, meets: [], terms: [{ term: 1, index: 1 }] }
@@ -88,6 +97,6 @@ export class BackupRestorer {
     signal.throwIfAborted()
     logger.info('the group starts from a backup, at index %d and with rulesVersion %d', index, rulesVersion)
     view.position.set({ term: snapshot.term, index })
-    incarnation.runner.submit({ type: 'snapshot-installed', snapshot })
+    incarnation.runner.submit({ type: 'snapshot-installed', snapshot, size: snapshots.size })
   }
 }

@@ -64,6 +64,7 @@ export class GroupMetrics implements TrafficCounter {
    * increments. So an update adds only the difference between the new total and the one stored here.
    */
   readonly #reported = new Map<string, number>()
+  #skipping: Gauge | undefined
   #leader: PeerId | undefined
   #state: Readonly<State> | undefined
   #cancel: (() => void) | undefined
@@ -114,6 +115,11 @@ export class GroupMetrics implements TrafficCounter {
     this.#leader = leader ?? this.#leader
   }
 
+  skipsSnapshots(isSkipping: boolean): void {
+    this.#skipping ??= this.#metrics.gauge(`${PREFIX}.snapshots.skipping`, this.#labels)
+    this.#skipping.set(Number(isSkipping))
+  }
+
   /** Counts a call that was refused or has failed. */
   failed(call: 'command' | 'query', error: unknown): void {
     const code = MosaikError.is(error) ? error.code : 'aborted'
@@ -157,6 +163,7 @@ export class GroupMetrics implements TrafficCounter {
   close(): void {
     this.#cancel?.()
     for (const gauge of this.#gauges.values()) gauge.set(0)
+    this.#skipping?.set(0)
     this.#metrics.close()
   }
 

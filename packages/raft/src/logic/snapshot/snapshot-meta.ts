@@ -39,3 +39,9 @@ export interface SnapshotMeta {
   /** The first entry of each term, oldest first. Absent in stores of format 1. */
   readonly terms?: readonly Cursor[]
 }
+
+/** The size of a snapshot. Larger snapshots are taken less often. */
+export interface SnapshotSize {
+  readonly chunks: number
+  readonly bytes: number
+}

@@ -1,12 +1,13 @@
 import { appendOwn } from '../replication/append.ts'
 import { isVoter, majorityOf, voterOf } from '../configuration.ts'
+import type { Event } from '../events.ts'
 import { snapshotFieldsOf } from '../lineage/binding.ts'
 import type { Lineage } from '../lineage/lineage.ts'
 import { offerToRequesters } from '../lineage/merge-handoff.ts'
 import type { SnapshotReport } from '../messages.ts'
 import type { Limits } from '../options.ts'
 import type { Peer } from '../peer.ts'
-import type { SnapshotMeta } from './snapshot-meta.ts'
+import type { SnapshotMeta, SnapshotSize } from './snapshot-meta.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import type { Index } from '../types.ts'
 
@@ -97,7 +98,10 @@ export function proposeMark(s: State, isEarly = false): void {
     log.lastIndex - s.commit >= options.limits.uncommittedEntries
   )
     return
-  const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0) }
+  const last = {
+    chunks: s.chunks,
+    isPending: s.lastMark > Math.max(s.snapshot?.index ?? 0, Math.min(s.replayedMark ?? 0, s.rooted?.mark ?? 0)),
+  }
   if (!isEarly && !isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
@@ -110,9 +114,15 @@ export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: 
   return entries >= Math.max(times, work / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
 }
 
-export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0, bytes = 0): void {
+export function noteSnapshotSize(s: State, { chunks = 0, bytes = 0 }: Partial<SnapshotSize> = {}): void {
   s.chunks = chunks
   s.snapshotBytes = bytes
+}
+
+export function onSnapshotTaken(s: State, taken: Extract<Event, { type: 'snapshot-taken' }>): void {
+  const { index, root } = taken
+  noteSnapshotSize(s, taken)
+  if (taken.isReplay === true) s.replayedMark = index
   if (s.lineage === undefined || s.log.termAt(index) === undefined) return
   s.taken.push(metaOf(s, index, root))
   if (s.taken.length > MAX_TAKEN) s.taken.shift()
@@ -161,7 +171,7 @@ function tallyRoots(s: State, mark: Index, root: string): void {
 /**
  * Checks this member's snapshot at index `mark` against the committed root hash `root`. If the hashes match, the
  * snapshot becomes the current one and the log is pruned. Otherwise this member's state has diverged, and the member
- * halts.
+ * halts. After a replay it keeps its log instead, since every member of a corrected release would compute another root.
  */
 export function settleSnapshot(s: State, mark: Index, root: string): void {
   if (mark <= (s.snapshot?.index ?? 0)) return
@@ -171,6 +181,7 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
   const snapshot = s.taken[at] as SnapshotMeta
   s.taken.splice(0, at + 1)
   if (snapshot.root !== root) {
+    if (mark <= (s.replayedMark ?? 0)) return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId, isReplay: true })
     s.halted = `this member's state at index ${mark} differs from the majority's`
     return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId })
   }
