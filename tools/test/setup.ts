@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { format } from 'node:util'
@@ -14,6 +14,17 @@ fc.configureGlobal({ seed: Number(process.env['FC_SEED'] ?? 1) })
 const directory = join(tmpdir(), `mosaik-test-${randomUUID()}`)
 process.env['MOSAIK_MACHINE_DIR'] = directory
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
+
+/** Returns the CPU time of this process in seconds. On Linux, it includes the children that have ended. */
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage()
+  const ticks = process.platform === 'linux' ? readFileSync('/proc/self/stat', 'latin1').split(') ').at(-1)!.split(' ').slice(13, 15) : []
+  return ticks.reduce((sum, each) => sum + Number(each) / 100, (user + system) / 1e6)
+}
+
+const cpuBefore = cpuSeconds()
+// oxlint-disable-next-line no-empty-pattern -- Vitest requires a pattern for the fixtures
+afterAll(({}, file) => void Object.assign(file.meta, { cpuSeconds: cpuSeconds() - cpuBefore }))
 
 // A test fails if it, or the code that it tests, writes to the console.
 const strays: string[] = []
