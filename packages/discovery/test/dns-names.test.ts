@@ -178,3 +178,18 @@ describe('a name causes one warning', () => {
     expect(cluster.warnings).toEqual([expect.stringContaining('cannot be reached')])
   })
 })
+
+it.each([
+  ['a name', [NAME]],
+  ['an address, beside one that still works', [addressOf(1), addressOf(2)]],
+])('finds the successor of a killed node at %s, long before its entry expires', async (_, bootstrap) => {
+  const cluster = new Cluster()
+  cluster.records = [1, 2]
+  const [killed, , node] = [await cluster.start(1, {}), await cluster.start(2, {}), await cluster.start(3, { bootstrap })]
+  await cluster.world.run('10s')
+  cluster.world.crash(killed.endpoint)
+  await cluster.world.run('10s')
+  const successor = await cluster.start(1, {})
+  await cluster.world.run('30s')
+  expect(node.catalog.value.has(successor.endpoint.id)).toBe(true)
+})

@@ -109,7 +109,8 @@ export class RttPinger {
         for (const peer of this.#interesting) this.#queue.add(peer)
         if (this.#node.config.maxRtt !== undefined) {
           for (const { entry } of this.#node.state.store.held())
-            if (entry !== undefined && entry.peerId !== this.#node.endpoint.id) this.#queue.add(entry.peerId)
+            if (entry !== undefined && entry.peerId !== this.#node.endpoint.id && this.#node.state.store.isReachable(entry.peerId))
+              this.#queue.add(entry.peerId)
         }
         this.#drain()
       }

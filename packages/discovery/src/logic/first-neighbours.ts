@@ -14,9 +14,6 @@ const COLD_START = { ms: 30_000, peers: 256 }
 export function firstNeighbours(store: Store, key: string, startedAt: number, avoid: (peer: PeerId) => boolean): PeerId[] {
   if (store.livePeers <= SMALL_CATALOG) return []
   const latestStart = store.livePeers > COLD_START.peers ? Infinity : startedAt - COLD_START.ms
-  const isUnfit = (peer: PeerId): boolean => {
-    const entry = store.entryOf(peer)
-    return entry === undefined || entry.startedAt > latestStart || entry.unreachableSince !== undefined || avoid(peer)
-  }
+  const isUnfit = (peer: PeerId): boolean => !store.isReachable(peer) || (store.entryOf(peer)?.startedAt ?? 0) > latestStart || avoid(peer)
   return wantedNeighbours(key, store.ringPeers(), isUnfit, new Set()).slice(0, 2)
 }

@@ -197,7 +197,7 @@ export class Connector {
     } else if (peer !== endpoint.id && !this.#neighbours().has(peer) && (this.isIsolated || !this.#isListed(peer, usable))) {
       endpoint.learn(peer, usable)
       this.#contact(peer)
-    }
+    } else if (!this.#neighbours().has(peer) && this.#isMissing(peer)) this.#dialQueue.dial(peer)
   }
 
   /**
@@ -245,21 +245,12 @@ export class Connector {
   probe(): void {
     const { prng } = this.#node.endpoint
     const { bootstrap, known, heardOf } = this.#lost()
-    for (const address of [...sample([...bootstrap, ...known], 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
-    if (!this.isIsolated) for (const address of this.#silentBootstrap()) if (!bootstrap.includes(address)) this.#dialQueue.dial(address)
+    // A new node may have taken over a bootstrap address, and cannot find this one by itself.
+    for (const address of [...bootstrap, ...sample(known, 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
     // One of all peers is drawn, so that an unreachable peer is dialled about once per interval, whatever the size of the network.
     const { store } = this.#node.state
     if (store.unreachablePeers === 0) return
-    for (const { peerId } of sample([...store.ringPeers()], 1, prng))
-      if (store.entryOf(peerId)?.unreachableSince !== undefined) this.#dialQueue.dial(peerId)
-  }
-
-  /** Returns the bootstrap addresses if none has a reachable peer. New nodes may have taken them over, and may not know this one. */
-  #silentBootstrap(): readonly string[] {
-    const isSilent = (peer: PeerId): boolean =>
-      this.#isMissing(peer) || this.#node.state.store.entryOf(peer)?.unreachableSince !== undefined
-    const silent = this.#book.lost(isSilent).bootstrap
-    return silent.length > 0 && silent.length === this.#book.lost(() => true).bootstrap.length ? silent : []
+    for (const { peerId } of sample([...store.ringPeers()], 1, prng)) if (!store.isReachable(peerId)) this.#dialQueue.dial(peerId)
   }
 
   /** Schedules a new choice of neighbours, after the catalog, the neighbours or the connections have changed. */
@@ -369,8 +360,8 @@ export class Connector {
   }
 
   /**
-   * Returns the addresses at which to redial missing peers. A peer is missing if it has no entry in the catalog. While
-   * this node is isolated, a peer that has an entry counts as missing too, unless it is a gossip neighbour.
+   * Returns the addresses at which to redial missing peers. A peer is missing if it is not reachable. While
+   * this node is isolated, any other peer counts as missing too, unless it is a gossip neighbour.
    */
   #lost(): RedialTargets {
     return this.#book.lost((peer) => this.#isMissing(peer))
@@ -379,7 +370,7 @@ export class Connector {
   #isMissing(peer: PeerId): boolean {
     const { endpoint, state } = this.#node
     if (peer === endpoint.id) return false
-    return state.store.get(peer)?.entry === undefined || (this.isIsolated && !this.#neighbours().has(peer))
+    return !state.store.isReachable(peer) || (this.isIsolated && !this.#neighbours().has(peer))
   }
 
   #reached(to: string, peer: PeerId): void {

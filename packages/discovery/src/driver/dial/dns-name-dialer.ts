@@ -140,7 +140,7 @@ export class DnsNameDialer {
   #listedOwners(): ReadonlyMap<string, PeerId> {
     const owners = new Map<string, PeerId>()
     for (const { entry } of this.#node.state.store.held())
-      if (entry !== undefined && entry.unreachableSince === undefined)
+      if (entry !== undefined && this.#node.state.store.isReachable(entry.peerId))
         for (const address of entry.addresses) owners.set(splitAddress(address).address, entry.peerId)
     return owners
   }

@@ -277,7 +277,7 @@ export class PeerFailureDetector {
   #mark(key: string, since: number): void {
     const { endpoint, state, log } = this.#node
     const entry = state.store.byKey(key)?.entry
-    if (entry === undefined || entry.unreachableSince !== undefined) return
+    if (entry === undefined || !state.store.isReachable(entry.peerId)) return
     // The reporting node's clock may be wrong. Clamp `since` so that it is neither before the peer's latest entry nor
     // in the future.
     const now = endpoint.clock.now()

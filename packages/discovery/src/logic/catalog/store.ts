@@ -89,6 +89,12 @@ export class Store {
     return this.#unreachable.size
   }
 
+  /** Whether a peer has a signed entry and is not marked as unreachable. An entry alone outlasts a killed peer by minutes. */
+  isReachable(peerId: PeerId): boolean {
+    const entry = this.#held.get(peerId)?.entry
+    return entry !== undefined && entry.unreachableSince === undefined
+  }
+
   /** Returns the latest signed entry or departure of a peer, or of this node. */
   get(peerId: PeerId): Held | undefined {
     return this.#held.get(peerId)
