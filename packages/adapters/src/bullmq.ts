@@ -16,6 +16,7 @@ import { check, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { BackendFactory } from 'bullmq'
 import { QueueBackend } from './bullmq/driver/backend.ts'
 import { QueueHost } from './bullmq/driver/host.ts'
+import { checkLibrary } from './shared/library-version.ts'
 import { isThenable } from './shared/thenable.ts'
 
 export interface BullmqOptions {
@@ -25,16 +26,19 @@ export interface BullmqOptions {
   timeout?: Duration
   /** Limit for the memory of all queues. Near it, new jobs reject with `ERR_FULL`. Default: only the replicas' `memoryLimit`. */
   maxBytes?: number
+  /** @internal Whether the process only runs the rules for others, so that its own BullMQ does not matter. */
+  rulesOnly?: boolean
 }
 
-const OPTIONS = optionNames<BullmqOptions>('bullmqBackend', { name: true, timeout: true, maxBytes: true })
+const OPTIONS = optionNames<BullmqOptions>('bullmqBackend', { name: true, timeout: true, maxBytes: true, rulesOnly: true })
 
 /**
  * Returns the argument for BullMQ's `setDefaultBackendFactory`. The replicas of a program that calls this also run BullMQ's rules for
- * other processes. Throws `ERR_INVALID_OPTION`.
+ * other processes. Throws `ERR_INVALID_OPTION`, or `ERR_UNSUPPORTED` beside an older BullMQ.
  */
 export function bullmqBackend(db: Database | PromiseLike<Database>, options?: BullmqOptions): BackendFactory {
   const given = check.options('options', options)
+  if (given.rulesOnly !== true) checkLibrary('bullmq')
   const { name } = defineMap(given.name ?? 'bullmq')
   const timeout = check.duration<'15s'>('timeout', given.timeout, { min: 1, default: '15s' })
   const maxBytes = given.maxBytes === Infinity ? Infinity : check.integer('maxBytes', given.maxBytes, { min: 1, default: Infinity })

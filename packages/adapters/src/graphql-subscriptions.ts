@@ -11,9 +11,11 @@
  */
 import { type Logger, MosaikError } from '@mosaik/core'
 import { check, closedError, optionNames, warnOnce } from '@mosaik/core/internal'
-import { PubSubEngine } from 'graphql-subscriptions'
+import type { PubSubEngine } from 'graphql-subscriptions'
+import * as library from 'graphql-subscriptions'
 import { type Bus, type BusNetwork, type BusOptions, openBus, subjectPart } from './shared/bus.ts'
 import { channelMatcher } from './shared/channel-pattern.ts'
+import { checkLibrary } from './shared/library-version.ts'
 import { decodePayload, encodePayload, type Payload } from './shared/payload.ts'
 
 /** The options of `graphqlPubSub`. Except for `name`, they are those of `RedisPubSub`. */
@@ -73,11 +75,14 @@ export function graphqlPubSub<Events = Record<string, unknown>>(
   return new MosaikPubSub(openBus('graphql-subscriptions', network, options, NAMES), given) as GraphqlPubSub<Events>
 }
 
+// With an old version, a named import would fail before this check.
+checkLibrary('graphql-subscriptions')
+
 type Iterate = (this: Pick<PubSubEngine, 'subscribe' | 'unsubscribe'>, triggers: unknown) => never
 /** Versions 2 and 3 of graphql-subscriptions have one of these methods each. */
-const engine = PubSubEngine.prototype as unknown as { asyncIterator: Iterate; asyncIterableIterator?: Iterate }
+const engine = library.PubSubEngine.prototype as unknown as { asyncIterator: Iterate; asyncIterableIterator?: Iterate }
 
-class MosaikPubSub extends PubSubEngine {
+class MosaikPubSub extends library.PubSubEngine {
   readonly #bus: Bus<Message> | Promise<Bus<Message>>
   readonly #options: GraphqlPubSubOptions
   readonly #subscriptions = new Map<number, Disposable[]>()

@@ -12,6 +12,7 @@
 import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import flexible, { type IRateLimiterStoreOptions, type RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
+import { checkLibrary } from './shared/library-version.ts'
 import { fromText, type StoreSource } from './shared/store-map.ts'
 import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'
 
@@ -19,6 +20,8 @@ import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from
 export interface RateLimiterMosaikOptions extends IRateLimiterStoreOptions, RateLimitOptions {
   storeClient: StoreSource
 }
+
+checkLibrary('rate-limiter-flexible')
 
 /** The library declares the base class of its stores, but does not export it. */
 const StoreAbstract: typeof RateLimiterStoreAbstract = Object.getPrototypeOf(flexible.RateLimiterRedis) as typeof RateLimiterStoreAbstract

@@ -13,6 +13,7 @@ import { EventEmitter } from 'node:events'
 import type { MapTransaction } from '@mosaik/collections'
 import { type Duration, MosaikError } from '@mosaik/core'
 import { check, warnOnce } from '@mosaik/core/internal'
+import { checkLibrary } from './shared/library-version.ts'
 import {
   fromText,
   lasting,
@@ -97,6 +98,7 @@ function checkTtl(ttl: SessionStoreOptions['ttl']): number | ((session: object) 
 let expressStore: SessionStore | undefined
 
 async function loadExpressStore(): Promise<SessionStore> {
+  if (expressStore === undefined) checkLibrary('express-session')
   try {
     return (expressStore ??= (await import('express-session')).default.Store.prototype as SessionStore)
   } catch (cause) {

@@ -12,6 +12,7 @@
 import type { MapReader } from '@mosaik/collections'
 import { callUser, check } from '@mosaik/core/internal'
 import type { Driver, WatchCallback } from 'unstorage'
+import { checkLibrary } from './shared/library-version.ts'
 import { KEEP_MARK } from './shared/store-limits.ts'
 import { type CacheOptions, fromText, openCache, type StoreSource, writeAll } from './shared/store-map.ts'
 
@@ -25,6 +26,7 @@ const KIND = { factory: 'unstorageDriver', name: 'unstorage', optionNames: ['rea
 
 /** Creates a driver for a bounded cache that every replica holds. Throws `ERR_INVALID_OPTION`. */
 export function unstorageDriver(source: StoreSource, options?: UnstorageOptions): Driver {
+  checkLibrary('unstorage')
   const defaultTtl = check.number<number>('ttl', fromText(options?.ttl ?? undefined), { min: 0, default: 0 })
   const opened = openCache(source, KIND, options)
   const read = async (keys: readonly string[]) => await (await opened).read(keys)

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { createProjects } from '../../../tools/projects.ts'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
-import { manifest, read, root } from '../../../tools/test/workspace.ts'
+import { read, root } from '../../../tools/test/workspace.ts'
 
 vi.setConfig({ testTimeout: 180_000 * TIME_FACTOR, hookTimeout: 180_000 * TIME_FACTOR })
 delete process.env.NODE_OPTIONS
@@ -25,10 +25,6 @@ const newest = (name) => `${name}@${ranges[name].split('||').at(-1).trim()}`
 // cache-manager needs Keyv 5, which is neither the oldest nor the newest.
 const libraries = Object.keys(ranges).filter((name) => name !== 'cache-manager')
 const shared = ['cookie-parser@1', 'socket.io-client@4']
-
-it('the manual lists the peer ranges', () => {
-  expect(ranges).toMatchObject(manifest('.').peerDependencies)
-})
 
 it.each([
   [

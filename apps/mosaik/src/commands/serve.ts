@@ -35,7 +35,7 @@ export const serve: ProgramCommand<ServeOptions> = {
       if (isOpen && given.secret === undefined && [given.requireTicket ?? []].flat().length === 0) logger.warn(OPEN, name)
       return network.database(name, given)
     })
-    for (const db of databases) bullmqBackend(db) // this replica runs BullMQ's rules for its clients
+    for (const db of databases) bullmqBackend(db, { rulesOnly: true }) // this replica runs BullMQ's rules for its clients
     await setup?.start?.(network)
     if (network.groups.describe().some(({ store }) => !store.durable))
       logger.warn('this replica keeps its data only in memory; set MOSAIK_DATA_DIR')

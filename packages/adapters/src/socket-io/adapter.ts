@@ -1,7 +1,9 @@
 import { MosaikError } from '@mosaik/core'
 import { callUser, renderError, warnOnce } from '@mosaik/core/internal'
-import { Adapter, type BroadcastOptions, type Room } from 'socket.io-adapter'
+import type { BroadcastOptions, Room } from 'socket.io-adapter'
+import * as library from 'socket.io-adapter'
 import { subjectPart } from '../shared/bus.ts'
+import { checkLibrary } from '../shared/library-version.ts'
 import { encodePayload, type Payload } from '../shared/payload.ts'
 import type { Cluster, LocalAdapter, ClusterRequest } from './cluster.ts'
 import { ANONYMOUS, type MessageData, type MessageHead, type AdapterMessage, Type } from './messages.ts'
@@ -24,8 +26,11 @@ interface Socket {
   readonly data: unknown
 }
 
+// With an old version, a named import would fail before this check.
+checkLibrary('socket.io-adapter')
+
 /** The adapter of one namespace. The base class serves the clients of this server. */
-export class MosaikAdapter extends Adapter implements LocalAdapter {
+export class MosaikAdapter extends library.Adapter implements LocalAdapter {
   uid: string = ANONYMOUS
   readonly subject: string
   readonly #namespace: Namespace
