@@ -284,7 +284,8 @@ export interface Producer<T, Input = never> extends End {
   trySend<Given extends T | Input>(datum: Given): Sent<Given>
   /**
    * Waits until the items of all earlier sends have reached the nodes of their consumers, or count as dropped. Rejects
-   * with `ERR_UNDELIVERED` if any were dropped since the last flush; `error.value` is their number. An abort rejects with
+   * with `ERR_UNDELIVERED` if any were dropped since the last flush; `error.value` is their number, and the message names
+   * the consumers. A consumer that has lost its connection is reported at most once. An abort rejects with
    * the signal's reason, and drops nothing.
    */
   flush(options?: WaitOptions): Promise<void>

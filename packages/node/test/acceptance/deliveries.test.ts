@@ -56,6 +56,32 @@ describe.each(['disconnect', 'drop', 'wait'])('with lagging: %s', (lagging) => {
     }),
   )
 
+  it('a killed consumer fails one flush, which names it, and all its losses are counted', () =>
+    withProducer(lagging, async ({ world, sink, producer, sleep, read, send }) => {
+      await read(0)
+      const peer = sink.local.id
+      world.crash(sink)
+      const errors = []
+      for (let i = 0; i < 50; i++, await sleep(200))
+        await send(1)
+          .then(() => producer.flush())
+          .catch((error) => errors.push(error))
+      expect(errors).toMatchObject([{ code: 'ERR_UNDELIVERED', message: expect.stringContaining(peer) }])
+      expect(producer.stats.dropped).toBe(50)
+    }))
+
+  it('a consumer that has long been unreachable fails a flush only when it returns', () =>
+    withProducer(lagging, async ({ world, sink, producer, sleep, read, send }) => {
+      const consumer = await read(0)
+      world.partition(sink)
+      await sleep(90_000)
+      await send(3)
+      await producer.flush()
+      world.heal()
+      await consumer.when.subscribed()
+      await expect(producer.flush()).rejects.toMatchObject({ code: 'ERR_UNDELIVERED', value: 3 })
+    }))
+
   it.each(['producer', 'source'])('close() of the %s keeps its timeout, and both ends count the rest', (closed) =>
     withProducer(lagging, async (scene) => {
       const { world, producer, warnings, read, send } = scene

@@ -3,6 +3,7 @@ import { closedError, createSlabAllocator } from '@mosaik/core/internal'
 import type { Lagging, Sent } from '../../types.ts'
 import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
 import type { Downstream } from './downstream.ts'
+import type { LossReport } from './loss-report.ts'
 import type { MissedItems } from './missed-items.ts'
 
 /** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms are disconnected. */
@@ -24,6 +25,7 @@ export interface FanoutOptions {
   readonly neverWaits: boolean
   readonly clock: Clock
   readonly missedItems: MissedItems
+  readonly losses: LossReport
   readonly isOnline: () => boolean
   /** Called with the number of subscriptions that have missed a datum. */
   readonly onDropped: (count: number) => void
@@ -212,6 +214,7 @@ export class Fanout {
   #lag(downstream: Downstream): void {
     if (this.#options.lagging === 'drop') {
       this.#options.onDropped(1)
+      this.#options.losses.add(downstream.channel.peerId, 1)
       return downstream.miss()
     }
     void downstream.end({ ...StreamCloseReasons.TooSlow, detail: 'the queue for this consumer was full when a datum was sent' })

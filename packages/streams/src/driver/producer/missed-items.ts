@@ -3,6 +3,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { Matcher } from '../../logic/criteria.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
 import type { StreamsContext } from '../context.ts'
+import type { LossReport } from './loss-report.ts'
 
 /** Maximum number of disconnected subscriptions whose missed items are counted. Beyond it, the oldest is forgotten. */
 const MAX_ABSENT = 1_024
@@ -24,16 +25,23 @@ interface EndedSubscription {
 interface Absence extends EndedSubscription {
   readonly awaitedUntil: number
   missed: number
+  isReachable: boolean
+  /** Number of items missed while the consumer seemed dead. They are reported only if it returns. */
+  withheld: number
+  /** Whether the subscription has added a loss to the report, and whether `flush` has reported it. */
+  loss: 'none' | 'added' | 'reported'
 }
 
 /** Counts a producer's items between a consumer's subscriptions, so that both ends learn how many the consumer has missed. */
 export class MissedItems {
   readonly #context: StreamsContext
+  readonly #losses: LossReport
   readonly #absent = new Map<string, Absence>()
   /** The position of all subscriptions without a filter, which thus outlasts any absence. */
   readonly #all: { readonly series: number; index: number }
 
-  constructor(context: StreamsContext) {
+  constructor(context: StreamsContext, losses: LossReport) {
+    this.#losses = losses
     this.#context = context
     this.#all = context.newSeries()
   }
@@ -48,7 +56,26 @@ export class MissedItems {
   /** Starts counting for the subscription with this key. */
   begin(key: string, ended: EndedSubscription): void {
     if (this.#absent.size >= MAX_ABSENT) this.#absent.delete(this.#absent.keys().next().value as string)
-    this.#absent.set(key, { ...ended, awaitedUntil: this.#context.clock.monotonic() + AWAITED_MS, missed: 0 })
+    this.#absent.set(key, {
+      ...ended,
+      awaitedUntil: this.#context.clock.monotonic() + AWAITED_MS,
+      missed: 0,
+      withheld: 0,
+      isReachable: ended.entry.unreachableSince === undefined,
+      loss: 'none',
+    })
+  }
+
+  /** Notes that an ended subscription has lost items. */
+  onLost(key: string): void {
+    const absence = this.#absent.get(key)
+    if (absence !== undefined) absence.loss = 'added'
+  }
+
+  /** A lost connection fails one `flush`. A consumer that was too slow still runs, so its further losses are reported too. */
+  onReported(): void {
+    for (const absence of this.#absent.values())
+      if (absence.loss === 'added') absence.loss = absence.lag === undefined ? 'reported' : 'none'
   }
 
   /** Counts an accepted datum. Returns the number of awaited subscriptions that miss it. */
@@ -60,17 +87,23 @@ export class MissedItems {
     for (const absence of this.#absent.values()) {
       if (absence.matches?.(datum) === false) continue
       absence.missed += 1
-      if (absence.isOwed && now < absence.awaitedUntil) awaited += 1
+      if (!absence.isOwed || now >= absence.awaitedUntil) continue
+      awaited += 1
+      if (absence.loss === 'none' && absence.isReachable) absence.loss = 'added'
+      if (absence.loss === 'none') absence.withheld += 1
+      if (absence.loss === 'added') this.#losses.add(absence.entry.peerId, 1)
     }
     return awaited
   }
 
   /** Stops counting for a peer that has left the catalog or no longer consumes the stream. */
   review(stream: StreamId, peerId: PeerId, now: PeerEntry | undefined): void {
-    for (const [key, { entry }] of this.#absent) {
+    for (const [key, absence] of this.#absent) {
+      const { entry } = absence
       if (entry.peerId !== peerId) continue
       const hasStopped = entry.consumed?.has(stream) === true && now?.consumed?.has(stream) !== true
       if (hasStopped || now === undefined) this.#absent.delete(key)
+      else absence.isReachable = now.unreachableSince === undefined
     }
   }
 
@@ -81,6 +114,7 @@ export class MissedItems {
   end(key: string, hasFilter: boolean): { readonly from: ItemPosition; readonly lag: number } {
     const absence = this.#absent.get(key)
     this.#absent.delete(key)
+    if (absence !== undefined && absence.withheld > 0) this.#losses.add(absence.entry.peerId, absence.withheld)
     const lag = absence?.lag === undefined ? 0 : absence.lag + absence.missed
     if (!hasFilter) return { from: { ...this.#all }, lag }
     const { series, index } = absence?.position ?? this.#context.newSeries()

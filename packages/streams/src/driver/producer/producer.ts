@@ -1,13 +1,4 @@
-import {
-  type CloseReason,
-  CloseReasons,
-  type Link,
-  MosaikError,
-  type PeerId,
-  type UniqueId,
-  type WaitOptions,
-  type Watch,
-} from '@mosaik/core'
+import { type CloseReason, CloseReasons, type Link, type PeerId, type UniqueId, type WaitOptions, type Watch } from '@mosaik/core'
 import { abortable, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import { closeLimit, type StreamDefinitionParts, type ProducerSettings } from '../../config.ts'
@@ -16,6 +7,7 @@ import { Fanout, TAKEN } from './fanout.ts'
 import type { ProducerMetrics } from '../metrics.ts'
 import { Downstream, hasConsumerLeft, SUPERSEDED } from './downstream.ts'
 import { FirstSends } from './first-sends.ts'
+import { LossReport } from './loss-report.ts'
 import { MissedItems } from './missed-items.ts'
 import { sendingStream } from '../web-streams.ts'
 import type { Matcher } from '../../logic/criteria.ts'
@@ -74,8 +66,7 @@ export class StreamProducer implements Producer<unknown> {
   /** The subscriptions with items whose outcome is open. An ended one stays until its link has closed. */
   readonly #unsettled = new Set<Downstream>()
   #dropped = 0
-  /** The part of `#dropped` that `flush` has reported. */
-  #reported = 0
+  readonly #losses = new LossReport()
   /** Monotonic time by which `close` must resolve. */
   #closesBy = Infinity
   /** Whether the warning about a consumer with a different stream definition has already been logged. */
@@ -91,7 +82,7 @@ export class StreamProducer implements Producer<unknown> {
     this.#metrics = context.metrics.producer(this.id, definition.name)
     const what = `producer of ${definition.name}`
     const { clock, logger } = context
-    this.#missedItems = new MissedItems(context)
+    this.#missedItems = new MissedItems(context, this.#losses)
     this.#fanout = new Fanout({
       what,
       codec: parts.directCodec,
@@ -99,6 +90,7 @@ export class StreamProducer implements Producer<unknown> {
       neverWaits: settings.pubSub !== undefined,
       clock,
       missedItems: this.#missedItems,
+      losses: this.#losses,
       onDropped: (count) => this.#countDropped(count),
       isOnline: () => this.#connectedPeers.isOnline,
       undelivered: (datum) => this.#undelivered(datum),
@@ -200,7 +192,7 @@ export class StreamProducer implements Producer<unknown> {
 
   async flush(options: WaitOptions = {}): Promise<void> {
     warnUnknownOptions(this.#context.logger, waitNames, options)
-    const reported = this.#reported
+    const { reported } = this.#losses
     const delivered = abortable(this.#fanout.sendsSettled(), options.signal).then(() =>
       Promise.all(Array.from(this.#unsettled, (downstream) => downstream.delivered(options))),
     )
@@ -208,10 +200,10 @@ export class StreamProducer implements Producer<unknown> {
       const left = this.#unsettled.values().reduce((sum, { pending }) => sum + pending, 0)
       return `waited to flush ${this.#name}; ${this.#fanout.isWaiting ? this.#fanout.describeBlocker() : `${left} items are not delivered yet`}`
     })
-    const value = (this.#reported = this.#dropped) - reported
-    if (value === 0) return
-    const message = `${value} items of ${this.#name} were not delivered, or not confirmed, because a consumer was too slow, was cut off or has left; send them again, or use a Topic if none may be lost`
-    throw new MosaikError('ERR_UNDELIVERED', message, { value })
+    const error = this.#losses.take(this.#name, reported)
+    if (error === undefined) return
+    this.#missedItems.onReported()
+    throw error
   }
 
   close(options?: Parameters<Producer<unknown>['close']>[0]): Promise<void> {
@@ -396,7 +388,9 @@ export class StreamProducer implements Producer<unknown> {
     this.#metrics.dropped.add(count)
   }
 
-  #onLost({ channel }: Downstream, reason: CloseReason, count: number): void {
+  #onLost({ channel, key }: Downstream, reason: CloseReason, count: number): void {
+    this.#losses.add(channel.peerId, count)
+    this.#missedItems.onLost(key)
     this.#countDropped(count)
     if (this.#closing.hasBegun) return this.#warnOfLeftItems(channel.peerId, count)
     this.#context.logger[this.settings.lagging === 'wait' && !hasConsumerLeft(reason) ? 'warn' : 'info'](
