@@ -51,6 +51,30 @@ describe('choosing a handler', () => {
       )(),
   )
 
+  it.each([
+    [2, 1, 1],
+    [2, 200, 1],
+    [3, 16, 1],
+    [3, 16, 2],
+  ])(
+    'of %d handlers with %d calls at a time, one that fails 1 in %d gets at most its share, and is found again',
+    (count, inflight, period) =>
+      staged(
+        async ({ nodes, sleep }) => {
+          const [client, broken, ...healthy] = await nodes(count + 1)
+          let [calls, isBroken] = [0, true]
+          serveWho(broken, () => (++calls % period === 0 && isBroken ? Promise.reject(new Error('no database')) : sleep(200)))
+          for (const server of healthy) serveWho(server, () => sleep(200))
+          const who = await ready(client.functions.caller(Who), count)
+          await load(600, inflight, () => who.call().catch(() => {}))
+          expect(calls).toBeLessThan(600 / count)
+          isBroken = false
+          expect(counts(await load(1000, inflight, () => who.call())).get(broken.id)).toBeGreaterThan(600 / count)
+        },
+        { latency: { min: 0.1, max: 0.1 } },
+      )(),
+  )
+
   it(
     'a handler that is busy with other callers gets fewer calls',
     staged(async ({ nodes }) => {

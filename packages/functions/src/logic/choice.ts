@@ -6,6 +6,10 @@ const NOISE_MS = 0.25
 const WEIGHT = 0.3
 /** Factor by which the cost of an idle handler shrinks each time it loses. A handler that has recovered is thus found. */
 const FADING = 0.98
+/** Difference between two handlers' failure rates up to which both count as equally healthy. */
+const FAILURE_NOISE = 0.05
+/** Extra cost of a handler that fails every call, as a multiple of its cost. */
+const FAILURE_COST = 2
 
 /** What a caller knows about the speed and the load of one handler. */
 export class HandlerLoad {
@@ -15,12 +19,25 @@ export class HandlerLoad {
   #others = 0
   /** Smoothed response time in ms. */
   #responseMs: number | undefined
+  /** Smoothed share of the calls that have failed, from 0 to 1. */
+  #failureRate = 0
   #fade = 1
   /** Whether the handler was chosen only because its cost had faded. The next sample then replaces the old ones. */
   #isProbed = false
 
   /** Records a reply that took `ms`. `load` is the number of calls that the handler was running besides that one. */
   replied(ms: number, load: number): void {
+    this.#failureRate *= 1 - WEIGHT
+    this.#sample(ms, load)
+  }
+
+  /** Records a call that the handler has failed after `ms`. An error of the function's definition is a reply instead. */
+  failed(ms: number): void {
+    this.#failureRate += WEIGHT * (1 - this.#failureRate)
+    this.unanswered(ms)
+  }
+
+  #sample(ms: number, load: number): void {
     const before = this.#isProbed ? ms : (this.#responseMs ?? ms)
     this.#responseMs = before + WEIGHT * (ms - before)
     this.#others = Math.max(0, load - this.inflight)
@@ -29,7 +46,7 @@ export class HandlerLoad {
 
   /** Records a call that ended without a result after `ms`. That can only make the handler look slower. */
   unanswered(ms: number): void {
-    if (ms > (this.#responseMs ?? 0)) this.replied(ms, this.#others + this.inflight)
+    if (ms > (this.#responseMs ?? 0)) this.#sample(ms, this.#others + this.inflight)
   }
 
   /** Compares this handler with another, and returns true if this one should get the next call. It wins a tie. */
@@ -37,15 +54,22 @@ export class HandlerLoad {
     const wins = this.#cost(other) <= TOLERANCE * other.#cost(this)
     const winner = wins ? this : other
     const loser = wins ? other : this
-    if (loser.inflight === 0) loser.#fade *= FADING
+    if (loser.inflight === 0 || loser.#failureRate - winner.#failureRate > FAILURE_NOISE) loser.#fade *= FADING
     winner.#isProbed ||= winner.#fade < 0.5
     winner.#fade = 1
     return wins
   }
 
-  /** A handler that has not replied yet is assumed to be as fast as its rival. */
+  /** A handler that fails at once looks idle under any load, so it never counts as faster than a healthier rival. */
   #cost(rival: HandlerLoad): number {
-    return ((this.#responseMs ?? rival.#responseMs ?? 0) + NOISE_MS) * (this.inflight + this.#others + 1) * this.#fade
+    const excess = this.#failureRate - rival.#failureRate
+    const ms = this.#expectedMs(rival)
+    return this.#fade * (excess > FAILURE_NOISE ? Math.max(ms, rival.#expectedMs(this)) * (1 + FAILURE_COST * excess) : ms)
+  }
+
+  /** A handler that has not replied yet is assumed to be as fast as its rival. */
+  #expectedMs(rival: HandlerLoad): number {
+    return ((this.#responseMs ?? rival.#responseMs ?? 0) + NOISE_MS) * (this.inflight + this.#others + 1)
   }
 }
 

@@ -202,6 +202,7 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
       if (MosaikError.is(cause) && cause.datum === frame.value) Object.assign(cause, { datum: frame.value.slice() })
       const what = frame.type === 'error' ? 'an error' : 'a result'
       const message = `function ${parts.name} on ${route.peerId} sent ${what} that does not fit this node's type: ${textOfThrown(cause)}`
+      route.load.failed(now - attempt.sentAt)
       return this.fail('ERR_HANDLER_FAILED', message, { cause })
     }
     if (frame.type !== 'item') this.#release(attempt, now)
@@ -222,7 +223,7 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
     // A failure after the deadline is usually its consequence, for example the timeout of a further call.
     if (frame.code === CloseReasons.Timeout.code || now >= this.deadline) return this.#expire(now)
     this.#release(attempt, now)
-    route.load.unanswered(now - attempt.sentAt)
+    route.load.failed(now - attempt.sentAt)
     this.fail('ERR_HANDLER_FAILED', `function ${this.owner.parts.name} failed on ${route.peerId}: ${frame.text}`)
   }
 
@@ -234,6 +235,7 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
       throw unexpectedFrame(frame)
     this.owner.tally.refused++
     this.#release(attempt, now)
+    if (code === INVALID_INPUT.code) route.load.failed(now - attempt.sentAt)
     if (code === NoCapacity.code) route.onFull(text)
     else if (code === FunctionNotFound.code) route.onWithdrawn()
     else if (code === NotAllowed.code) {
