@@ -339,22 +339,22 @@ importers:
   .:
     dependencies:
       bullmq:
-        specifier: ^6.0.0
+        specifier: '*'
         version: 6.9.0(ioredis@5.11.1(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
       express-session:
-        specifier: ^1.0.1
+        specifier: '*'
         version: 1.19.0(supports-color@10.2.2)
       graphql-subscriptions:
-        specifier: '>=1.1.0 <4'
+        specifier: '*'
         version: 3.1.0(graphql@17.2.0)
       rate-limiter-flexible:
-        specifier: '>=1.1.3 <12'
+        specifier: '*'
         version: 11.7.1
       socket.io-adapter:
-        specifier: ^2.5.4
+        specifier: '*'
         version: 2.5.9(supports-color@10.2.2)
       unstorage:
-        specifier: '>=0.1.0 <2 || ^2.0.0-alpha.2'
+        specifier: '*'
         version: 1.17.6(ioredis@5.11.1(supports-color@10.2.2))
     optionalDependencies:
       '@chainsafe/libp2p-quic-darwin-arm64':
