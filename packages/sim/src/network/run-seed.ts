@@ -17,6 +17,7 @@ import { seeAll } from './world/channels.ts'
 import { describeError, leaveNodeProcess, startNodeProcess } from './world/lifecycle.ts'
 import { NetworkNemesis } from './world/nemesis.ts'
 import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/network-sim.ts'
+import { playSuccessions } from './world/successions.ts'
 
 const TICK_MS = 500
 /**
@@ -96,6 +97,8 @@ async function play(sim: NetworkSim): Promise<number> {
   await flow(sim)
   await stay(sim)
   await leaveAll(sim)
+  sim.phase = 'successions'
+  await playSuccessions(sim)
   return took
 }
 
@@ -108,7 +111,7 @@ async function assemble(sim: NetworkSim): Promise<void> {
 }
 
 async function tick(sim: NetworkSim): Promise<void> {
-  while (sim.violation === undefined) {
+  while (sim.violation === undefined && sim.phase !== 'successions') {
     await elapseNetwork(sim, TICK_MS)
     seeAll(sim)
     await elapseNetwork(sim, 0) // lets the event listeners catch up first

@@ -48,7 +48,7 @@ export type NetworkInvariant = InvariantSpec<NetworkSim, NetworkProbe>
 const STORY_LINES = 40
 const TRACE_LINES = 25
 
-export type Phase = 'safety' | 'healing' | 'farewell'
+export type Phase = 'safety' | 'healing' | 'farewell' | 'successions'
 
 /** A period in which some machines could not reach some others. */
 export interface Disturbance {
