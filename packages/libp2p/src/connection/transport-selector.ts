@@ -20,6 +20,8 @@ const TLS_DIAL_MS = 1000
 const FAILED_ADDRESS_MS = 60_000
 /** How long this node avoids TCP to a peer after a TCP connection to that peer has stopped carrying data, in ms. */
 const AVOID_TCP_MS = 3_600_000
+/** Pauses before a switch to TLS that has timed out is tried again, ms. They double from `first` to `max`. */
+const RETRY_MS = { first: 2000, max: 600_000 }
 const MAX_REMEMBERED = 1024
 
 export interface TransportSelectorInit {
@@ -41,6 +43,8 @@ export class TransportSelector {
   readonly #failed = new Map<string, number>()
   /** Peers whose TCP connection stopped carrying data, each with the time until which TCP is avoided; oldest first. */
   readonly #withoutTcp = new Map<string, number>()
+  /** The TLS address to which each connection may still move, because its dial timed out or was skipped. */
+  readonly #postponed = new WeakMap<Connection, string>()
 
   constructor(init: TransportSelectorInit) {
     this.#init = init
@@ -97,7 +101,10 @@ export class TransportSelector {
     const host = remoteAddr.toString().split('/').slice(0, 3).join('/')
     const signal = AbortSignal.timeout(TLS_DIAL_MS)
     for (const address of ports.map((port) => `${host}/tcp/${port}/tls`)) {
-      if (this.#hasFailedRecently(address)) continue
+      if (this.#hasFailedRecently(address)) {
+        this.#postponed.set(connection, address)
+        continue
+      }
       try {
         const better = await node.dial(joinAddress(address, peer), signal)
         book.learn(peer, [address])
@@ -111,9 +118,36 @@ export class TransportSelector {
           (error as Error).message,
         )
         this.#markFailed(address)
+        if (!signal.aborted) continue
+        this.#postponed.set(connection, address)
+        break
       }
     }
     return undefined
+  }
+
+  /**
+   * Repeats a postponed switch to TLS for as long as the verified connection is the peer's current one. A busy machine misses
+   * `TLS_DIAL_MS`, and would otherwise keep the slower transport for good.
+   */
+  retryTls(connection: Connection, isCurrent: () => boolean, upgrade: (address: string) => Promise<void>): void {
+    const { clock, logger } = this.#init
+    const address = this.#postponed.get(connection)
+    if (address === undefined) return
+    const peer = connection.remotePeer.toString()
+    const attempt = async (pause: number): Promise<void> => {
+      if (!isCurrent() || this.#avoidsTcp(peer)) return
+      try {
+        await upgrade(address)
+        this.#failed.delete(address)
+        logger.info('the connection to %s has moved to %s', peer, address)
+      } catch (error) {
+        logger.debug('the connection to %s still cannot move to %s: %s', peer, address, (error as Error).message)
+        if (isCurrent()) cancel = clock.after(pause, () => void attempt(Math.min(2 * pause, RETRY_MS.max)))
+      }
+    }
+    let cancel = clock.after(RETRY_MS.first, () => void attempt(2 * RETRY_MS.first))
+    connection.addEventListener('close', () => cancel())
   }
 
   /**

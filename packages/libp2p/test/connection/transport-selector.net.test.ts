@@ -3,8 +3,9 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { format } from 'node:util'
 import { createMetrics, deadline, joinAddress, MosaikError, randomId } from '@mosaik/core'
 import type { Endpoint, Logger } from '@mosaik/core'
-import { describe, expect, it, type TestContext } from 'vitest'
-import { latencyBound } from '../../../../tools/test/time.ts'
+import { describe, expect, it, vi, type TestContext } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { TlsAcceptor } from '../../src/transport/tls/acceptor.ts'
 import { createEndpoint, type EndpointOptions } from '../../src/index.ts'
 
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
@@ -79,6 +80,20 @@ describe('peers that are near each other', () => {
 })
 
 describe('a near peer that is busy', () => {
+  it('is moved to TLS later if the first move times out, and open streams continue', async (t) => {
+    const network = randomId()
+    const [a, b] = [await start(t, network, { listen: [QUIC] }), await start(t, network, { listen: [QUIC, TLS] })]
+    const busy = vi.spyOn(TlsAcceptor.prototype, 'accept').mockImplementation(async (socket) => void socket.on('error', () => {}).resume())
+    t.onTestFinished(() => busy.mockRestore())
+    b.endpoint.handle('/echo/1.0', (stream) => void stream.readable.pipeTo(stream.writable).catch(() => {}))
+    const stream = await a.endpoint.open(addressOf(b.endpoint, '/quic-v1'), '/echo/1.0')
+    busy.mockRestore()
+    await expect.poll(() => connectedAt(a.lines).map(isTls), { timeout: 5000 * TIME_FACTOR }).toEqual([false, true])
+    stream.send(Buffer.from('hello'))
+    stream.end()
+    expect(await new Response(stream.readable).text()).toBe('hello')
+  })
+
   it('is asked for one handshake, over TLS, by callers that time out and name its addresses one by one', async (t) => {
     const network = randomId()
     const metrics = createMetrics()
