@@ -235,7 +235,8 @@ export class ConnectionManager {
    * (`retired`) or its peer is closing it (`leaving`). Called whenever a stream closes or is read to the end.
    */
   onStreamProgress(conn: PeerConnection): void {
-    if (conn.state === 'retired' && conn.streams.size === 0) this.#hangUp(conn)
+    // The last stream's final bytes may still be on their way, and hanging up would discard them.
+    if (conn.state === 'retired' && conn.streams.size === 0 && !conn.hasSentBye) void this.goodbye(conn, CloseReasons.Success)
     else if (conn.state === 'leaving' && [...conn.streams].every((stream) => stream.ended)) this.#hangUp(conn)
   }
 

@@ -10,6 +10,7 @@ import { withOverrides, type NodeComponents } from '../host.ts'
 import { OBSERVED_ADDRESS_PROTOCOL } from '../nat/observed-address.ts'
 import { PUBLIC_PROTOCOL } from '../rendezvous/kad/config.ts'
 import { CONTROL_PROTOCOL, PORTS_PROTOCOL } from './control-stream.ts'
+import { limitNegotiation } from './negotiation-limit.ts'
 
 const HANDSHAKE = [CONTROL_PROTOCOL, PORTS_PROTOCOL]
 /** Protocols that this node uses as a client of the public DHT, whose servers do not have the secret. */
@@ -78,6 +79,9 @@ function restrictProtocols(connection: Connection, { connections }: GateInit): v
     return HANDSHAKE.includes(protocol)
   }
   const internals = connection as unknown as ConnectionInternals
+  internals.muxer.addEventListener('stream', ({ detail: stream }) => {
+    if (connections.peerConnectionOf(connection)?.isProven !== true) limitNegotiation(stream, () => stream.protocol !== '')
+  })
   const { registrar, peerStore } = internals.components
   internals.components = {
     peerStore,
