@@ -39,5 +39,18 @@ it.runIf(canRun('a dump of Redis', missingRedis))(
     })
     expect(warnings).toEqual([])
     expect((await read(cli(['--eval', script, ',', 'sess:*']), { prefix: 'sess:' })).entries).toEqual([{ key: 'ann', ...session }])
+    cli(['config', 'set', 'maxmemory', '1gb', 'maxmemory-policy', 'volatile-lru'])
+    expect(() => cli(['--eval', script])).toThrow('would evict')
   },
 )
+
+it.each([
+  [200_000, 300],
+  [500, 200_000],
+])('an import refuses %d values of %d bytes before a small heap overflows', (count, bytes) => {
+  const program = `const { read } = await import('${new URL('files.ts', import.meta.url).href}')
+    await read(Buffer.concat(await process.stdin.toArray())).catch((error) => console.log(error.message))`
+  const input = Array.from({ length: count }, (_, i) => `{"key":"${i}","type":"string","ttl":9,"value":"${'x'.repeat(bytes)}"}\n`).join('')
+  const flags = ['--conditions=@mosaik/source', '--max-old-space-size=96', '--input-type=module', '-e', program]
+  expect(String(execFileSync(process.execPath, flags, { input }))).toContain('does not fit into a heap of 96 MiB')
+})

@@ -206,3 +206,13 @@ it.each<[string, Buffer, RegExp]>([
 it.each(['SET NAME\nfirst\n', 'SET NAME,size\nSET ONE,1\n', 'REDIS\nSET a b\nSET c d\n'])('%j is a table', async (text) => {
   expect((await read(text, { kind: 'set' })).entries).not.toEqual([])
 })
+
+it('judges only the keys within the prefix', async () => {
+  const other = { type: 'hash', value: { a: '\ufffd' }, expiring_fields: true, db: 1 }
+  const wanted = { type: 'string', value: 'v', db: 0 }
+  const dumps = [lines({ key: 'x', ...other }, { key: 'Ã©:a', charset: 'latin1', ...wanted }), JSON.stringify({ x: other, 'é:a': wanted })]
+  for (const dump of dumps) {
+    await expect(read(dump)).rejects.toThrow('expiring_fields')
+    expect(await read(dump, { prefix: 'é:' })).toMatchObject({ entries: [{ key: 'a', value: 'v' }], unmatched: 1, warnings: [] })
+  }
+})

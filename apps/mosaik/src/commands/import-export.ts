@@ -7,7 +7,7 @@ import { KIND_ADAPTERS } from '../data/collections/kinds.ts'
 import { checkCapacity, checkTypes } from '../data/files/check-target.ts'
 import { exportLines, type Format, writeLines } from '../data/files/export.ts'
 import { importEntries, importReplacing } from '../data/files/import.ts'
-import { readFailure } from '../data/files/input.ts'
+import { inputName, readFailure } from '../data/files/input.ts'
 import { livingAt } from '../data/files/lifetimes.ts'
 import { readEntries, type ReadEntries } from '../data/files/read.ts'
 import { jsonText } from '../data/values.ts'
@@ -122,6 +122,8 @@ export async function importFrom(run: TransferRun, kind: EntryKind, read: ReadEn
     )
   checkTypes(read, adapter.entries(handle), adapter.fields)
   for (const warning of read.warnings) run.logger.warn('%s', warning)
+  if (entries.length === 0)
+    run.logger.warn('%s has no entries, so nothing is imported; for a dump of Redis, check its pattern and -n', inputName(read.file))
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
   const progress = (done: number, total = entries.length): void => line.show(`${formatCount(done)} of ${plural(total, 'entry', 'entries')}`)
   let outcome: Outcome

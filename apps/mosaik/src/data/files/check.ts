@@ -1,7 +1,7 @@
-import { getHeapStatistics } from 'node:v8'
+import { getHeapSpaceStatistics } from 'node:v8'
 import { type CollectionEntry, type EntryKind, formatOf } from '@mosaik/collections/internal'
 import { canonical, type CanonicalValue } from '@mosaik/core'
-import { canonicalPooled } from '@mosaik/core/internal'
+import { canonicalPooled, systemMemory } from '@mosaik/core/internal'
 import { KIND_ADAPTERS } from '../collections/kinds.ts'
 import { toJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
@@ -35,6 +35,10 @@ const MAX_DEPTH = 30
  * collection.
  */
 const MAX_HEAP = 0.6
+/** The heap is checked once for about this many characters of the file, and at least at every 256th entry. */
+const CHECK_LENGTH = 64 * 1024
+/** The size of V8's old space. Its `heap_size_limit` is up to 192 MiB higher, which lasting data cannot use. */
+export const IMPORT_HEAP_BYTES: number = systemMemory().heap
 
 /**
  * Checks the entries of an import file. Throws a `LineError` at the first one that the collection would reject, or that
@@ -75,11 +79,12 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: EntryKind): Ch
 export function checkImportLimits(place: FilePosition, count: number): void {
   if (count >= MAX_IMPORT_ENTRIES)
     throw new LineError({ line: place.line }, `an import may have at most ${MAX_IMPORT_ENTRIES} entries; split the file`)
-  if (count % 1024 !== 1023) return
-  const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics()
-  if (used <= limit * MAX_HEAP) return
+  if ((count + 1) % Math.min(256, Math.ceil(CHECK_LENGTH / (place.text?.length ?? 0))) !== 0 || IMPORT_HEAP_BYTES === Infinity) return
+  // Much of the young generation is garbage, so it counts half.
+  const used = getHeapSpaceStatistics().reduce((sum, space) => sum + space.space_used_size / (space.space_name === 'new_space' ? 2 : 1), 0)
+  if (used <= IMPORT_HEAP_BYTES * MAX_HEAP) return
   const help = 'split the file, or raise the limit with NODE_OPTIONS=--max-old-space-size=MIB'
-  throw new LineError({ line: place.line }, `the file does not fit into a heap of ${Math.round(limit / 2 ** 20)} MiB; ${help}`)
+  throw new LineError({ line: place.line }, `the file does not fit into a heap of ${Math.round(IMPORT_HEAP_BYTES / 2 ** 20)} MiB; ${help}`)
 }
 
 /** Formats a value as shortened JSON for an error message. */

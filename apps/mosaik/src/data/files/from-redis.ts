@@ -50,8 +50,8 @@ export interface RedisDump {
   read(isDemanded: boolean): { readonly found: Iterable<LocatedEntry>; readonly warnings: readonly string[] }
 }
 
-/** Interprets the records of a JSON file as a dump, and judges whether they are one. */
-export function asRedisDump(records: readonly FileRecord[], isArray: boolean): RedisDump {
+/** Interprets the records of a JSON file as a dump, and judges whether they are one. Of keys without `prefix`, it reads only the name. */
+export function asRedisDump(records: readonly FileRecord[], isArray: boolean, prefix: string = ''): RedisDump {
   const [first] = records
   if (first !== undefined && isFields(first.value) && !isText(fieldsOf(first.value)['key'])) {
     const dumped = Object.values(first.value)
@@ -59,13 +59,13 @@ export function asRedisDump(records: readonly FileRecord[], isArray: boolean): R
       const all = dumped.map(fieldsOf)
       const { isCertain, isLikely } = judge(all)
       const isShifted = all.some(isDisplaced) && all.every(isBasic) && all.some((fields) => 'value' in fields)
-      return { isCertain: isCertain || isShifted, isLikely, read: (isDemanded) => fromKeyedObject(first, isDemanded) }
+      return { isCertain: isCertain || isShifted, isLikely, read: (isDemanded) => fromKeyedObject(first, isDemanded, prefix) }
     }
     // redis-rdb-tools begins each key on a new line, without indentation.
     const isCertain = isArray && !('value' in first.value) && records.every(({ text }) => /^\{(?:\r?\n"|\}$)/.test(text))
     return { isCertain: isCertain && dumped.length > 0, isLikely: false, read: () => fromBareValues(records) }
   }
-  return { ...judge(records.map(({ value }) => fieldsOf(value))), read: (isDemanded) => fromKeyRecords(records, isDemanded) }
+  return { ...judge(records.map(({ value }) => fieldsOf(value))), read: (isDemanded) => fromKeyRecords(records, isDemanded, prefix) }
 }
 
 function judge(dumped: readonly Fields[]): Omit<RedisDump, 'read'> {
@@ -80,7 +80,7 @@ function judge(dumped: readonly Fields[]): Omit<RedisDump, 'read'> {
   }
 }
 
-function fromKeyedObject(record: FileRecord, isDemanded: boolean): ReturnType<RedisDump['read']> {
+function fromKeyedObject(record: FileRecord, isDemanded: boolean, prefix: string): ReturnType<RedisDump['read']> {
   const members = Array.from(membersOf(record), ({ value, ...member }) => ({ ...member, fields: fieldsOf(value) }))
   const displaced = members.find(({ fields }) => isDisplaced(fields))
   if (displaced !== undefined)
@@ -89,20 +89,34 @@ function fromKeyedObject(record: FileRecord, isDemanded: boolean): ReturnType<Re
       `the whole dump is unusable, even without this key, which lacks its own value: after a stream, such as BullMQ's events, npm's redis-dump gives each key the value of a later one; ${HOW_TO_DUMP}; ${IF_NO_DUMP}`,
     )
   return {
-    found: members.values().map(({ place, key, fields }) => entryOf(place, key, fields, isDemanded)),
-    warnings: binaryWarnings([record]),
+    found: members
+      .values()
+      .map(({ place, key, fields }) => (key.startsWith(prefix) ? entryOf(place, key, fields, isDemanded) : { place, entry: {} })),
+    warnings: binaryWarnings(
+      members
+        .values()
+        .filter(({ key }) => key.startsWith(prefix))
+        .map(({ key, fields }) => ({ text: JSON.stringify([key, fields]) })),
+    ),
   }
 }
 
-function fromKeyRecords(records: readonly FileRecord[], isDemanded: boolean): ReturnType<RedisDump['read']> {
+function fromKeyRecords(records: readonly FileRecord[], isDemanded: boolean, prefix: string): ReturnType<RedisDump['read']> {
+  const inLatin1 = Buffer.from(prefix).toString('latin1')
+  const isWanted = ({ value }: FileRecord): boolean => {
+    const { key, charset } = fieldsOf(value)
+    return typeof key !== 'string' || key.startsWith(charset === 'latin1' ? inLatin1 : prefix)
+  }
+  const wanted = records.filter(isWanted)
   const found = records.values().map((record) => {
+    if (!isWanted(record)) return { place: record, entry: {} }
     checkJson(record.text, record.line)
     const fields = fieldsOf(record.value)
     if (!isText(fields['key'])) throw new LineError(record, 'a key of a dump needs the text field "key"')
     return entryOf(record, fields['key'], fields, isDemanded)
   })
-  const databases = new Set(records.map(({ value }) => fieldsOf(value)['db']))
-  return { found, warnings: [...databaseWarnings(databases.size), ...binaryWarnings(records)] }
+  const databases = new Set(wanted.map(({ value }) => fieldsOf(value)['db']))
+  return { found, warnings: [...databaseWarnings(databases.size), ...binaryWarnings(wanted.values())] }
 }
 
 function fromBareValues(records: readonly FileRecord[]): ReturnType<RedisDump['read']> {
@@ -115,7 +129,7 @@ function databaseWarnings(count: number): string[] {
   return count > 1 ? [`the dump has ${count} databases, whose keys all go into this map; to keep them apart, dump one at a time`] : []
 }
 
-function binaryWarnings(records: readonly FileRecord[]): string[] {
+function binaryWarnings(records: IteratorObject<{ readonly text: string }>): string[] {
   if (!records.some(({ text }) => /\ufffd|\\ufffd/i.test(text))) return []
   return [`the dump has the character U+FFFD, so its tool has probably damaged binary values; to keep them, ${HOW_TO_DUMP}`]
 }

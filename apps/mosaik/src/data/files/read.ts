@@ -1,7 +1,7 @@
 import type { EntryKind } from '@mosaik/collections/internal'
 import { type FileRecord, readRecords, type RecordRules } from '@mosaik/cli/files'
 import { KIND_ADAPTERS } from '../collections/kinds.ts'
-import { type Checked, checkEntries, checkImportLimits } from './check.ts'
+import { type Checked, checkEntries, checkImportLimits, IMPORT_HEAP_BYTES } from './check.ts'
 import type { ColumnType, TableRow } from './columns.ts'
 import { tableDoubts } from './doubts.ts'
 import { fromRecords, fromWholeMap, isWholeMap } from './from-json.ts'
@@ -81,7 +81,7 @@ function interpret(
   file: string,
   contents: Contents,
   shape: EntryShape,
-  { kind, key, isText, isRedis }: ReadRules,
+  { kind, key, isText, isRedis, prefix }: ReadRules,
 ): { readonly found: Iterable<LocatedEntry> } & Partial<Pick<ReadEntries, 'types' | 'warnings' | 'isRedis'>> {
   const { format, records } = contents
   if (format === 'table') {
@@ -89,7 +89,7 @@ function interpret(
     const { types, found } = fromTable(contents, shape, isText)
     return { types, found, warnings: tableDoubts(isText ? [] : contents.names, contents.rows, types) }
   }
-  const dump = (isRedis ?? key.toLowerCase() === 'key') ? asRedisDump(records, format === 'json-array') : undefined
+  const dump = (isRedis ?? key.toLowerCase() === 'key') ? asRedisDump(records, format === 'json-array', prefix) : undefined
   if (kind === 'map' && dump !== undefined && (isRedis ?? dump.isCertain)) {
     if (contents.isWindows1252)
       throw new LineError({ line: 1 }, `the dump is not UTF-8, so its text and binary values cannot be told apart; ${HOW_TO_DUMP}`)
@@ -107,7 +107,8 @@ async function contentsOf(file: string, { fields, key }: EntryShape, { kind, sig
   const { rows, records } = contents
   const rules: RecordRules = {
     required: fields.includes('key') ? [key] : [],
-    maxLine: MAX_INPUT_LINE,
+    // One JSON value is parsed in one step, during which nothing checks the heap.
+    maxLine: Math.min(MAX_INPUT_LINE, Math.floor(IMPORT_HEAP_BYTES / 16)),
     maxBytes: MAX_BYTES,
     keepArrays: kind === 'cell' || kind === 'once',
     signal,
