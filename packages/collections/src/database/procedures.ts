@@ -2,12 +2,14 @@ import { type CanonicalValue, MosaikError } from '@mosaik/core'
 import { check, closedError, deadline, renderError, withoutContext } from '@mosaik/core/internal'
 import type { CallOptions, LineageId } from '@mosaik/raft'
 import type { ProcedureHandler, ProcedureRouter } from '@mosaik/raft/internal'
+import { retryTransient } from '../host/log.ts'
 import type { Database } from '../types/database.ts'
 import type { DatabaseHost } from './host.ts'
 
-type Starter = Parameters<typeof defineProcedure<CanonicalValue, CanonicalValue>>[1]
+type Starter = Parameters<typeof defineProcedure<CanonicalValue, CanonicalValue | undefined>>[1]
 /** A reply, with the version that the state of its node had. */
-type VersionedReply = readonly [lineage: LineageId | null, index: number, reply: CanonicalValue]
+type VersionedReply = readonly [lineage: LineageId | null, index: number, reply?: CanonicalValue]
+type ProcedureOptions = CallOptions & { readonly isAhead?: boolean }
 
 /** The procedures whose code this process has loaded. */
 const DEFINED = new Map<string, Starter>()
@@ -25,7 +27,7 @@ const RUNS_HERE =
  * and with `ERR_UNKNOWN` if its reply is missing. When it resolves, this node's copies include all that the handler has seen.
  * The `timeout` of a call may be `Infinity`.
  */
-export function defineProcedure<Request extends CanonicalValue, Reply extends CanonicalValue>(
+export function defineProcedure<Request extends CanonicalValue, Reply extends CanonicalValue | void>(
   name: string,
   start: (
     db: Database,
@@ -40,7 +42,7 @@ export function defineProcedure<Request extends CanonicalValue, Reply extends Ca
   check.callback('start', start ?? null)
   DEFINED.set(check.text('name', name, { min: 1, max: 256 }), start as unknown as Starter)
   return (db) => {
-    const procedures = (db as { readonly procedures?: DatabaseProcedures } | undefined)?.procedures
+    const procedures = (db as unknown as { readonly procedures?: DatabaseProcedures } | undefined)?.procedures
     if (procedures === undefined) throw new MosaikError('ERR_INVALID_OPTION', `the procedure ${name} needs network.database(name)`)
     procedures.bound.set(name, (node) => start(db, node) as unknown as ReturnType<Starter>)
     return async (request, options) => (await procedures.call(name, request, check.options('options', options))) as Reply
@@ -57,6 +59,8 @@ export class DatabaseProcedures {
   /** On a replica, the handlers that all callers share. */
   readonly #served = new Map<string, ProcedureHandler>()
   readonly #warned = new Set<string>()
+  /** The version of the last reply that has not waited for the copies. */
+  #ahead: readonly [lineage: LineageId | null, index: number] | undefined
 
   constructor(db: Database, host: DatabaseHost) {
     const { group } = host.log
@@ -66,7 +70,30 @@ export class DatabaseProcedures {
       group.leadership.procedureNamed = (name) => (this.bound.has(name) || DEFINED.has(name) ? this.#serve(name) : undefined)
   }
 
-  call(name: string, request: CanonicalValue, options: CallOptions): Promise<CanonicalValue> {
+  aheadOfCopies(timeout: number): ProcedureOptions {
+    return { timeout, isAhead: true }
+  }
+
+  async arrival(given: AbortSignal, ms?: number): Promise<boolean> {
+    const [{ endpoint, log, root, signal: ended }, ahead] = [this.#host, this.#ahead]
+    const hasArrived = log.client?.arrival()
+    const lacksCopy = (): boolean => log.client?.lacksCopy === true
+    const isDecided = (): boolean => (lacksCopy() ? ms !== undefined : this.#db.isOnline && hasArrived?.() !== false)
+    if (isDecided() && (ahead === undefined || this.#includes(...ahead))) return !lacksCopy()
+    const wait = async (signal: AbortSignal): Promise<boolean> => {
+      if (ahead !== undefined) await retryTransient(endpoint.clock, async () => await this.#catchUp(...ahead, signal), signal, ended)
+      await root.until(isDecided, { signal })
+      return !lacksCopy()
+    }
+    const [clock, late] = [ms === undefined ? NO_TIMER : endpoint.clock, (): Error => new Error('the copies are late')]
+    try {
+      return await deadline(clock, Math.ceil(ms ?? Infinity), wait, late, { signal: given })
+    } catch {
+      return false
+    }
+  }
+
+  call(name: string, request: CanonicalValue, options: ProcedureOptions): Promise<CanonicalValue | undefined> {
     const { endpoint, log } = this.#host
     const timeout = options.timeout === Infinity ? Infinity : check.duration('timeout', options.timeout, { default: 15_000 })
     this.#host.signal.throwIfAborted()
@@ -76,20 +103,26 @@ export class DatabaseProcedures {
       isSent
         ? new MosaikError('ERR_UNKNOWN', `the procedure ${name} may or may not have run: ${log.missing ?? `no reply within ${timeout} ms`}`)
         : new MosaikError('ERR_OFFLINE', `the procedure ${name} has not run: ${log.missing ?? 'no replica has accepted the call'}`)
-    const send = async (signal: AbortSignal): Promise<CanonicalValue> => {
+    const send = async (signal: AbortSignal): Promise<CanonicalValue | undefined> => {
       while (route.value === undefined) await route.until((callee) => callee !== undefined, { signal })
       signal.throwIfAborted()
       isSent = true
       const [lineage, index, reply] = (await route.value.call(request, signal)) as VersionedReply
-      await this.#catchUp(lineage, index, signal)?.catch(() => Promise.reject(late()))
+      if (options.isAhead === true) this.#ahead = [lineage, index]
+      else await this.#catchUp(lineage, index, signal)?.catch(() => Promise.reject(late()))
       return reply
     }
     return deadline(timeout === Infinity ? NO_TIMER : endpoint.clock, timeout, send, late, options)
   }
 
+  #includes(lineage: LineageId | null, index: number): boolean {
+    const { log } = this.#host
+    return log.client?.hasCopies === false || (lineage === log.lineage && index <= log.applied)
+  }
+
   #catchUp(lineage: LineageId | null, index: number, signal: AbortSignal): Promise<unknown> | undefined {
     const { log, root } = this.#host
-    if (log.client?.hasCopies === false || (lineage === log.lineage && index <= log.applied)) return undefined
+    if (this.#includes(lineage, index)) return undefined
     // A client gets a frame at once only if it asks for one.
     if (log.client !== undefined || lineage !== log.lineage) return log.read({ signal })
     return root.until(() => lineage !== log.lineage || index <= log.applied, { signal })
@@ -116,12 +149,12 @@ export class DatabaseProcedures {
     const { log, memory, root } = this.#host
     const node = { signal: ended, memory: () => memory.usage ?? { used: root.machine.bytes, limit: Infinity } }
     let handler: ReturnType<Starter> | undefined
-    const run = async (request: CanonicalValue, signal: AbortSignal): Promise<VersionedReply> => {
+    const run = async (request: CanonicalValue, signal: AbortSignal): Promise<CanonicalValue> => {
       try {
         if (ended.aborted) throw closedError('the database')
         handler ??= this.bound.get(name)?.(node) ?? (DEFINED.get(name) as Starter)(this.#db, node)
         const reply = await handler(request, signal)
-        return [log.lineage ?? null, log.applied, reply]
+        return [log.lineage ?? null, log.applied, ...(reply === undefined ? [] : [reply])]
       } catch (error) {
         if (MosaikError.is(error) || signal.aborted) throw error
         root.logger.error('the procedure %s has failed: %o', name, error)

@@ -47,6 +47,8 @@ export interface ClientSide {
   /** Whether the replicas refuse writes that add data. */
   readonly isFull: boolean
   readonly hasCopies: boolean
+  /** Whether a copy that handlers may read is dropped, so that this client takes no work. A change wakes every collection. */
+  readonly lacksCopy: boolean
   /** An estimate of the replicated time, ms. */
   readonly now: number
   /** Whether the collections that the client has opened at its start have arrived, and no copy is dropped. */

@@ -92,6 +92,16 @@ export interface Database extends Collections {
    * the time for running handlers is over. Returns a function that removes the task.
    */
   beforeClose(task: () => unknown): () => void
+  /** @internal For an adapter that hands out jobs through a procedure, and whose renewals must not wait for copies. */
+  readonly procedures: {
+    /** Returns the options for a call that resolves before this node's copies include what its handler has seen. */
+    aheadOfCopies(timeout: number): CallOptions
+    /**
+     * Resolves with true when the copies that are open now have arrived, and have caught up with those calls. Resolves with false if
+     * `signal` aborts or the database ends first. With `ms`, it also does so after that time, and at once if a copy is dropped.
+     */
+    arrival(signal: AbortSignal, ms?: number): Promise<boolean>
+  }
   /** Closes every handle, as `Collections.close` does, and leaves the group. Idempotent. */
   close(): Promise<void>
 }

@@ -11,6 +11,9 @@ const procedure = defineProcedure('test/1', (db) => {
   const counts = db.writer(Counts)
   return async (request, signal) => {
     if (request === 'count') return (await counts.increment('n')).result
+    if (typeof request === 'number') return new Uint8Array(request)
+    if (request === 'nothing') return undefined
+    if (request === 'invalid') return () => {}
     if (request === 'refuse') throw new MosaikError('ERR_FULL', 'no room')
     if (request === 'wait') await (waiting.add(signal), once(signal, 'abort')).then(() => waiting.delete(signal))
     return db.endpoint.id
@@ -85,5 +88,16 @@ it(
     await world.replicas({ secret: 'the right secret' })
     const clients = [await world.client({ secret: 'the right secret' }), await world.client({ secret: 'another secret' })]
     expect(await Promise.all(clients.map((db) => outcome(procedure(db)('where', { timeout: '3s' }))))).toEqual(['done', 'ERR_OFFLINE'])
+  }),
+)
+
+it(
+  'a reply may be nothing, an invalid one fails as the handler, and large ones wait for each other',
+  withClients(async (world) => {
+    await world.database()
+    const call = procedure(await world.client())
+    expect([await call('nothing'), await outcome(call('invalid'))]).toEqual([undefined, 'ERR_HANDLER_FAILED'])
+    const sizes = [...Array(70).fill(1_100_000), 1]
+    expect(await Promise.all(sizes.map(async (size) => (await call(size)).length))).toEqual(sizes)
   }),
 )

@@ -117,6 +117,9 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   get hasCopies(): boolean {
     return this.#holdings.prefersFollower
   }
+  get lacksCopy(): boolean {
+    return this.#holdings.lacksCopy
+  }
   get route(): CollectionLog['route'] {
     return this.#client.route
   }

@@ -118,6 +118,7 @@ export class ClientHoldings implements FeedSink {
   readonly #withholding = new Set<Slot>()
   #hurriedAt = -Infinity
   #lastId = 0
+  #lackedCopy = false
   #notices: Notice[] = []
   /** The records that wait behind a long command. Null marks the end of a frame. */
   readonly #inbox = createFifo<Uint8Array | null>()
@@ -165,6 +166,13 @@ export class ClientHoldings implements FeedSink {
     if (this.#dropped.isEmpty) return undefined
     const why = this.#slots.values().find(({ tooLarge }) => tooLarge !== undefined)?.tooLarge
     return why === undefined ? undefined : new MosaikError('ERR_FULL', why)
+  }
+
+  /** A WorkQueue does not count, because only its workers can make it fit again. */
+  get lacksCopy(): boolean {
+    return (
+      !this.#dropped.isEmpty && this.#unready.values().some(({ tooLarge, slot }) => tooLarge !== undefined && slot.kind !== 'work-queue')
+    )
   }
 
   /** Says which collection cannot be used yet, if any. */
@@ -267,6 +275,8 @@ export class ClientHoldings implements FeedSink {
   }
 
   settled(): void {
+    if (this.lacksCopy !== this.#lackedCopy) for (const slot of this.#slots.keys()) this.#state.touched.add(slot)
+    this.#lackedCopy = this.lacksCopy
     for (const slot of this.#withholding) if (this.#withholding.delete(slot)) this.#state.touched.add(slot)
     this.#link.settled()
   }

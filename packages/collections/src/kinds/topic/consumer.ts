@@ -169,6 +169,10 @@ export class TopicConsumer<T> implements WorkLoop {
     return this.#closeBy !== Infinity
   }
 
+  get #lacksCopy(): boolean {
+    return this.#init.replica.log.client?.lacksCopy === true
+  }
+
   get #cursor(): TopicCursor | undefined {
     return this.#state.cursors.get(this.#key)
   }
@@ -193,7 +197,6 @@ export class TopicConsumer<T> implements WorkLoop {
     const { replica, cursor, number } = this.#init
     await this.#untilFree()
     if (this.#isClosing) return
-    replica.part?.assertCopy()
     const lease = (this.#lease = this.#init.takeLease())
     const { lineage } = replica.log
     const limits = { timeout: NO_TIMEOUT_MS, signal: lease.signal }
@@ -216,7 +219,7 @@ export class TopicConsumer<T> implements WorkLoop {
     const { replica } = this.#init
     let hasWarned = false
     await this.#until(() => {
-      if (this.#isClosing || !replica.isOnline) return this.#isClosing
+      if (this.#isClosing || !replica.isOnline || this.#lacksCopy) return this.#isClosing
       this.#noteDrop()
       if (this.#state.hasRoomFor(this.#key)) return this.#state.ownerOf(this.#cursor) === undefined || this.#isOwner()
       if (hasWarned) return false
@@ -240,13 +243,13 @@ export class TopicConsumer<T> implements WorkLoop {
     return owner !== undefined && owner.lease === this.#lease?.id && owner.consumer === this.#init.number && !this.#lease.signal.aborted
   }
 
-  /** Passes entries to the handler until the consumer closes, loses its lease, or its node enters another lineage. */
+  /** Passes entries to the handler until the consumer closes, loses its lease or a copy, or its node enters another lineage. */
   async #deliver(lease: Lease, lineage: LineageId | undefined): Promise<void> {
     const { replica, handler, cursor } = this.#init
     const slice = timeSlice(replica.clock)
     const signal = AbortSignal.any([lease.signal, this.#abandoned.signal])
     const turn: Turn = { lease, lineage, signal, commands: new AbortController(), seeks: -1, position: 0, failures: 0 }
-    const isOver = (): boolean => this.#isClosing || replica.log.lineage !== lineage || !this.#isOwner()
+    const isOver = (): boolean => this.#isClosing || this.#lacksCopy || replica.log.lineage !== lineage || !this.#isOwner()
     const isMoved = (): boolean => this.#cursor?.seeks !== turn.seeks
     const hasArrived = entryArrivals(replica)
     const onLost = (): void => (turn.commands.abort(), this.#wake())
@@ -289,6 +292,7 @@ export class TopicConsumer<T> implements WorkLoop {
         this.#storeAlarm.ringBy(this.#now() + STORE_AFTER_MS)
       } else await this.#pause(retryDelay(turn.failures), () => isMoved() || isOver())
     }
+    if (this.#lacksCopy && !this.#isClosing) await this.#release()
     if (this.#isClosing) return this.#wake()
     this.#turn = undefined
     turn.commands.abort()

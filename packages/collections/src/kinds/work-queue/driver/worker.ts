@@ -49,6 +49,7 @@ export class JobWorker implements WorkLoop {
   readonly #mayRegister: () => boolean
   #isSyncing = false
   #hasLostLease = false
+  #lackedCopy = false
   /** Undefined until the node begins to stop. After that, whether the worker still takes jobs. */
   #servesWhileStopping: boolean | undefined
   /** Rings when the timeout of `close` is over. Undefined until `close` is called. */
@@ -111,6 +112,10 @@ export class JobWorker implements WorkLoop {
 
   get #isClosing(): boolean {
     return this.#closeAlarm !== undefined
+  }
+
+  get #lacksCopy(): boolean {
+    return this.#init.replica.log.client?.lacksCopy === true
   }
 
   #register(): void {
@@ -178,7 +183,10 @@ export class JobWorker implements WorkLoop {
   #scheduleSync(): void {
     if (this.#ending.signal.aborted) return
     if (this.#registration === undefined && !this.#isClosing && this.#init.replica.isOnline && this.#mayRegister()) this.#register()
-    if (this.#servesWhileStopping !== undefined && !this.#isClosing) this.#decideWhetherToServe()
+    if (this.#lacksCopy) this.#registration?.pause()
+    else if (this.#servesWhileStopping !== undefined && !this.#isClosing) this.#decideWhetherToServe()
+    else if (!this.#isClosing && this.#lackedCopy) this.#registration?.resume()
+    this.#lackedCopy = this.#lacksCopy
     // A replica that is online may have lost its lease by falling behind. It has caught up when the next lease is valid.
     if (!this.#hasLostLease || this.#registration?.lease.isValid === true) this.#registration?.offer(this.#init.concurrency)
     if (this.#changed.size + this.#due.size > 0 && !this.#isSyncing) void this.#sync()
@@ -198,7 +206,7 @@ export class JobWorker implements WorkLoop {
       if (slice.isOver) await slice.next()
       this.#review()
       const due = this.#due.get(id)
-      if (due?.mayStart() === false) break
+      if (due?.mayStart() === false && !this.#lacksCopy) break
       this.#due.delete(id)
       if (due !== undefined) this.#act(due.job)
     }
@@ -230,7 +238,8 @@ export class JobWorker implements WorkLoop {
     if (this.#ending.signal.aborted || registration?.lease.isValid !== true) return
     this.#known.set(id, job)
     // Below level 2 a single job cannot be returned. A closing worker then runs it, so that it does not wait.
-    if ((this.#isClosing || this.#servesWhileStopping === false) && this.#queue.hasLevel2) registration.giveBack(job, 'closing')
+    if ((this.#isClosing || this.#lacksCopy || this.#servesWhileStopping === false) && this.#queue.hasLevel2)
+      registration.giveBack(job, 'closing')
     else if (job.isOffered) registration.report([id, job.serial, 'confirm'], 0)
     else void this.#runner.run(job, registration)
   }
