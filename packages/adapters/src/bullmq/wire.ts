@@ -14,6 +14,8 @@ export type Batch = {
   /** The wall-clock time of the process. */
   readonly sentAt: number
   readonly maxBytes: number | null
+  /** Whether a worker of the process has a job. Release 0.8 neither sends nor reads it. */
+  readonly holdsJob?: boolean
   readonly calls: readonly string[]
 }
 

@@ -167,3 +167,30 @@ it(
     expect(await queue.getJobCounts('delayed', 'active', 'waiting')).toMatchObject({ delayed: 1, active: 1, waiting: 0 })
   }),
 )
+
+it(
+  'a worker that has dropped a copy takes no job until the copy is back',
+  inFleet(async ({ start, web, queue, pass }) => {
+    const machine = programOn(await start({ client: true, memoryLimit: '1MiB' }))
+    const [rows, copy] = [web.db.writer(defineMap('rows'), { copy: false }), machine.db.reader(defineMap('rows'))]
+    const worker = machine.worker(async ({ data }) => (data === 'grow' ? void (await rows.set(0, new Uint8Array(2 ** 21))) : copy.size))
+    await queue.addBulk([...jobsOf(1, 'grow'), ...jobsOf(3)])
+    await pass(3_000)
+    expect(await queue.getJobCounts()).toMatchObject({ completed: 1, waiting: 3 })
+    await Promise.all([rows.clear(), emitted(worker, 'completed', 3)])
+  }),
+)
+
+it(
+  'a lock is renewed while a copy lags, and a job that cannot start in time goes back',
+  inFleet(async ({ pod, web, queue, nodes, world }) => {
+    const machine = await pod()
+    const [copy, worker] = [machine.db.reader(defineMap('rows')), machine.worker(null, { lockDuration: 8_000 })]
+    await queue.addBulk(jobsOf(2))
+    const job = await worker.getNextJob('token')
+    for (const node of nodes) world.shapePath(machine.node, node, { bandwidth: 125_000 })
+    await web.db.writer(defineMap('rows'), { copy: false }).set(0, new Uint8Array(5_000_000))
+    expect([await job.extendLock('token', 60_000), await worker.getNextJob('other'), copy.size]).toEqual([1, undefined, 0])
+    expect(await queue.getJobCounts()).toMatchObject({ active: 1, waiting: 1 })
+  }),
+)

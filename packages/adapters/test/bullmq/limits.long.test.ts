@@ -27,13 +27,14 @@ it.each(['replica', 'client'])('a queue at the memory limit drains on a %s, besi
     expect(logged.join()).not.toContain('removeOnComplete')
     await queue.upsertJobScheduler('nightly', { pattern: '0 0 2 1 *' })
     expect(error.message).toMatch(/bull:mail has \d+ waiting jobs \(0.[89] MiB\), 0 finished jobs \(0.0 MiB\) and \d+ events/)
+    const producer = programOn(nodes[2]).queue()
     const refusals = new Set()
     const handler = async (job) => {
       const calls = [
-        queue.add('more', LARGE),
+        producer.add('more', LARGE),
         job.updateProgress(1),
         job.log('row'),
-        queue.upsertJobScheduler('new', { every: 1e9 }, { data: LARGE }),
+        producer.upsertJobScheduler('new', { every: 1e9 }, { data: LARGE }),
       ]
       refusals.add((await Promise.allSettled(calls)).map(({ reason }) => reason?.code).join())
       return 'a result'
@@ -54,7 +55,7 @@ it(
   'an active job logs, updates and adds a child although other data has filled the memory, up to a bound',
   onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes }) => {
     const program = programOn(nodes[0])
-    const queue = program.queue()
+    const queue = programOn(nodes[0]).queue()
     const [, waiting] = await queue.addBulk(jobsOf(2))
     await program.db.writer(defineMap('other')).set('all', new Uint8Array(2 ** 20))
     const job = await program.worker(null).getNextJob('token')
@@ -62,10 +63,11 @@ it(
     await Promise.all([
       job.log('row'),
       job.updateData('new'),
+      program.queue('next').add('follow-up', {}),
       queue.add('child', {}, { parent }),
       program.flows().add({ name: 'child', queueName: 'other', opts: { parent } }),
     ])
-    for (const call of [() => queue.add('new', {}), () => waiting.log('row'), () => job.log(LARGE)])
+    for (const call of [() => queue.add('new', {}), () => waiting.log('row'), () => job.log(LARGE.repeat(5))])
       await expect(call()).rejects.toMatchObject({ code: 'ERR_FULL' })
   }),
 )
@@ -183,5 +185,36 @@ it(
     const backend = bullmqBackend(Promise.reject(new Error('no port')))('mail', { connection: {} }, { withBlockingConnection: true })
     await expect(backend.getCounts(['wait'])).rejects.toThrow('no port')
     await backend.close()
+  }),
+)
+
+it(
+  'no job starts while results fill the memory',
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes, logged }) => {
+    const program = programOn(nodes[0])
+    const [queue, { backend }] = [program.queue(), program.worker(null)]
+    await queue.addBulk(jobsOf(30))
+    const take = async () => (await backend.moveToActive('token'))[0]
+    for (let job; (job = await take());) await backend.moveToCompleted(job, LARGE, false, 'token', false)
+    expect(program.db.list()[0].bytes).toBeLessThan(1.5 * 2 ** 20)
+    expect(logged.join()).toMatch(/get no jobs[^]*120 %.* [1-9] finished jobs/)
+    await queue.clean(-Infinity, 0, 'completed')
+    expect(await take()).toMatchObject({ name: 'job' })
+  }),
+)
+
+it(
+  'events stay while there is room, and a reader that has missed some is told once',
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes, logged }) => {
+    const { backend } = programOn(nodes[0]).queue()
+    const read = async (after) => (await backend.readEvents(after, 100))?.[0][1] ?? []
+    await read('$')
+    for (let i = 0; i < 5; i++) await backend.publishEvent({ event: 'own', value: LARGE })
+    const events = await read('$')
+    expect([events.length, logged.join().includes('has missed')]).toEqual([5, false])
+    await backend.trimEvents(0)
+    expect(await read('$')).toEqual([[events[4][0], ['event', 'events-missed']]])
+    expect([await read(events[4][0]), await read('0-0')]).toEqual([[], []])
+    expect(logged.filter((line) => line.includes('has missed'))).toHaveLength(1)
   }),
 )

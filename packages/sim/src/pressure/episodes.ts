@@ -1,5 +1,6 @@
 import type { SimDisk } from '@mosaik/core/testing'
 import { type Call, PATIENT, type PressureLoad } from './load.ts'
+import { playPipeline } from './pipeline.ts'
 import { type EpisodeName, KIB, MEBIBYTE } from './plan.ts'
 import type { PressureRun } from './run.ts'
 import { AMPLE_BYTES, PLACES, type RunningReplica, type PressureService, type PressureProcess } from './service.ts'
@@ -36,6 +37,11 @@ export const PLAY: Readonly<Record<EpisodeName, (stage: Stage) => Promise<void>>
   import: importAtOnce,
   outage,
   'crashing job': crashingJob,
+  pipeline: ({ run, service }) =>
+    playPipeline(
+      run,
+      service.running.map(({ process }) => process.db ?? process.network.database('queues')),
+    ),
 }
 
 /**

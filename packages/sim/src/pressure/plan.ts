@@ -7,8 +7,8 @@ export const MEBIBYTE: number = 1_024 * KIB
 /** The episodes that need disks. */
 const ON_DISKS = ['volumes fill', 'foreign files', 'slow disks', 'throttled disks', 'hanging disk', 'script'] as const
 const ANYWHERE = ['slow links', 'narrow link', 'backlog', 'import', 'outage', 'crashing job'] as const
-export const EPISODES: readonly EpisodeName[] = [...ON_DISKS, ...ANYWHERE]
-export type EpisodeName = (typeof ON_DISKS)[number] | (typeof ANYWHERE)[number]
+export const EPISODES: readonly EpisodeName[] = [...ON_DISKS, ...ANYWHERE, 'pipeline']
+export type EpisodeName = (typeof ON_DISKS)[number] | (typeof ANYWHERE)[number] | 'pipeline'
 
 /** A service whose sizes are scaled down together, so that its state soon is many times its `retention`. */
 export interface PressurePlan {
@@ -40,5 +40,6 @@ export function drawPressurePlan(seed: string, replicas?: number): PressurePlan 
     segmentBytes: draw.pick([16, 64]) * KIB,
     valueBytes: draw.pick([16, 32]) * KIB,
   }
-  return { seed, service, episodes: draw.some(hasDisks ? [...ON_DISKS, ...EPISODES] : ANYWHERE, 2) }
+  const episodes = draw.some<EpisodeName>(hasDisks ? [...ON_DISKS, ...ON_DISKS, ...ANYWHERE] : ANYWHERE, 2)
+  return { seed, service, episodes: draw.chance(0.2) ? [...episodes, 'pipeline'] : episodes }
 }

@@ -13,10 +13,9 @@ const MAX_CALLS = 1_000_000
 export interface BatchesInit {
   readonly session: string
   readonly timeout: number
-  readonly maxBytes: number | null
   /** Aborts when the database has ended. */
   readonly ended: AbortSignal
-  send(batch: Batch, timeout: number): Promise<QueueReply>
+  send(batch: Omit<Batch, 'maxBytes'>, timeout: number): Promise<QueueReply>
 }
 
 interface Call extends PromiseWithResolvers<unknown> {
@@ -115,10 +114,10 @@ export class Batches {
 
   /** Sends a batch under one number until it has outcomes, none of its callers waits, or its receipt may have expired. */
   async #deliver(sent: readonly Call[]): Promise<QueueReply> {
-    const [{ clock }, { session, maxBytes }] = [this.#db.endpoint, this.#init]
+    const [{ clock }, { session }] = [this.#db.endpoint, this.#init]
     const [number, calls, endsAt] = [++this.#number, sent.map(({ text }) => text), clock.now() + RECEIPT_MS / 2]
     for (let now = clock.now(); now < endsAt && sent.some((call) => this.#calls.has(call)); now = clock.now()) {
-      const batch: Batch = { type: 'batch', session, number, isRepeat: this.#isRepeat, sentAt: now, maxBytes, calls }
+      const batch = { type: 'batch', session, number, isRepeat: this.#isRepeat, sentAt: now, calls } as const
       this.#isRepeat = true
       try {
         const outcomes = await this.#init.send(batch, endsAt - now)

@@ -2,7 +2,7 @@
 import { EventEmitter, once, setMaxListeners } from 'node:events'
 import type { IQueueBackend, WorkerOptions } from 'bullmq'
 import type { ArgumentsOf, ResultOf, RuleName } from '../logic/calls.ts'
-import { eventsIn } from '../logic/events.ts'
+import { eventsIn, MISSED } from '../logic/events.ts'
 import { isOutage } from '../wire.ts'
 import type { QueueHost } from './host.ts'
 
@@ -11,6 +11,8 @@ const KEY_NAMES =
   ' active wait waiting-children paused id delayed prioritized stalled-check completed failed stalled repeat limiter meta events pc marker de'.split(
     ' ',
   )
+
+const HAS_MISSED = 'a QueueEvents of %s has missed removed events, so waitUntilFinished may never return; give that call a ttl'
 
 /** Each job of a worker may listen to the signal. */
 function newInterruption(): AbortController {
@@ -109,11 +111,7 @@ export class QueueConnection extends EventEmitter {
     await this.disconnect()
     if (!force) await Promise.allSettled(this.#running)
     if (this.init.isWorker) this.#withHost(({ held }) => held.removeAllOf(this.holder))
-    if (!force && this.#listing !== undefined)
-      await this.init.host.then(
-        (host) => host.listSettled(),
-        () => {},
-      )
+    if (!force && this.#listing !== undefined) await this.init.host.then((host) => host.listSettled()).catch(() => {})
     this.emit('close')
   }
 
@@ -184,6 +182,7 @@ export class QueueConnection extends EventEmitter {
     const host = await this.init.host
     const request = { type: 'events', queue: this.qualifiedName.toWellFormed(), after } as const
     const events = eventsIn(await host.wait(request, ms > 0 ? ms : Infinity, this.interruption), after)
+    if (events[0]?.[1][1] === MISSED) host.db.endpoint.logger.warn(HAS_MISSED, this.qualifiedName)
     return events.length > 0 ? [[this.toKey('events'), events]] : null
   }
 
@@ -191,7 +190,7 @@ export class QueueConnection extends EventEmitter {
     if (this.isInterrupted) throw lostConnection()
     const host = await this.init.host
     const [ms, request] = [seconds * 1_000, { type: 'turn', queue: this.qualifiedName.toWellFormed(), holder: this.holder }] as const
-    if (host.isClosing) await host.rest(ms, this.interruption)
+    if (host.isClosing || !(await host.db.procedures.arrival(this.interruption))) await host.rest(ms, this.interruption)
     else await host.wait(request, ms, this.interruption).catch(() => {}) // the request for a job reports the error
     // A score in the future keeps a closing worker from taking a job.
     return this.isInterrupted ? { member: '0', score: Infinity } : null

@@ -20,14 +20,14 @@ export class QueueHost {
   readonly newId: () => string
   /** Whether the database has begun to close, so that workers get no further job. */
   isClosing = false
-  readonly #db: Database
+  readonly db: Database
   readonly #options: QueueHostOptions
   readonly #call: ReturnType<typeof queueProcedure>
   readonly #ending = new AbortController()
 
   constructor(db: Database, options: QueueHostOptions) {
-    const { name, timeout, maxBytes } = options
-    this.#db = db
+    const [{ name, timeout }, maxBytes] = [options, options.maxBytes === Infinity ? null : options.maxBytes]
+    this.db = db
     this.#options = options
     this.#call = queueProcedure(db)
     this.clock = db.endpoint.clock
@@ -36,9 +36,8 @@ export class QueueHost {
     this.batches = new Batches(db, {
       session: this.newId(),
       timeout,
-      maxBytes: maxBytes === Infinity ? null : maxBytes,
       ended: this.#ending.signal,
-      send: (batch, ms) => this.#call([name, batch], { timeout: ms }),
+      send: (batch, ms) => this.#call([name, { ...batch, maxBytes, holdsJob: !this.held.isEmpty }], db.procedures.aheadOfCopies(ms)),
     })
     db.group.members.until(() => false).catch((error: unknown) => this.#ending.abort(error))
     db.beforeClose(() => this.#drain())
@@ -77,27 +76,22 @@ export class QueueHost {
     return new Promise((resolve) => this.clock.turn(resolve))
   }
 
-  /** Resolves when the copies that a handler may read have arrived, or cannot arrive. */
-  copiesArrived(signal: AbortSignal): Promise<void> {
-    return this.#db.ready({ signal }).catch(() => {})
-  }
-
   /** Lists a worker or a QueueEvents until `signal` aborts, or this node is lost. The list is only for display, so nothing rejects. */
   async list(name: string, signal: AbortSignal): Promise<void> {
-    await this.copiesArrived(signal)
+    await this.db.procedures.arrival(signal, this.#options.timeout)
     this.request({ type: 'list', id: this.newId(), name: name.toWellFormed() }, Infinity, signal).catch((error: unknown) => {
-      if (!signal.aborted && !this.isClosing) this.#db.endpoint.logger.warn("BullMQ's getWorkers() will not list %s: %o", name, error)
+      if (!signal.aborted && !this.isClosing) this.db.endpoint.logger.warn("BullMQ's getWorkers() will not list %s: %o", name, error)
     })
     await this.listSettled(signal)
   }
 
   async listSettled(signal?: AbortSignal): Promise<void> {
-    if (this.#db.isOnline) await this.request({ type: 'listed' }, undefined, signal).catch(() => {})
+    if (this.db.isOnline) await this.request({ type: 'listed' }, undefined, signal).catch(() => {})
   }
 
   /** Resolves when the jobs of this node's workers have ended, and what their listeners have called is done. */
   async #drain(): Promise<void> {
-    const db = this.#db
+    const db = this.db
     this.isClosing = true
     await this.#flush()
     // A node that stays offline can report no job.
@@ -110,7 +104,7 @@ export class QueueHost {
 
   async #flush(): Promise<void> {
     await this.turn()
-    if (this.#db.isOnline && !this.batches.isIdle) await this.batches.run('metaOf', '', []).catch(() => {})
+    if (this.db.isOnline && !this.batches.isIdle) await this.batches.run('metaOf', '', []).catch(() => {})
     await this.turn()
   }
 }

@@ -15,8 +15,7 @@ type Finished = Promise<{ result: unknown[]; finishedOn: number }>
 const FETCH_PAUSE_MS = 1_000
 
 export class WorkerCalls extends QueueGetters {
-  // A job that cannot be given back counts as stalled later.
-  readonly #prefetch = new Prefetch(this.init.options.concurrency ?? 1, (jobs) => void this.#giveBack(jobs).catch(() => {}))
+  readonly #prefetch = new Prefetch(this.init.options.concurrency ?? 1, (jobs) => void this.#giveBack(jobs))
 
   async moveToActive(token: string, name?: string): Promise<unknown[]> {
     const host = await this.init.host
@@ -50,19 +49,22 @@ export class WorkerCalls extends QueueGetters {
     const replies = await this.call('takeSeveral', taker, next)
     if (replies[0]?.job === undefined && replies.length === 1) return replies
     // The `add` of a job must return first, because programs attach their listeners after it.
-    await Promise.all([this.#hold(host, replies), host.batches.hasJustAdded ? host.turn() : undefined])
-    return replies
+    const [mayStart] = await Promise.all([this.#hold(host, replies), host.batches.hasJustAdded ? host.turn() : undefined])
+    return mayStart ? replies : []
   }
 
-  /** Notes the jobs in these replies, and resolves when their handlers may start. */
-  #hold(host: QueueHost, replies: readonly TakeReply[]): Promise<void> {
-    for (const { job } of replies)
-      if (job?.lock !== undefined) host.held.add(this.toKey(job.id), job.lock.token, this.holder, this.#lockDuration)
-    return host.copiesArrived(this.interruption)
+  /** Notes the jobs in these replies, and resolves with whether their handlers may start. If not, the jobs have gone back. */
+  async #hold(host: QueueHost, replies: readonly TakeReply[]): Promise<boolean> {
+    const jobs = replies.flatMap(({ job }) => job ?? [])
+    for (const { id, lock } of jobs) if (lock !== undefined) host.held.add(this.toKey(id), lock.token, this.holder, this.#lockDuration)
+    // BullMQ renews a lock only once the handler has started.
+    const mayStart = await host.db.procedures.arrival(this.interruption, this.#lockDuration / 4)
+    if (!mayStart) await this.#giveBack(jobs)
+    return mayStart
   }
 
   async #giveBack(jobs: readonly JobCopy[]): Promise<void> {
-    await this.call('giveBack', jobs.map(holdOf), this.init.options.limiter)
+    await this.call('giveBack', jobs.map(holdOf), this.init.options.limiter).catch(() => {}) // they then count as stalled later
     for (const job of jobs) (await this.init.host).held.remove(this.toKey(job.id), holdOf(job)[1])
   }
 
@@ -86,7 +88,7 @@ export class WorkerCalls extends QueueGetters {
     if (outcome === false) return outcome as never // the job has no child to wait for, and stays active
     const next = this.#prefetch.note(token, typeof outcome === 'number' ? undefined : nextOf?.(outcome))
     host.held.remove(this.toKey(id), token)
-    if (next?.job !== undefined) await this.#hold(host, [next])
+    if (next?.job !== undefined && !(await this.#hold(host, [next]))) this.#prefetch.note(token, Object.assign(next, { job: undefined }))
     return accepted<R>(outcome, { job: id, command, state: 'active' })
   }
 
@@ -107,10 +109,8 @@ export class WorkerCalls extends QueueGetters {
   }
 
   async #finish(job: AnyJob, given: Pick<JobOutcome, 'state' | 'fields' | 'keep'>, token: string, fetchNext: boolean): Finished {
-    const [id, outcome] = [
-      String(job.id),
-      { ...given, attempts: job.opts.attempts, maxDataPoints: this.init.options.metrics?.maxDataPoints },
-    ]
+    const id = String(job.id)
+    const outcome = { ...given, attempts: job.opts.attempts, maxDataPoints: this.init.options.metrics?.maxDataPoints }
     const finish = (host: QueueHost) => this.call('finish', id, token, outcome, fetchNext ? this.#taker(host, token) : undefined)
     const { taken, finishedOn } = await this.#endHold(id, token, 'moveToFinished', finish, (result) => result.taken)
     return { result: nextJobReply(taken), finishedOn }

@@ -4,7 +4,7 @@ import { parentOf } from './flows.ts'
 import * as onJobs from './job-rules.ts'
 import type { QueueState, RuleContext } from './queue-state.ts'
 import * as reads from './reads.ts'
-import { type NewJob, RefusalCode, type StoredJob } from './records.ts'
+import { RefusalCode, type StoredJob } from './records.ts'
 import * as writes from './rules.ts'
 import { copyOfJob, heldJob, type Hold, holdOf, type JobCopy } from './working.ts'
 
@@ -79,15 +79,16 @@ export function replayCall(context: RuleContext, call: RuleCall, kept: unknown):
   })
 }
 
-/** The data that a call brings: `new` work, or what an `active` job needs in order to finish. */
-export type Growth = 'new' | 'active'
-
-export function growthOf(context: RuleContext, call: RuleCall): Growth | undefined {
-  const q = context.queue(call[1])
-  const isChildOfActive = (job: NewJob): boolean => parentOf(q, job)?.job.state === 'active'
-  if (call[0] === 'addJobs') return call[2].every(isChildOfActive) ? 'active' : 'new'
-  if (call[0] === 'addFlow') return call[2].slice(0, 1).every(([, job]) => isChildOfActive(job)) ? 'active' : 'new'
-  if (call[0] === 'addLogRow' || call[0] === 'setData') return q.job(call[2])?.state === 'active' ? 'active' : 'new'
+/** Whether a call brings data that can be refused. */
+export function isGrowing(context: RuleContext, call: RuleCall): boolean {
   // Programs declare their schedulers again at each start, which must work while the queues are full.
-  return call[0] === 'upsertScheduler' && reads.schedulerOf(q, call[2].id) === undefined ? 'new' : undefined
+  if (call[0] === 'upsertScheduler') return reads.schedulerOf(context.queue(call[1]), call[2].id) === undefined
+  return ['addJobs', 'addFlow', 'addLogRow', 'setData'].includes(call[0])
+}
+
+/** Whether a call adds to an active job. Its process may not report the job: a sandboxed processor, or a worker of release 0.8. */
+export function servesActiveJob(q: QueueState, call: RuleCall): boolean {
+  if (call[0] === 'addLogRow' || call[0] === 'setData') return q.job(call[2])?.state === 'active'
+  const first = call[0] === 'addJobs' ? call[2][0] : call[0] === 'addFlow' ? call[2][0]?.[1] : undefined
+  return first !== undefined && parentOf(q, first)?.job.state === 'active'
 }

@@ -23,7 +23,7 @@ export class QueuesDraft implements RuleContext {
   readonly newId: () => string
   readonly queues: Map<string, QueueState> = new Map()
   caller: Caller = { skew: 0, rivalsOf: () => 0 }
-  maxEventBytes: number = Infinity
+  mayStart: () => boolean = () => true
   readonly #purpose: Purpose
 
   constructor(source: Source, now: number, newId: () => string, purpose: Purpose) {

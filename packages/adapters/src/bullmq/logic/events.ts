@@ -1,5 +1,5 @@
 import { PIECE, type QueueHead } from './records.ts'
-import { bytesOf, sortable, type TextStore } from './store.ts'
+import { bytesOf, numberOfSortable, sortable, type TextStore } from './store.ts'
 
 /** An event as Redis has it: an id, and a list of names and values. */
 export type QueueEvent = [id: string, fields: string[]]
@@ -7,6 +7,7 @@ export type QueueEvent = [id: string, fields: string[]]
 /** Maximum number of events in one entry, and the length of their values from which an entry takes no more. */
 const CHUNK = { events: 100, length: 64 * 1024 }
 const DEFAULT_KEPT = 10_000
+export const MISSED = 'events-missed'
 /** A reader gets no further entry once it has this many, or this length. That is more than a few transactions write. */
 const PAGE = { entries: 1_000, length: 4 * 1024 * 1024 }
 
@@ -26,9 +27,9 @@ export class EventLog {
     this.#write = write
   }
 
-  /** An id that is above that of every stored event, and below that of every later one. */
+  /** An id that is above that of every stored event, and below that of every later one. Its time is never 0. */
   get lastId(): string {
-    return `${this.#head.eventAt}-${this.#head.turn}`
+    return `${this.#head.eventAt || 1}-${this.#head.turn}`
   }
 
   add(now: number, fields: string[]): string {
@@ -45,9 +46,13 @@ export class EventLog {
     return this.#size().bytes
   }
 
-  /** Returns the next entries that have events after the one with this id. `eventsIn` reads them. */
+  /**
+   * Returns the next entries that have events after the one with this id. `eventsIn` reads them. An event `MISSED` stands for the
+   * removed ones, unless the id's time is 0, which asks for the oldest event that is left.
+   */
   entriesAfter(id: string): string[] {
-    const texts: string[] = []
+    const { trimmed = id } = this.#head
+    const texts = numbersOf(id)[0] > 0 && orderOf(trimmed) > orderOf(id) ? [JSON.stringify([[trimmed, ['event', MISSED]]])] : []
     let length = 0
     for (const [, text] of this.#store.scan(this.#prefix, { after: `${this.#prefix}${orderOf(id)}~` }))
       if (texts.push(text) >= PAGE.entries || (length += text.length) >= PAGE.length) break
@@ -67,18 +72,16 @@ export class EventLog {
   }
 
   /** Makes the head account for a stored entry. */
-  recount(key: string, text: string): void {
-    const [time, turn] = numbersOf((JSON.parse(text) as QueueEvent[]).at(-1)?.[0] ?? '')
+  recount(key: string): void {
+    const [time = 0, turn = 0] = this.#lastIn(key)
     const head = this.#head
     Object.assign(head, { events: head.events + countOf(key), eventAt: Math.max(head.eventAt, time), turn: Math.max(head.turn, turn) })
   }
 
-  flush(maxBytes: number): void {
+  flush(): void {
     const kept = Number(this.#head.meta['opts.maxLenEvents'] ?? DEFAULT_KEPT)
     this.#storeChunk()
-    if (this.#head.repair !== undefined) return
-    if (this.#head.events >= kept + CHUNK.events) this.trim(kept)
-    this.shrink(maxBytes)
+    if (this.#head.repair === undefined && this.#head.events >= kept + CHUNK.events) this.trim(kept)
   }
 
   #removeWhile(isSpare: (key: string) => boolean): number {
@@ -88,10 +91,16 @@ export class EventLog {
     for (const entry of this.#store.scan(this.#prefix).take(PIECE)) {
       if (!isSpare(entry[0])) break
       head.events -= countOf(entry[0])
+      head.trimmed = this.#lastIn(entry[0]).join('-')
       size.bytes = Math.max(0, size.bytes - bytesOf(entry))
       this.#store.remove(entry[0])
     }
     return before - head.events
+  }
+
+  /** Returns the time and the turn of an entry's last event. */
+  #lastIn(key: string): number[] {
+    return [0, 11].map((at) => numberOfSortable(key.slice(this.#prefix.length).slice(at, at + 11)))
   }
 
   #size(): NonNullable<QueueHead['eventSize']> {

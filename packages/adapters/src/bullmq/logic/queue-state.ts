@@ -19,8 +19,8 @@ export interface Caller {
 export interface RuleContext {
   readonly store: TextStore
   readonly caller: Caller
-  /** The size from which a queue's oldest events are removed. */
-  readonly maxEventBytes: number
+  /** Whether there is room for what a further job may add. */
+  mayStart(): boolean
   /** The wall-clock time of the node that runs the rules, in whole ms. */
   readonly now: number
   /** Returns a text that no other call returns, on any node. */
@@ -151,7 +151,7 @@ export class QueueState {
   writeBack(): void {
     for (const job of this.#unsaved) this.#store.set(this.key('job', job.uid), JSON.stringify(job))
     this.#unsaved.clear()
-    this.events.flush(this.context.maxEventBytes)
+    this.events.flush()
   }
 
   /** Ends the transaction's changes to this queue. */

@@ -63,6 +63,8 @@ export interface QueueHead {
   eventAt: number
   /** The size of the stored events, and the turn at which it is measured again, since release 0.7 does not update it. */
   eventSize?: { bytes: number; until: number } | undefined
+  /** The id of the last event that was removed. */
+  trimmed?: string
   /** The present window of the rate limit. */
   limiter?: { used: number; until: number } | undefined
   /** Only release 0.7 reads and writes this. */

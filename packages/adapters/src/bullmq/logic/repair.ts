@@ -56,7 +56,7 @@ const PASSES: readonly Pass[] = [
   {
     table: 'event',
     begin: (head) => Object.assign(head, { events: 0, eventSize: undefined }),
-    visit: (q, [key, text]) => q.events.recount(key, text),
+    visit: (q, [key]) => q.events.recount(key),
   },
 ]
 

@@ -19,6 +19,8 @@ import { schedulerOf } from './slots.ts'
 
 /** The token of a caller that needs no lock. */
 export const NO_TOKEN = '0'
+/** Time after which a worker of a full queue asks again, ms. */
+const FULL_PAUSE_MS = 500
 
 /** A job as it was at one call. */
 export type JobCopy = Readonly<StoredJob> & JobBody
@@ -71,6 +73,7 @@ function take(q: QueueState, taker: Taker): TakeReply | undefined {
   if (pause > 0 || isHalted(q)) return { limitedFor: pause }
   const job = q.first('wait') ?? q.first('prioritized')
   if (job === undefined) return q.count('delayed') === 0 ? undefined : {}
+  if (!q.context.mayStart()) return { limitedFor: FULL_PAUSE_MS }
   if (limit !== undefined && job.deferredFailure === undefined) {
     const window = q.head.limiter
     if (window !== undefined && window.until > q.now) window.used++

@@ -1,13 +1,13 @@
 // Decides which calls the queues still have room for, and which events must go, so that a full queue drains.
 import { type Endpoint, MosaikError } from '@mosaik/core'
-import type { Growth } from '../logic/calls.ts'
 import { describeLargest, mebibytes, type QueueUsage, usageOf } from '../logic/usage.ts'
 import type { QueueMap } from './queue-map.ts'
 
-/** Shares of a limit: from which room is *short*, and up to which each kind of growth is admitted. */
-const SHARES = { short: 0.8, new: 0.9, active: 1.1 }
-/** The share of a limit for the events of one queue, within these bounds in bytes, and for those of all queues while room is short. */
-const EVENTS = { each: 1 / 8, min: 64 * 1024, max: 64 * 1024 * 1024, short: 1 / 64 }
+/**
+ * Shares of a limit: from which room is *short*, and what the events of all queues may then keep, or the fresh ones of one
+ * queue; up to which new jobs are admitted, jobs start, and active jobs may add data.
+ */
+const SHARES = { short: 0.8, events: 1 / 64, fresh: 1 / 4, new: 0.9, start: 1.2, active: 1.5 }
 /**
  * A survey covers at most this many queues, and about this many jobs of each state. It holds for `ms` and 1 ms for each queue, unless
  * the memory changes by this share.
@@ -25,6 +25,8 @@ export interface MemoryUsage {
 export type RoomLimits = readonly [node: MemoryUsage, map: MemoryUsage]
 
 export class QueueRoom {
+  /** The bytes of fresh events that a queue of the last `eventsToShrink` may keep. */
+  freshBytes: number = Infinity
   readonly #endpoint: Endpoint
   readonly #queues: QueueMap
   readonly #memory: () => MemoryUsage
@@ -34,6 +36,7 @@ export class QueueRoom {
     | { readonly usages: readonly QueueUsage[]; readonly largest: string; readonly until: number; readonly used: number; isNew: boolean }
     | undefined
   #hasWarned = false
+  #quietUntil = -Infinity
 
   constructor(endpoint: Endpoint, queues: QueueMap, memory: () => MemoryUsage) {
     this.#endpoint = endpoint
@@ -45,24 +48,29 @@ export class QueueRoom {
     return [this.#memory(), maxBytes === null ? { used: 0, limit: Infinity } : { used: this.#queues.bytes, limit: maxBytes }]
   }
 
-  maxEventBytes([node, map]: RoomLimits): number {
-    return Math.max(EVENTS.min, Math.min(EVENTS.max, EVENTS.each * Math.min(node.limit, map.limit)))
+  /** Whether a job may start after `bytes` were added. If not, it warns once a minute. */
+  mayStart(limits: RoomLimits, bytes: number): boolean {
+    const [refusal, now] = [this.refusal(limits, bytes, 'start'), this.#endpoint.clock.monotonic()]
+    if (refusal === undefined || now < this.#quietUntil) return refusal === undefined
+    this.#quietUntil = now + 60_000
+    this.#endpoint.logger.warn("BullMQ's workers get no jobs until there is room\n%s", refusal.message)
+    return false
   }
 
-  /** Whether a call may add `bytes` even if the database refuses data. */
-  isExempt(growth: Growth, limits: RoomLimits, bytes: number): boolean {
-    return growth === 'active' && !this.#exceeds(SHARES.active, limits, bytes)
+  /** Whether an active job may add `bytes` even if the database refuses data. */
+  isExempt(limits: RoomLimits, bytes: number): boolean {
+    return !this.#exceeds(SHARES.active, limits, bytes)
   }
 
   /** Returns the error for a call that is not exempt, if its `bytes` do not fit. */
-  refusal([node, map]: RoomLimits, bytes: number): Error | undefined {
-    const rule = `jobs may fill ${100 * SHARES.new} % of that, and ${bytes} more bytes do not fit`
-    if (map.used + bytes > SHARES.new * map.limit)
-      return this.#error(`BullMQ's queues take ${map.used} bytes, and the maxBytes of bullmqBackend is ${map.limit}; ${rule}`)
-    if (node.used + bytes <= SHARES.new * node.limit) return undefined
-    return this.#error(
-      `the collections of the node ${this.#endpoint.id} take ${mebibytes(node.used)}, and its memoryLimit or heap allows ${mebibytes(node.limit)}; ${rule}`,
-    )
+  refusal([node, map]: RoomLimits, bytes: number, share: 'new' | 'start' | 'active'): Error | undefined {
+    const full = [map, node].find(({ used, limit }) => used + bytes > SHARES[share] * limit)
+    if (full === undefined) return undefined
+    const usage =
+      full === map
+        ? `BullMQ's queues take ${map.used} bytes, and the maxBytes of bullmqBackend is ${map.limit}`
+        : `the collections of the node ${this.#endpoint.id} take ${mebibytes(node.used)}, of which BullMQ has ${mebibytes(this.#queues.bytes)}, and its memoryLimit or heap allows ${mebibytes(node.limit)}`
+    return this.#error(`${usage}; jobs may fill ${100 * SHARES[share]} % of that, and ${bytes} more bytes do not fit`)
   }
 
   /** Notes that the database itself has refused data, and returns the error for the callers. */
@@ -80,7 +88,9 @@ export class QueueRoom {
     const survey = this.#exceeds(SHARES.short, limits, bytes) ? this.#surveyed() : undefined
     if (survey?.isNew !== true) return []
     survey.isNew = false
-    const kept = (EVENTS.short * Math.min(this.#refusedAt, ...limits.map(({ limit }) => limit))) / survey.usages.length
+    const least = Math.min(this.#refusedAt, ...limits.map(({ limit }) => limit))
+    const kept = (SHARES.events * least) / survey.usages.length
+    this.freshBytes = SHARES.fresh * least
     return survey.usages.flatMap(({ name, events }) => (events.bytes > kept ? [[name, kept] as const] : []))
   }
 
@@ -90,10 +100,7 @@ export class QueueRoom {
 
   #error(problem: string): Error {
     const largest = this.#surveyed().largest || 'none has jobs'
-    return new MosaikError(
-      'ERR_FULL',
-      `${problem}. Of the largest queues, ${largest}. Let the workers catch up, remove finished jobs, or raise the limit`,
-    )
+    return new MosaikError('ERR_FULL', `${problem}. Of the largest queues, ${largest}. Remove jobs or other data, or raise the limit`)
   }
 
   #surveyed() {
@@ -109,9 +116,8 @@ export class QueueRoom {
         return [] // the calls of a queue in a later format report that
       }
     })
-    const [finished, waiting] = (['finished', 'waiting'] as const).map((part) =>
-      usages.reduce((sum, each) => sum + each[part].count, 0),
-    ) as [number, number]
+    const finished = usages.reduce((sum, each) => sum + each.finished.count, 0)
+    const waiting = usages.reduce((sum, each) => sum + each.waiting.count, 0)
     if (finished > waiting && !this.#hasWarned) this.#endpoint.logger.warn(KEEPS_FINISHED, finished, finished + waiting)
     this.#hasWarned ||= finished > waiting
     return (this.#survey = { usages, largest: describeLargest(usages), until: now + SURVEY.ms + names.length, used, isNew: true })

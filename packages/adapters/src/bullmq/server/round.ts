@@ -1,5 +1,5 @@
 // Fills one transaction with the waiting batches.
-import { type CallEnd, decodeCall, failedCall, growthOf, NOT_KEPT, replayCall, runCall } from '../logic/calls.ts'
+import { type CallEnd, decodeCall, failedCall, isGrowing, NOT_KEPT, replayCall, runCall, servesActiveJob } from '../logic/calls.ts'
 import type { QueuesDraft } from '../logic/draft.ts'
 import type { Caller } from '../logic/queue-state.ts'
 import { readReceipt, writeReceipt } from '../logic/receipts.ts'
@@ -87,7 +87,7 @@ export class Round {
       this.#chores.delete(name)
       const q = this.draft.queue(name)
       q.tidy()
-      const removed = q.events.shrink(eventBytes, q.now - FRESH_MS)
+      const removed = q.events.shrink(eventBytes, q.now - FRESH_MS) || q.events.shrink(Math.max(eventBytes, this.#room.freshBytes))
       if (removed > 0) q.touch()
       if (removed >= PIECE) this.#chores.set(name, eventBytes)
     }
@@ -102,42 +102,35 @@ export class Round {
   }
 
   #run(batch: WaitingBatch): void {
-    const ends: CallEnd[] = []
+    const [outcomes, kept]: [string[], string[]] = [[], []]
     const limits = this.#room.limits(batch.maxBytes)
-    this.draft.maxEventBytes = Math.min(this.draft.maxEventBytes, this.#room.maxEventBytes(limits))
     for (const index of batch.calls.keys()) {
       this.running = [batch, index]
       const end = batch.errors.has(index) ? failedCall(batch.errors.get(index)) : this.#runCall(this.running, limits)
       if (end === undefined) break
-      ends.push(end)
+      outcomes.push(end.outcome)
+      kept.push(end.kept)
       this.#calls += batch.isSuspect ? FULL.calls : 1
       this.#length += end.outcome.length
       if (this.#isFull) break
     }
     this.running = undefined
-    this.replies.set(
-      batch,
-      ends.map(({ outcome }) => outcome),
-    )
-    this.#kept.set(
-      batch,
-      ends.map(({ kept }) => kept),
-    )
+    this.replies.set(batch, outcomes)
+    this.#kept.set(batch, kept)
   }
 
   /** Returns undefined if the call must wait for the room that the chores will free. */
   #runCall(place: CallPlace, limits: RoomLimits): CallEnd | undefined {
     const [{ draft }, room, text] = [this, this.#room, place[0].calls[place[1]] as string]
-    const [call, { mayWait }] = [decodeCall(text), place[0]]
-    const growth = growthOf(draft, call)
-    if (growth !== undefined) {
-      const bytes = draft.store.length + text.length
-      for (const [queue, kept] of room.eventsToShrink(limits, bytes)) this.#chores.set(queue, kept)
-      if (!room.isExempt(growth, limits, bytes)) {
-        const refusal = room.refusal(limits, bytes)
-        if (refusal !== undefined) return mayWait && (this.#isFreeing || this.#chores.size > 0) ? undefined : failedCall(refusal)
-        this.growing.push(place)
-      }
+    const [call, { mayWait, holdsJob }] = [decodeCall(text), place[0]]
+    const bytes = draft.store.length + text.length
+    draft.mayStart = () => room.mayStart(limits, bytes)
+    for (const [queue, kept] of room.eventsToShrink(limits, bytes)) this.#chores.set(queue, kept)
+    const isActive = holdsJob === true || servesActiveJob(draft.queue(call[1]), call)
+    if (isGrowing(draft, call) && !(isActive && room.isExempt(limits, bytes))) {
+      const refusal = room.refusal(limits, bytes, isActive ? 'active' : 'new')
+      if (refusal !== undefined) return mayWait && (this.#isFreeing || this.#chores.size > 0) ? undefined : failedCall(refusal)
+      this.growing.push(place)
     }
     if (call[0] === 'takeSeveral') this.requests.push([call[1], call[2].holder])
     this.ran.push(place)
