@@ -5,8 +5,6 @@ const MAX_EDITS = 2
 /**
  * Returns the candidate with the smallest edit distance from `word`, or undefined if none is within two edits.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {

@@ -6,8 +6,6 @@ const CONTROL_CHARACTERS = /(?!\t)[\p{Cc}\p{Zl}\p{Zp}\u061c\u200e\u200f\u202a-\u
 /**
  * Makes untrusted text safe to print as one line, by replacing terminal control characters and line breaks with �.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function printable(text: string): string {

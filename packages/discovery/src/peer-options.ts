@@ -6,16 +6,12 @@ import type { PeerCondition, PeerRules, PeerView } from './types.ts'
 /**
  * The option names of a `PeerCondition`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export const conditionNames: OptionNames = optionNames<PeerCondition>('onlineWhen', { minimumOf: true, tags: true, where: true })
 
 /**
  * The option names of a wait for a `PeerCondition`.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -28,8 +24,6 @@ export const conditionWaitNames: OptionNames = optionNames<PeerCondition & WaitO
 /**
  * The requirements that a node places on its peers. A peer must satisfy every rule and every validator.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface PeerRequirements {
@@ -39,8 +33,6 @@ export interface PeerRequirements {
 
 /**
  * Validates a condition and fills in its defaults. `minimumOf` applies if there is no condition at all.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -56,8 +48,6 @@ export function resolveCondition(name: string, condition: PeerCondition | undefi
 /**
  * Combines the `require` and `requireTicket` rules of a definition and of further options. A peer must satisfy all of
  * them.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

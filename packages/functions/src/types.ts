@@ -295,8 +295,6 @@ export interface CallTrace {
 /**
  * The current state of a handler or caller, for monitoring. All counts are totals since it was created.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface FunctionDescription {

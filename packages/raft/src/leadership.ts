@@ -51,8 +51,6 @@ interface Contact {
  * had no leader. For that it can start its term *closed*: the calls and strong reads of all members wait, while the
  * leader collects notes from the other members, appends its own commands, and then calls `open`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface GroupLeadership<Command> {

@@ -6,8 +6,6 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
  * identified by its *stamp*: the caller's client session and the command's number in that session. A write has the same
  * stamp in every lineage.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Coverage {
@@ -18,8 +16,6 @@ export interface Coverage {
 
 /**
  * For a merge of two states: the sets of writes that each state includes, and that the result will include.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -38,8 +34,6 @@ export interface MergeCoverages {
 /**
  * The result of a merge that has been computed, but has not yet replaced the current state.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface PreparedMerge {
@@ -53,8 +47,6 @@ export interface PreparedMerge {
  * A long computation, written as a generator so that its caller can pause it. It must yield every few milliseconds. The
  * caller may abandon it at any yield, and the state machine's state must then be unchanged.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export type Steps<Result> = Generator<void, Result, void>
@@ -67,8 +59,6 @@ export type Steps<Result> = Generator<void, Result, void>
  * the log or from installing a snapshot. On both members, the methods must then:
  * - produce the same bytes;
  * - make the same calls, in the same order, to a `Coverage` (the set of writes that a state has seen).
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -125,8 +115,6 @@ export interface StateMerging<Command, Reply> {
 /**
  * A state machine that merges the states of two lineages instead of resubmitting commands. All collections are such
  * machines.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

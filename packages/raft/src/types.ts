@@ -268,8 +268,6 @@ export interface GroupStatus {
 /**
  * The current status and details of one of this node's groups, for display.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface GroupDescription extends GroupStatus {

@@ -323,8 +323,6 @@ export interface Consumer<T> extends End, AsyncIterable<T> {
 /**
  * A channel (one subscription between a producer and a consumer), with extra information for monitoring.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface ChannelDescription extends ChannelInfo {
@@ -334,8 +332,6 @@ export interface ChannelDescription extends ChannelInfo {
 
 /**
  * The current state of a producer or consumer, for monitoring.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -18,8 +18,6 @@ const OF_DATABASE =
 /**
  * A value that lost a conflict in a merge, formatted for display. Each field is cut to 100 characters.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface DisplacedText {
@@ -35,8 +33,6 @@ export interface DisplacedText {
 
 /**
  * A summary of the values that merges have discarded (displaced) on a node since the node opened the collection.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

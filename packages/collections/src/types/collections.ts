@@ -37,8 +37,6 @@ export interface OpenOptions extends Readonly<ReplicaOptions> {
 /**
  * The current state of an open collection, for monitoring.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface CollectionDescription {

@@ -4,8 +4,6 @@ import type { JobState } from '../kinds/work-queue/types.ts'
 /**
  * What operators see of Locks, a WorkQueue or a Topic. Only the field of the collection's kind is present.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface CollectionDetails {

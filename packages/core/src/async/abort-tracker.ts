@@ -23,8 +23,6 @@ const MAX_POLLS = 50
  *
  * `earlier` and `later` are the call's neighbours in that list. Only `AbortTracker` sets them.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Waiter<T> {
@@ -69,8 +67,6 @@ class Listener<T extends Waiter<T>> {
  *   removed.
  * - If callers pass new signals at a high rate, the tracker polls those signals instead of adding listeners. This is
  *   why a report can be late.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

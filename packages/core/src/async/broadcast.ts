@@ -12,8 +12,6 @@ export type Lagged = {
 /**
  * Delivers one sequence of events to any number of readers. Each reader consumes at its own pace.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Broadcast<T> {
@@ -34,8 +32,6 @@ export interface Broadcast<T> {
 /**
  * Options of `createBroadcast`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface BroadcastOptions {
@@ -49,8 +45,6 @@ const MAX_BACKLOG = 2 ** 20
 
 /**
  * Creates a {@link Broadcast}. Throws `ERR_INVALID_OPTION` if `backlog` is out of range.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -12,8 +12,6 @@ const CAPTURES = { burst: 32, everyMs: 50 }
 /**
  * The stack trace of a call that the application made into Mosaik.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface CallSite {
@@ -68,8 +66,6 @@ function framesOf(site: CallSite): string[] {
  *
  * With a `clock`, only about 20 calls a second get a trace. If another one fails, its error shows the functions that await it.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function callSite(entry: (...args: never[]) => unknown, clock?: Clock): CallSite | undefined {
@@ -87,8 +83,6 @@ export function callSite(entry: (...args: never[]) => unknown, clock?: Clock): C
  * - A call site has already been appended to it. That happens when one error rejects many calls.
  * - It was created within the call, so its stack already shows the caller.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function located<E>(error: E, site: CallSite | undefined): E {
@@ -103,8 +97,6 @@ export function located<E>(error: E, site: CallSite | undefined): E {
 /**
  * Returns a promise that settles like `wait`. If it rejects, the error's stack also shows where the application called
  * the function `entry`. `clock` is that of `callSite`.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -3,8 +3,6 @@ import { withoutContext } from './context.ts'
 /**
  * Makes a shutdown idempotent: it runs once, however many callers request it.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Closing {
@@ -19,8 +17,6 @@ export interface Closing {
 
 /**
  * Creates a {@link Closing}.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -4,8 +4,6 @@ const MIN_COMPACT_ITEMS = 64
  * A first-in, first-out queue whose `shift` takes amortized constant time; `Array.prototype.shift` copies a long array.
  * The queue is unbounded, so its owner must limit it.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Fifo<T> {
@@ -21,8 +19,6 @@ export interface Fifo<T> {
 
 /**
  * Creates an empty {@link Fifo}.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

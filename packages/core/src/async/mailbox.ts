@@ -5,8 +5,6 @@ import type { WaitOptions } from './watch.ts'
 /**
  * Options of `createMailbox`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface MailboxOptions {
@@ -18,8 +16,6 @@ export interface MailboxOptions {
 
 /**
  * A bounded queue between a producer that must not block and an asynchronous consumer.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -45,8 +41,6 @@ const MAX_CAPACITY = 2 ** 20
 
 /**
  * Creates an empty {@link Mailbox}. Throws `ERR_INVALID_OPTION` for an invalid option.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -8,8 +8,6 @@ import { MosaikError } from '../check/error.ts'
  * `ERR_NOT_AWAITED`, instead of returning undefined. `what` is the name of the call that returned the promise, for the
  * error message.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function mustAwait(what: string, names: readonly PropertyKey[]): <T>(promise: Promise<T>) => Promise<T> {

@@ -4,8 +4,6 @@ import { createClosing } from './closing.ts'
 /**
  * Ties background tasks and cleanup functions to the lifetime of their owner.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Scope extends AsyncDisposable {
@@ -33,8 +31,6 @@ export interface Scope extends AsyncDisposable {
 /**
  * Options of `createScope`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface ScopeOptions {
@@ -49,8 +45,6 @@ const MAX_ERRORS = 100
 
 /**
  * Creates an open {@link Scope}.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -5,8 +5,6 @@ import type { WaitOptions } from './watch.ts'
  * Returns a promise that settles like `promise`, or rejects with `signal.reason` if the signal aborts first. The abort
  * listener is removed in both cases. After an abort, the outcome of `promise` is ignored.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
@@ -32,8 +30,6 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
  * `AbortSignal.timeout` and fires, the text that `missing()` returns is appended to the error's message.
  *
  * The error is modified rather than replaced, because callers check whether it is the same object as `signal.reason`.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -75,8 +71,6 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number, { signal }: WaitO
  * `work` aborts with that error. The returned promise rejects with it too, even if `work` ignores the signal.
  *
  * Aborting `options.signal` has the same effect, with that signal's reason as the error.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

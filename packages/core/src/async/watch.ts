@@ -64,8 +64,6 @@ export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSourc
  * Creates a watch of `read()`, whose result can change only when `source` does. Unlike `mapWatch`, it follows `source`
  * only while someone waits for it, so it needs no closing. `source` must come from `createWatch`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function lazyWatch<T>(source: Watch<unknown>, read: () => T): Watch<T> {

@@ -17,8 +17,6 @@ const INSERTIONS_PER_ENTRY = 4
  *
  * This class avoids that by periodically copying its entries to a new Map, which starts in the young generation.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export class YoungMap<K, V> {

@@ -1,8 +1,6 @@
 /**
  * Returns true for a `Uint8Array` or Buffer, including one from another realm, such as a test runner's or `node:vm`'s.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function isBytes(value: unknown): value is Uint8Array {

@@ -1,8 +1,6 @@
 /**
  * Returns the Levenshtein distance: the number of insertions, deletions and substitutions that turn `a` into `b`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function editDistance(a: string, b: string): number {

@@ -70,8 +70,6 @@ export class MosaikError extends Error {
 /**
  * Returns the `ERR_CLOSED` error for a call on a closed object. `what` names the object, as in `the producer of ticks`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function closedError(what: string, detail?: ErrorDetail): MosaikError {
@@ -86,8 +84,6 @@ export function closedError(what: string, detail?: ErrorDetail): MosaikError {
  * Returns the error for a value created by another installed copy of Mosaik. `what` names the value, as in
  * `the secret key`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function otherCopyError(what: string): MosaikError {
@@ -100,8 +96,6 @@ export function otherCopyError(what: string): MosaikError {
 /**
  * Asserts an invariant. Throws `ERR_ASSERTION` if `condition` is falsy, which indicates a bug in Mosaik. Never use it
  * to validate data from peers.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

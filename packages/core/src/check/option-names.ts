@@ -5,8 +5,6 @@ import { editDistance } from './edit-distance.ts'
 /**
  * The option names that one function accepts in its options object.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface OptionNames {
@@ -36,8 +34,6 @@ const MAX_TYPOS = 2
  * Declares the valid names of an options object, for `warnUnknownOptions`. The compiler checks that `names` matches the
  * keys of `O` exactly. See {@link OptionNames} for `of` and `instead`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function optionNames<O extends object>(
@@ -55,8 +51,6 @@ export function optionNames<O extends object>(
  * Logs a warning for each unknown option in `given`, once per logger, and suggests the name that was probably meant. An
  * unknown option is ignored instead of rejected, because programs may pass one object to several calls.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function warnUnknownOptions(logger: Logger, kind: OptionNames, given: unknown): void {
@@ -73,8 +67,6 @@ export function warnUnknownOptions(logger: Logger, kind: OptionNames, given: unk
 
 /**
  * The names of {@link WaitOptions}, for `warnUnknownOptions`.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -21,8 +21,6 @@ type Missing<D> = Extract<D, undefined>
  * Validators for the options of public functions. Each has the form `check.<kind>(name, value, rule)`. It returns the
  * effective value, or throws `ERR_INVALID_OPTION` with the option's name, the given value and the allowed values.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export const check = {
@@ -152,8 +150,6 @@ export const check = {
 
 /**
  * Merges layers of options. For each option, the last defined value wins.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -73,8 +73,6 @@ export function canonical(value: CanonicalValue, name: string = 'value'): Uint8A
  *
  * Use it only for bytes that are soon copied or dropped. Each result keeps a whole block of the pool in memory.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function canonicalPooled(value: CanonicalValue, limits?: CanonicalLimits): Uint8Array {
@@ -84,8 +82,6 @@ export function canonicalPooled(value: CanonicalValue, limits?: CanonicalLimits)
 /**
  * Like `canonical`, but writes into `target` at `offset` and returns the end offset. If the bytes do not fit, it writes
  * nothing and returns the offset at which they would have ended.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

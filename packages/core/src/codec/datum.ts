@@ -43,8 +43,6 @@ export function datumCodec<T>(datum?: Datum<T>, general: Codec<unknown> = cbor()
  * Validates a value and returns the schema's output. Throws `ERR_INVALID_DATUM`, with the value in `error.datum`, if it
  * is invalid. Throws `ERR_INVALID_OPTION` if the schema returns a Promise.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: unknown): T {
@@ -67,8 +65,6 @@ export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: un
 /**
  * Like `validateDatum`, for decoded data. A schema may expect Buffers, but the decoder returns byte strings as
  * `Uint8Array`. So rejected data is validated once more, with its byte strings converted to Buffers.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -116,8 +112,6 @@ function rethrow(cause: unknown): never {
  * Returns a version of a codec for which `datumCodec` makes no defensive copies. Normally `datumCodec` copies both the
  * bytes that `encode` returns and the bytes that are passed to `decode`. Skipping the copies is safe only if nothing
  * keeps or changes those bytes. If `datum` is a schema rather than a codec, it is returned unchanged.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -13,8 +13,6 @@ const MAX_SLAB_BYTES = 16 * 1024
  * whole buffer in memory. Slabs do not have this problem: a slab holds only neighbouring entries of the queue, so all
  * its content is released at about the same time.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface SlabAllocator {
@@ -37,8 +35,6 @@ export interface SlabAllocator {
 
 /**
  * Creates a {@link SlabAllocator}. It allocates nothing until first use; its slabs then grow from 256 bytes to 16 KiB.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -82,8 +82,6 @@ export function shortId(id: string): string {
  * Compares two byte strings lexicographically, for sorting. Returns a negative number, zero or a positive number. A
  * prefix sorts first.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {

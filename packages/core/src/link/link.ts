@@ -7,8 +7,6 @@ import type { CloseReason } from './close-reason.ts'
 /**
  * Maximum payload of one frame, in bytes. Larger messages are split, so that they do not delay small control frames.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export const CHUNK_BYTES: number = 1024 * 1024

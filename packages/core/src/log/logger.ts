@@ -73,8 +73,6 @@ function newestLogger(): Logger | undefined {
 /**
  * Returns the logger for a component, such as `mosaik:discovery`, or `logger` itself if it has no `forComponent`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function componentLogger(logger: Logger, name: string): Logger {
@@ -129,8 +127,6 @@ export interface LateWarningOptions {
  *
  * The warning is the text from `what()`, and is logged once. If `isAlone` reports that the node has no peers at all,
  * the warning says that instead.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

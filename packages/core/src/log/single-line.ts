@@ -6,8 +6,6 @@ const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
  * Replaces control characters with spaces, so that text from a peer prints as one line and cannot forge other log
  * lines.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function singleLine(text: string): string {

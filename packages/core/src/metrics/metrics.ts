@@ -63,8 +63,6 @@ export interface MetricsScope extends Metrics {
 /**
  * Returns `metrics.scope()`. If `metrics` does not support scopes, returns a scope whose `close` removes nothing.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function metricsScope(metrics: Metrics): MetricsScope {

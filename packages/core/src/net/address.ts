@@ -84,8 +84,6 @@ export function readAddress(text: string): ReadAddress {
 /**
  * Parses a dial target: a peer id, `host:port`, or a multiaddr that `readAddress` accepts.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function readTarget(text: string): ReadAddress {
@@ -103,8 +101,6 @@ export function readTarget(text: string): ReadAddress {
 /**
  * Expands `host:port` to its TLS and QUIC multiaddrs. Any other string is returned unchanged, as a list of one.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function dialAddresses(target: string): readonly [string, ...string[]] {
@@ -120,8 +116,6 @@ export function dialAddresses(target: string): readonly [string, ...string[]] {
  * `ip:port` listens on that interface only. A port alone listens on each address in `wildcards`, such as `0.0.0.0` and
  * `::`. Any other string is returned unchanged, as a list of one.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function listenAddresses(text: string, wildcards: readonly string[]): readonly string[] {
@@ -134,8 +128,6 @@ export function listenAddresses(text: string, wildcards: readonly string[]): rea
 
 /**
  * Parses a peer id written in base58 or as a CID. Returns undefined if `text` is not a peer id.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

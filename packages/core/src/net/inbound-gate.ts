@@ -3,8 +3,6 @@ import type { PeerId } from '../id/types.ts'
 /**
  * Maximum numbers of concurrent inbound requests of a protocol, in total and per peer.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface InboundLimits {
@@ -14,8 +12,6 @@ export interface InboundLimits {
 
 /**
  * Limits concurrent inbound requests, so that one peer cannot exhaust a node's capacity.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -29,8 +25,6 @@ export interface InboundGate {
 
 /**
  * Creates an {@link InboundGate} with these limits.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -11,8 +11,6 @@ const HIGH_WATER_BYTES = 256 * 1024
  * iteration, as they do from the network. With immediate delivery, two ends that keep answering each other could
  * starve the event loop.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function localPair(self: PeerId, protocol: string, clock: Clock): { readonly dialer: ByteStream; readonly acceptor: ByteStream } {

@@ -1,8 +1,6 @@
 /**
  * Returns the value of an environment variable, or undefined if it is unset or empty.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function systemVariable(name: string): string | undefined {
@@ -11,8 +9,6 @@ export function systemVariable(name: string): string | undefined {
 
 /**
  * Returns all environment variables, including empty ones.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

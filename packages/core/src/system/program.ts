@@ -36,8 +36,6 @@ function describe(): ProgramInfo {
 /**
  * Returns the name of this machine, or `localhost` where a sandbox denies the system call.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function systemHostName(): string {

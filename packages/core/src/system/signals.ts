@@ -1,8 +1,6 @@
 /**
  * A signal that asks the process to stop, and its arrival time in milliseconds on the monotonic clock.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface StopRequest {
@@ -20,8 +18,6 @@ const SAME_WITHIN_MS = 300
  * Returns true if `next` is a duplicate of the signal `first` rather than a second request. Duplicates occur under a
  * runner such as pnpm: the terminal signals both the runner and its script, and the runner forwards its signal to the
  * script.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -48,8 +44,6 @@ const REGISTER = Symbol.for('mosaik.onStopSignal')
  * still runs 5 s after the tasks.
  *
  * A task that rejects sets the exit code to 1. A second signal exits immediately with code 1.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -6,8 +6,6 @@ import { policyRevision } from './updatable.ts'
 /**
  * A cache of successful validations, owned by the caller of `validateTickets`. See `createTicketCache`.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface TicketCache {
@@ -21,8 +19,6 @@ export interface TicketCache {
 
 /**
  * Options of `createTicketCache`.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -39,8 +35,6 @@ const SHOWN_REASONS = 5
  * Results are keyed by validator object, its policy, ticket, peer and network.
  *
  * Rejections are not cached, because a ticket may become valid later (`nbf`).
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

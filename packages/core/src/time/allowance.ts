@@ -1,8 +1,6 @@
 /**
  * A token-bucket rate limiter. Times are milliseconds on the monotonic clock.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Allowance {
@@ -17,8 +15,6 @@ export interface Allowance {
 
 /**
  * Creates a token bucket that holds `burst` tokens and gains one every `everyMs` milliseconds.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -3,8 +3,6 @@ import type { Prng } from '../random/prng.ts'
 /**
  * Parameters of an exponential backoff.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface BackoffPolicy {
@@ -21,8 +19,6 @@ export interface BackoffPolicy {
 /**
  * Yields an endless sequence of exponentially growing delays in milliseconds. The jitter keeps many nodes from retrying
  * at the same moment.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -4,8 +4,6 @@ import type { PeerView } from '../types.ts'
 /**
  * A `PeerCondition` (such as `onlineWhen`) with its defaults filled in.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Condition {
@@ -18,8 +16,6 @@ export interface Condition {
  * The properties of a peer that decide whether it counts towards a `Condition`, which requires a minimum
  * number of matching peers.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export interface Countable {
@@ -30,8 +26,6 @@ export interface Countable {
 /**
  * Whether these channels satisfy the condition. A peer for which the predicate throws does not count, and the error
  * goes to `onThrow`.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
@@ -46,8 +40,6 @@ export function isMet(condition: Condition, channels: Iterable<Countable>, onThr
 
 /**
  * Describes how many peers are connected and how many the condition needs, for messages.
- *
- * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */

@@ -4,8 +4,6 @@ import type { PeerEntry } from '../../types.ts'
  * Whether two catalog entries of a node have the same content. A periodic refresh of the entry does not count as a
  * difference, but a restart of the node does.
  *
- * Internal: shared by Mosaik's packages; programs should not need it.
- *
  * @category Internal
  */
 export function sameContent(a: PeerEntry, b: PeerEntry): boolean {
