@@ -46,8 +46,8 @@ export interface GraphqlPubSub<Events> extends PubSubEngine {
   close(): Promise<'OK'[]>
 }
 
-/** Release 0.6 sends and reads only the payload. `isSerialized` is true if its value is the result of a serializer. */
-type Message = readonly [...Payload, trigger?: string, isSerialized?: boolean]
+/** `isSerialized` is true if the payload's value is the result of a serializer. */
+type Message = readonly [...Payload, trigger: string, isSerialized: boolean]
 
 const NO_CONNECTION = 'nothing in its place, because the network replaces the connections to Redis'
 const NAMES = optionNames<GraphqlPubSubOptions>(
@@ -112,8 +112,8 @@ class MosaikPubSub extends library.PubSubEngine {
     this.#assertOpen()
     const pattern = options?.pattern ? String(trigger) : undefined
     const matches = pattern === undefined ? undefined : channelMatcher(pattern)
-    const deliver = (message: Message, subject: string): unknown => {
-      const channel = pattern === undefined ? String(trigger) : (message[2] ?? triggerOf(subject))
+    const deliver = (message: Message): unknown => {
+      const channel = pattern === undefined ? String(trigger) : message[2]
       if (matches?.(channel) === false) return undefined
       const payloads = this.#payloads.get(message) ?? new Map<string | undefined, unknown>()
       if (!payloads.has(pattern))
@@ -183,14 +183,9 @@ class MosaikPubSub extends library.PubSubEngine {
   }
 }
 
-/** In Redis, the triggers `7` and `'7'` are one channel. They have different subjects, as in release 0.6. */
+/** In Redis, the triggers `7` and `'7'` are one channel. They have different subjects. */
 function subjectsOf(trigger: string | number): string[] {
   const [text, number] = [String(trigger), Number(trigger)]
   const isNumeric = Number.isFinite(number) && String(number) === text
   return (isNumeric ? [text, number] : [trigger]).map((each) => subjectPart(each as string))
-}
-
-/** Reverses `subjectPart` for a message of release 0.6, unless the trigger was too long. */
-function triggerOf(subject: string): string {
-  return subject.startsWith('"') ? (JSON.parse(subject) as string) : subject
 }

@@ -2,7 +2,6 @@ import { format } from 'node:util'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { graphqlPubSub } from '../src/graphql-subscriptions.ts'
-import { graphqlPubSub as previousPubSub } from './previous/graphql-subscriptions.ts'
 
 /** Starts a simulated node for each of `creators`. */
 async function start(...creators) {
@@ -60,15 +59,4 @@ it('says what becomes of the parts of RedisPubSub that it lacks', async () => {
   expect(logged).toEqual([expect.stringContaining('the network replaces the connections to Redis')])
   expect(() => engines[0].getSubscriber()).toThrow('has no Redis client')
   expect(() => graphqlPubSub(nodes[0], { reviver() {}, deserializer() {} })).toThrow('cannot be used together')
-})
-
-it('exchanges messages with release 0.6', async () => {
-  const { world, engines } = await start(graphqlPubSub, previousPubSub)
-  const [heard, payload] = [[[], [], []], { file: Buffer.of(1) }]
-  for (const [index, engine] of engines.entries())
-    for (const trigger of ['a.b', 7]) await engine.subscribe(trigger, (value) => heard[index].push(value))
-  await engines[0].subscribe('a.*', (value) => heard[2].push(value), { pattern: true })
-  for (const engine of engines) for (const trigger of ['a.b', 7]) await engine.publish(trigger, payload)
-  await world.run(10)
-  expect(heard).toEqual([4, 4, 2].map((count) => Array(count).fill(payload)))
 })

@@ -5,7 +5,6 @@ import { Server } from 'socket.io'
 import msgpack from 'socket.io-msgpack-parser'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createAdapter } from '../src/socket.io.ts'
-import { createAdapter as createPrevious } from './previous/socket.io.ts'
 import { connect } from './servers.ts'
 
 const Bus = definePubSub('socket.io')
@@ -176,31 +175,17 @@ it('names the replacement of an option of the Redis adapter', async () => {
   expect(() => createAdapter(nodes[0], { requestsTimeout: 'soon' })).toThrow('requestsTimeout')
 })
 
-describe.each([
-  ['of this release', [createAdapter, createAdapter, createAdapter]],
-  ['of this release and of 0.6', [createAdapter, createPrevious, createAdapter]],
-  ['of 0.6 and of this release', [createPrevious, createAdapter, createAdapter]],
-])('replicas %s', (_, adapters) => {
+describe('replicas', () => {
   it('serve each other, also after a long silence', async () => {
-    // Release 0.6 runs on the timers of the process.
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] })
-    onTestFinished(() => void vi.useRealTimers())
-    const { world, servers, join, soon } = await start({}, adapters)
-    const pass = async (seconds, each = () => {}) => {
-      for (let i = 0; i < seconds; i++) await world.run((each(), vi.advanceTimersByTime(1_000), '1s'))
-    }
+    const { world, servers, join, soon } = await start()
     const clients = []
     for (const index of [0, 1, 2]) {
       clients.push(...(await Promise.all(Array.from({ length: index === 2 ? 130 : 1 }, () => join(index, '/team-1')))))
       await world.run(10)
     }
     const namespaces = servers.map((server, index) => server.of('/team-1').on('who', (answer) => answer(index)))
-    for (const prepare of [
-      () => pass(1),
-      () => pass(12),
-      () => pass(12, () => namespaces[adapters.indexOf(createPrevious)]?.serverSideEmit('tick')),
-    ]) {
-      await prepare()
+    for (const silence of ['1s', '12s']) {
+      await world.run(silence)
       for (const [index, namespace] of namespaces.entries()) {
         expect(idsOf(await soon(namespace.fetchSockets()))).toEqual(idsOfClients(clients))
         expect((await soon(namespace.serverSideEmitWithAck('who'))).toSorted()).toEqual([0, 1, 2].toSpliced(index, 1))
@@ -215,8 +200,8 @@ describe.each([
   })
 
   it('are found by a new replica as soon as it is connected', async () => {
-    const { world, nodes, join, addNode } = await start({}, adapters)
-    const slow = nodes[Math.max(0, adapters.indexOf(createPrevious))].streams.pubSub(Bus)
+    const { world, nodes, join, addNode } = await start()
+    const slow = nodes[0].streams.pubSub(Bus)
     const publish = slow.publish.bind(slow)
     vi.spyOn(slow, 'publish').mockImplementation((...message) => void world.clock.after(100, () => publish(...message)))
     const clients = await Promise.all([0, 1, 2].map((index) => join(index)))
@@ -230,12 +215,12 @@ describe.each([
   })
 
   it('do not wait for an emptied namespace that emits and asks after its close', async () => {
-    const { world, servers, join, soon } = await start({ cleanupEmptyChildNamespaces: true }, adapters)
+    const { world, servers, join, soon } = await start({ cleanupEmptyChildNamespaces: true })
     const [leaver, ...others] = await Promise.all([0, 1, 2].map((index) => join(index, '/team-1')))
     await world.run('1s')
     const { nsp } = leaver.socket
     leaver.socket.on('disconnect', () => nsp.emit('left')).disconnect()
-    if (adapters[0] === createAdapter) expect(idsOf(await soon(nsp.fetchSockets()))).toEqual(idsOfClients(others))
+    expect(idsOf(await soon(nsp.fetchSockets()))).toEqual(idsOfClients(others))
     await world.run(10)
     expect(others.map(({ heard }) => heard)).toEqual([[['left']], [['left']]])
     expect(idsOf(await soon(servers[1].of('/team-1').fetchSockets()))).toEqual(idsOfClients(others))

@@ -1,10 +1,6 @@
-import { databaseKeyOf, unpackItems } from '@mosaik/collections/internal'
-import { canonical, decodeCanonical, silentLogger, sleep, uniqueId } from '@mosaik/core'
-import { createInspector } from '@mosaik/inspect'
+import { sleep } from '@mosaik/core'
 import { defineCell, defineLocks, defineMap, defineTopic, defineWorkQueue } from '@mosaik/node'
-import { readGroupState } from '@mosaik/raft'
-import { expect, it, vi } from 'vitest'
-import { release } from '../../../../packages/raft/test/releases/released.ts'
+import { expect, it } from 'vitest'
 import { withMonitor } from '../../src/connect.ts'
 import { restoreCollections } from '../../src/data/backup/restore.ts'
 import { saveCollections } from '../../src/data/backup/save.ts'
@@ -86,28 +82,6 @@ it.each([
   }),
 )
 
-it('commands work with replicas of release 0.6.0, and become clients with the first upgraded one', () =>
-  inWorld(async ({ world, save, restore }) => {
-    const old = release('0.6.0')
-    const discovery = await old.createDiscovery(await world.endpoint('shop'))
-    const groups = old.createGroups(discovery)
-    const collections = old.createCollections(groups)
-    createInspector({ discovery, groups, collections, streams: { describe: () => [] } }) // the bundle has no inspector
-    const orders = old.openDatabase(collections, 'shop').writer(old.defineMap('orders'))
-    await orders.insert('tea', 1)
-    const { node, mosaik } = createScene((name, options) => world.node(name, { discovery: options }))
-    const warn = vi.fn<() => void>()
-    const get = () => mosaik('map orders get tea', { logger: { ...silentLogger, warn } })
-    const backup = await save()
-    await mosaik('map orders set tea 2')
-    expect([await get(), orders.get('tea')]).toEqual([[2], 2])
-    expect(warn.mock.calls.join()).toContain('copies the whole database')
-    await restore(backup)
-    await (await node('ann')).database('shop').ready()
-    warn.mockClear()
-    expect([await get(), warn.mock.calls]).toEqual([[1], []])
-  }))
-
 it('without a majority, a command fails at once, and a stale backup still works', () =>
   inWorld(async ({ world, save }) => {
     const members = await Array.fromAsync({ length: 3 }, () => world.node('shop', { replicas: 3 }))
@@ -118,22 +92,4 @@ it('without a majority, a command fails at once, and a stale backup still works'
     const { mosaik } = createScene((name, discovery) => world.node(name, { discovery }))
     await expect(mosaik('map orders get 0')).rejects.toThrow('no majority')
     expect((await save({ stale: true, only: ['orders'] })).collections).toMatchObject([{ entries: 1, isStale: true }])
-  }))
-
-it('a replica answers the questions with which the command line of release 0.6 reads a key and writes', () =>
-  inWorld(async ({ node }) => {
-    const [ann, visitor] = [await node(), await node()]
-    const db = ann.database('shop')
-    const orders = db.writer(Orders)
-    await orders.extend(Array.from({ length: 200 }, (_, i) => [i, `value ${i}`]))
-    const execute = vi.spyOn(db.host.log, 'execute')
-    await orders.insert(0, 'again')
-    const command = db.host.root.machine.codecs.command.encode(execute.mock.lastCall[0])
-    await orders.remove(0)
-    const asking = { member: ann.local.id, group: db.group.id, key: databaseKeyOf(uniqueId('shop'), undefined) }
-    const ask = async (question) => (await readGroupState(visitor.discovery.endpoint, { ...asking, question: canonical(question) })).items
-    const [[, response]] = unpackItems(await ask({ command }))
-    expect([decodeCanonical(response), orders.get(0)]).toMatchObject([{ index: orders.version.index }, 'again'])
-    const items = Buffer.from(await ask({ name: 'orders', keys: [150] }))
-    expect([99, 149, 150].map((i) => items.includes(`value ${i}`))).toEqual([true, false, true])
   }))

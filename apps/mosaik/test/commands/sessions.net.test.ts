@@ -2,7 +2,6 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNetwork, defineMap } from '@mosaik/node'
-import { CLIENT_PROTOCOL } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { sessionStore } from '../../../../packages/adapters/src/session.ts'
 import { createScene } from './scene.ts'
@@ -39,7 +38,4 @@ it('the sessions of connect-redis are usable after an import, and still expire a
   const onValue = () => void (members = db.group.status().members.length)
   await mosaik(['map', 'sessions', 'import', dump], { onValue })
   expect([members, await store.length()]).toEqual([1, 301])
-
-  ann.discovery.endpoint.unhandle(CLIENT_PROTOCOL) // like a replica of release 0.6
-  expect([await mosaik('map sessions get a', { onValue }), members]).toMatchObject([{ length: 1 }, 2])
 })

@@ -4,7 +4,7 @@ import { isAnyArrayBuffer, isBoxedPrimitive, isDate } from 'node:util/types'
 /** A value as JSON, and the binary data that was taken out of it. The JSON also has the path of each. */
 export type Payload = readonly [json: string, binaries: readonly Uint8Array[]]
 
-/** A date or a number that JSON changes, with its value as text. Release 0.6 ignores it, and reads the JSON. */
+/** A date or a number that JSON changes, with its value as text. */
 type Exact = readonly [path: string[], kind: 'date' | 'number', value: string]
 
 /**

@@ -156,15 +156,10 @@ export class MosaikAdapter extends library.Adapter implements LocalAdapter {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#cluster?.delete(this)
-    this.#signal(Type.Close)
-  }
-
-  announce(): void {
-    this.#signal(Type.Heartbeat)
+    this.#cluster?.send(this.subject, this.uid, this.#encode(Type.Close, {}, this.uid), [Type.Close, null])
   }
 
   receive({ type, uid, data }: AdapterMessage): void {
-    if (type === Type.InitialHeartbeat || type === Type.Heartbeat) return
     const { requestId, packet, opts, rooms = [] } = data
     const options = { rooms: new Set(opts?.rooms), except: new Set(opts?.except), flags: opts?.flags ?? {} }
     const respond = (kind: number, details: MessageData): void => {
@@ -277,12 +272,6 @@ export class MosaikAdapter extends library.Adapter implements LocalAdapter {
     // Handlers of `disconnect` often emit while the process stops, and must not crash it.
     if (!this.#cluster.send(subject, this.uid, payload, head))
       warnOnce(this.#cluster.logger, 'socket.io reaches only local clients, because the network has closed; close socket.io first')
-    // They also emit in a namespace that was closed for being empty. Release 0.6 then counts the adapter again.
-    else if (this.#isClosed) this.#signal(Type.Close)
-  }
-
-  #signal(type: number): void {
-    this.#cluster?.send(this.subject, this.uid, this.#encode(type, {}, this.uid), [type, null])
   }
 
   #fail(asker: string, requestId: string, error: unknown): void {

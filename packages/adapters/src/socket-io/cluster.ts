@@ -4,7 +4,7 @@ import type { Bus } from '../shared/bus.ts'
 import { decodePayload, encodePayload, type Payload } from '../shared/payload.ts'
 import { type MessageData, type Frame, type MessageHead, type AdapterMessage, Type } from './messages.ts'
 
-/** How long requests await a newly connected node without the mark, ms. It may run release 0.6, and send heartbeats. */
+/** How long requests await a newly connected node without the mark, ms. Its entry may be on its way. */
 const MEETING_MS = 500
 
 /** The adapter of one namespace on this node. */
@@ -13,8 +13,6 @@ export interface LocalAdapter {
   /** The namespace, as one part of a subject. */
   readonly subject: string
   receive(message: AdapterMessage): void
-  /** Sends a heartbeat, without which release 0.6 does not count the adapter. */
-  announce(): void
 }
 
 export interface ClusterRequest {
@@ -29,7 +27,6 @@ export interface ClusterRequest {
 }
 
 interface Pending {
-  readonly subject: string
   readonly request: ClusterRequest
   /** The node of each awaited responder. The key is an adapter's uid, or a node's id until it has named its adapters. */
   readonly awaited: Map<string, PeerId>
@@ -56,7 +53,7 @@ export function clusterOf(bus: Bus<Frame>): Cluster {
  *
  * A node that runs a server marks its catalog entry. A request awaits every connected node with that mark, and each
  * responds even if it lacks the namespace. So nodes keep no state about each other's namespaces, and send nothing while
- * idle. Release 0.6 has no mark: its adapters are known by their heartbeats, and get heartbeats in return.
+ * idle.
  */
 export class Cluster {
   readonly logger: Logger
@@ -65,8 +62,6 @@ export class Cluster {
   readonly #mark: UniqueId
   readonly #id: string
   readonly #local = new Map<string, Set<LocalAdapter>>()
-  /** The node of each adapter of release 0.6, by namespace and uid. */
-  readonly #previous = new Map<string, Map<string, PeerId>>()
   readonly #pending = new Map<string, Pending>()
   /** The nodes that are within `MEETING_MS`, each with the function that cancels its timer. */
   readonly #meetings = new Map<PeerId, () => void>()
@@ -93,7 +88,6 @@ export class Cluster {
   add(adapter: LocalAdapter): void {
     if (!this.#isClosed) this.#withdrawMark ??= this.#directory.advertiseConsumer(this.#mark)
     this.#local.set(adapter.subject, (this.#local.get(adapter.subject) ?? new Set<LocalAdapter>()).add(adapter))
-    if (this.#previous.has(adapter.subject)) adapter.announce()
   }
 
   delete(adapter: LocalAdapter): void {
@@ -121,11 +115,9 @@ export class Cluster {
 
   /** Returns the responders that a request of `asker` would await now, in the form of `Pending.awaited`. */
   respondersFor(asker: LocalAdapter): Map<string, PeerId> {
-    const responders = new Map([...(this.#previous.get(asker.subject) ?? [])].filter(([, peer]) => this.#isConnected(peer)))
+    const responders = new Map<string, PeerId>()
     if (this.#isClosed) return responders
-    const known = new Set(responders.values())
-    for (const peer of this.#bus.pubSub.peers.value)
-      if (this.#hasMark(peer) || (this.#meetings.has(peer) && !known.has(peer))) responders.set(peer, peer)
+    for (const peer of this.#bus.pubSub.peers.value) if (this.#hasMark(peer) || this.#meetings.has(peer)) responders.set(peer, peer)
     for (const { uid } of this.#others(asker.subject, asker.uid)) responders.set(uid, this.#bus.endpoint.id)
     return responders
   }
@@ -135,7 +127,7 @@ export class Cluster {
     const [requestId, awaited, done] = [this.nextId(), this.respondersFor(asker), Promise.withResolvers<void>()]
     request.send(requestId)
     if (awaited.size === 0) return
-    this.#pending.set(requestId, { subject: asker.subject, request, awaited, done })
+    this.#pending.set(requestId, { request, awaited, done })
     const cancel = this.#bus.endpoint.clock.after(request.timeout, () => {
       const nodes = [...new Set(awaited.values())].join(', ')
       done.reject(new MosaikError('ERR_TIMEOUT', `timeout reached: ${request.method} waited ${request.timeout} ms for ${nodes}`))
@@ -150,8 +142,7 @@ export class Cluster {
 
   #onMessage([peer, uid, payload, head]: Frame, subject: string): void {
     const adapters = this.#others(subject, uid)
-    const [type, requestId] = head ?? [(decodePayload(payload) as AdapterMessage).type, null]
-    if (head === undefined) this.#followPrevious(subject, type, uid, peer)
+    const [type, requestId] = head
     if (type === Type.Close) return this.#stopAwaiting((key) => key === uid)
     if (requestId !== null && peer !== this.#bus.endpoint.id) {
       const data: MessageData = { requestId, uids: adapters.map((adapter) => adapter.uid) }
@@ -169,10 +160,8 @@ export class Cluster {
     try {
       if (message.type === Type.Failure)
         throw new MosaikError('ERR_INVALID_DATUM', `${peer} cannot send its response to ${request.method}: ${message.data.reason}`)
-      // Release 0.6 does not name its responders first.
-      const responders = message.data.uids ?? (awaited.has(peer) ? [uid] : [])
       awaited.delete(peer)
-      if (this.#isConnected(peer)) for (const responder of responders) awaited.set(responder, peer)
+      if (this.#isConnected(peer)) for (const responder of message.data.uids ?? []) awaited.set(responder, peer)
       if (message.type !== Type.Responders && request.onResponse(message, uid)) awaited.delete(uid)
       if (awaited.size === 0) done.resolve()
     } catch (error) {
@@ -180,30 +169,11 @@ export class Cluster {
     }
   }
 
-  /**
-   * An adapter of release 0.6 sends a heartbeat when it starts or meets a node, and 5 s after its last request or
-   * `serverSideEmit`. It forgets an adapter that has been silent for 10 s. A response counts as a heartbeat.
-   */
-  #followPrevious(subject: string, type: number, uid: string, peer: PeerId): void {
-    const isHeartbeat = type === Type.InitialHeartbeat || type === Type.Heartbeat
-    if (isHeartbeat || type === Type.ServerEmit) for (const adapter of this.#local.get(subject) ?? []) adapter.announce()
-    const adapters = this.#previous.get(subject) ?? new Map<string, PeerId>()
-    // This node may hear a heartbeat just before it counts the sender as connected.
-    if (isHeartbeat) this.#previous.set(subject, adapters.set(uid, peer))
-    else if (type === Type.Close && adapters.delete(uid) && adapters.size === 0) this.#previous.delete(subject)
-  }
-
   async #followPeers(): Promise<void> {
     const { peers } = this.#bus.pubSub
     while (!this.#isClosed) {
       const before = peers.value
       await peers.changed().catch(() => (this.#isClosed = true))
-      const { value: catalog } = this.#directory.catalog
-      const hasLeft = (peer: PeerId): boolean => !this.#isConnected(peer) && (before.has(peer) || catalog.get(peer) === undefined)
-      for (const [subject, adapters] of this.#previous) {
-        for (const [uid, peer] of adapters) if (hasLeft(peer)) adapters.delete(uid)
-        if (adapters.size === 0) this.#previous.delete(subject)
-      }
       this.#stopAwaiting((_, peer) => !this.#isConnected(peer))
       for (const peer of peers.value.difference(before)) if (!this.#hasMark(peer)) this.#meet(peer)
     }
@@ -211,16 +181,12 @@ export class Cluster {
     this.#withdrawMark?.()
   }
 
-  /** At the end of a meeting, requests await only the adapters whose heartbeats the node has sent. */
+  /** At the end of a meeting, requests stop awaiting a node that still lacks the mark. */
   #meet(peer: PeerId): void {
     const end = (): void => {
       this.#meetings.delete(peer)
       if (this.#hasMark(peer)) return
-      for (const { subject, awaited, done } of this.#pending.values()) {
-        if (!awaited.delete(peer)) continue
-        for (const [uid, node] of this.#previous.get(subject) ?? []) if (node === peer) awaited.set(uid, peer)
-        if (awaited.size === 0) done.resolve()
-      }
+      for (const { awaited, done } of this.#pending.values()) if (awaited.delete(peer) && awaited.size === 0) done.resolve()
     }
     this.#meetings.get(peer)?.()
     this.#meetings.set(peer, this.#bus.endpoint.clock.after(MEETING_MS, end))

@@ -2,10 +2,8 @@ import type { PeerId } from '@mosaik/core'
 import type { BroadcastFlags, Room } from 'socket.io-adapter'
 import type { Payload } from '../shared/payload.ts'
 
-/** The types up to 13 are those of Socket.IO's `ClusterAdapter`, on which release 0.6 is built. It ignores the others. */
+/** The types up to 13 are those of Socket.IO's `ClusterAdapter`. */
 export const Type = {
-  InitialHeartbeat: 1,
-  Heartbeat: 2,
   Broadcast: 3,
   Join: 4,
   Leave: 5,
@@ -23,7 +21,7 @@ export const Type = {
   Failure: 101,
 } as const
 
-/** The `uid` of a message whose sender release 0.6 neither counts as a server, nor as having responded. */
+/** The `uid` of an adapter whose network has yet to start, and of each part of a response but the last. */
 export const ANONYMOUS = 'emitter'
 
 /** Each type of message uses a few of these fields. */
@@ -34,7 +32,7 @@ export interface MessageData {
   readonly rooms?: Room[]
   readonly close?: boolean
   readonly sockets?: unknown[]
-  /** Number of sockets in all parts of a response. Only the last part has it, and release 0.6 sends none. */
+  /** Number of sockets in all parts of a response. Only the last part has it. */
   readonly total?: number
   readonly clientCount?: number
   readonly uids?: string[]
@@ -51,5 +49,5 @@ export interface AdapterMessage {
 /** What a node must know of a message even if it lacks the namespace. */
 export type MessageHead = readonly [type: number, requestId: string | null]
 
-/** `uid` identifies the sender's adapter, of which a server has one for each namespace. Release 0.6 sends no head. */
-export type Frame = readonly [peer: PeerId, uid: string, payload: Payload, head?: MessageHead]
+/** `uid` identifies the sender's adapter, of which a server has one for each namespace. */
+export type Frame = readonly [peer: PeerId, uid: string, payload: Payload, head: MessageHead]

@@ -1,6 +1,6 @@
 /**
- * Asks one member of a database the questions of `questions.ts`. Unlike a client, this needs no leader, and also works with
- * members of release 0.6. The functions reject like `readGroupState`.
+ * Asks one member of a database the questions of `questions.ts`. Unlike a client, this needs no leader.
+ * The functions reject like `readGroupState`.
  */
 import { canonical, type CanonicalValue, decodeCanonical, type Endpoint, type StoreId } from '@mosaik/core'
 import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mosaik/raft'

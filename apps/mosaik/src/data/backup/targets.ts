@@ -73,7 +73,7 @@ export class RestoreTargets {
     // The question finds the secret, and fails at once if the database has no majority.
     const { secret } = await copyDatabase(this.#client, database, { name: '' }, { secrets, signal, stale: false })
     const opened = new Map((await openedIn(this.#client, database, { secret, signal })).map((each) => [each.id, each]))
-    const home = await useDatabase(this.#client, database, secret, signal)
+    const home = await useDatabase(this.#client, database, secret)
     await untilLoaded(this.#client, home, signal)
     const bytes = new Map((await home.fetchList({ signal })).map((each) => [storeIdOf(each.name, each.version), each.bytes]))
     return { database: home, secret, opened, bytes }

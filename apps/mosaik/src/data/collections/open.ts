@@ -5,7 +5,6 @@ import type { Collection, Collections, Database, Definition } from '@mosaik/node
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { definitionFor, isCalled, nameOrIdOf } from './find.ts'
-import { roleIn } from './role.ts'
 import { otherGroup, validatorsOf } from './tickets.ts'
 
 /** Timeout for a collection to come online, ms. */
@@ -40,7 +39,7 @@ export async function openFound(client: NetworkClient, found: CollectionState, a
   // A report cuts a long name short. The id then stands for it.
   const definition = definitionFor(found, secret, isCalled(found, name) ? name : undefined, types, validatorsOf(client, found))
   if (database === undefined) return openCollection(client, definition, access)
-  const home = await useDatabase(client, found, secret, signal)
+  const home = await useDatabase(client, found, secret)
   const handle = copy ? home.writer(definition) : (home.writer(definition, { copy }) as Collection<unknown>)
   await untilLoaded(client, home, signal).catch(async (error: unknown) => {
     await handle.close()
@@ -50,17 +49,12 @@ export async function openFound(client: NetworkClient, found: CollectionState, a
   return handle
 }
 
-/** Opens a database, or that of a collection, in the role that `roleIn` chooses. It closes with the network. */
-export async function useDatabase(
-  client: NetworkClient,
-  found: CollectionState,
-  secret: string | undefined,
-  signal: AbortSignal,
-): Promise<Database> {
+/** Opens a database, or that of a collection, as a client, unless it is open already. It closes with the network. */
+export async function useDatabase(client: NetworkClient, found: CollectionState, secret: string | undefined): Promise<Database> {
   const { group, definition } = found
-  const role = await roleIn(client, group, signal)
+  const isOpen = client.network.collections.describeDatabases?.().some((each) => each.group === group) === true
   const database = client.network.database(nameOrIdOf(found.database ?? found), {
-    ...role,
+    ...(!isOpen && { client: true }),
     ...validatorsOf(client, found),
     ...(secret !== undefined && { secret }),
   })
