@@ -44,9 +44,9 @@ async function play(
   await world.run(() => test(world, enter), { within: '10m' })
 }
 
-/** Enters the kitchen as the chat of release 0.6.0 does, on that release's library and with its definitions. */
+/** Enters the kitchen as the chat of release 0.8.0 does, on that release's library and with its definitions. */
 async function enterReleased(world: ReturnType<typeof simWorld>, name: string, through: Person) {
-  const old = release('0.6.0')
+  const old = release('0.8.0')
   const endpoint = await world.endpoint('chat')
   const collections = old.createCollections(
     old.createGroups(await old.createDiscovery(endpoint, { bootstrap: through.network.local.addresses })),
@@ -130,7 +130,7 @@ describe.each(sized([1], [1, 2, 3]))('a room, seed %i', (seed) => {
       expect(reported()).toEqual(otherSides)
     }))
 
-  it('shares the room with a chat of release 0.6.0', () =>
+  it('shares the room with a chat of release 0.8.0', () =>
     play(seed, async (world, enter) => {
       const [ann, bob] = [await enter('ann'), await enter('bob')]
       await world.run('10s')

@@ -4,7 +4,7 @@ import type { Release } from '../../raft/test/releases/released.ts'
 import type { DatabaseOptions, networkOn } from '../src/index.ts'
 
 /** The bundle of a release has only the layers, so this composes the part of a node that a pod uses. */
-export const libraryOf = (release: Release) => ({
+const libraryOf = (release: Release) => ({
   ...release,
   async networkOn(endpoint: Endpoint, options: Parameters<typeof networkOn>[1] = {}) {
     const discovery = await release.createDiscovery(endpoint, options.discovery)

@@ -17,9 +17,8 @@ import type {
   StreamsOptions,
 } from './types.ts' // prettier-ignore
 import type { Subscribe } from './wire/messages.ts'
-import { INVITE_PROTOCOL, PREVIOUS_STREAMS_PROTOCOL, STREAMS_PROTOCOL } from './wire/protocol.ts'
+import { INVITE_PROTOCOL, STREAMS_PROTOCOL } from './wire/protocol.ts'
 
-const PROTOCOLS = [STREAMS_PROTOCOL, PREVIOUS_STREAMS_PROTOCOL]
 /** Default timeout of `close`, ms. */
 const CLOSE_MS = 4_000
 
@@ -55,7 +54,7 @@ class NodeStreams implements Streams, PeerFollower {
     this.#acceptor = new SubscriptionAcceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
     this.#subscriptions = new SubscriptionPool(this.#context, this.#consumers, (stream) => this.#acceptor.accept(stream))
     this.#roster = createPeerRoster(discovery, this)
-    for (const protocol of PROTOCOLS) discovery.endpoint.handle(protocol, (stream: ByteStream) => this.#acceptor.accept(stream))
+    discovery.endpoint.handle(STREAMS_PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
     discovery.endpoint.handle(INVITE_PROTOCOL, (stream: ByteStream) => {
       createLink(stream, { clock: this.#context.clock }).abort(CloseReasons.Success)
       this.#onInvited(stream.peerId)
@@ -246,7 +245,7 @@ class NodeStreams implements Streams, PeerFollower {
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
     // Unregister the protocol last, so that consumers can still reconnect while queued items are being delivered.
-    for (const protocol of PROTOCOLS) this.#context.endpoint.unhandle(protocol)
+    this.#context.endpoint.unhandle(STREAMS_PROTOCOL)
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

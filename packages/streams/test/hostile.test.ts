@@ -157,7 +157,7 @@ describe('a hostile producer', () => {
     [
       'more items than there was credit for',
       (link) => {
-        link.send(encodeStart('wait'))
+        link.send(encodeStart('wait', { series: 1, index: 0 }))
         for (let i = 0; i < 5; i++) link.send(Uint8Array.of(1))
       },
       400,
@@ -165,7 +165,7 @@ describe('a hostile producer', () => {
     [
       'a broken notice',
       (link) => {
-        link.send(encodeStart('drop'))
+        link.send(encodeStart('drop', { series: 1, index: 0 }))
         link.send(ESCAPE)
         link.send(Uint8Array.of(1))
       },
@@ -201,7 +201,7 @@ describe('a hostile producer', () => {
       c.endpoint.handle(STREAMS_PROTOCOL, (stream) => {
         const link = createLink(stream, { clock: c.endpoint.clock })
         void link.receive().then(() => {
-          link.send(encodeStart('drop'))
+          link.send(encodeStart('drop', { series: 1, index: 0 }))
           link.send(ESCAPE)
           link.send(encodeNotice(Number.MAX_SAFE_INTEGER))
           link.send(Uint8Array.of(7))

@@ -22,7 +22,7 @@ test('the page of streams shows the bytes of its messages', () => {
   expect(dense).toContain(`\n\`${hex(encodeNotice(3))}\`saythatthreeitemsweredropped`)
   expect(ESCAPE).toHaveLength(0)
   const policies = ['disconnect', 'drop', 'wait'] as const
-  for (const [i, policy] of policies.entries()) expect(encodeStart(policy)[1]).toBe(i)
+  for (const [i, policy] of policies.entries()) expect(encodeStart(policy, { series: 1, index: 0 })[1]).toBe(i)
   expect(page.replaceAll('\n', ' ')).toContain('0 disconnect,   1 drop, 2 wait')
 })
 

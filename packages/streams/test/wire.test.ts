@@ -29,7 +29,10 @@ describe('messages', () => {
       ),
     )
     for (const lagging of ['disconnect', 'drop', 'wait'] as const)
-      for (const from of [undefined, { series: 2 ** 52 - 1, index: 2 ** 40 }])
+      for (const from of [
+        { series: 0, index: 0 },
+        { series: 2 ** 52 - 1, index: 2 ** 40 },
+      ])
         expect(decodeStart(encodeStart(lagging, from))).toEqual({ lagging, from })
   })
 

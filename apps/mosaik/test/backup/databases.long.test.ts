@@ -208,7 +208,6 @@ it('a failure to open one collection leaves the database open for the others', (
         client,
         { id: uniqueId('shop'), name: 'shop', group: db.group.id, definition: { validators: 0 } },
         undefined,
-        signal,
       )
       return await untilLoaded(client, opened, signal).then(() => opened)
     }

@@ -3,15 +3,10 @@ import { Queue, Worker } from 'bullmq'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { strictLogger } from '../../../../tools/test/strict-logger.ts'
 import { inDeployment } from '../../../node/test/deployment.ts'
-import { libraryOf } from '../../../node/test/released.ts'
-import { previous, withClients } from '../../../raft/test/releases/mixed.ts'
+import { released } from '../../../node/test/released.ts'
 import { bullmqBackend } from '../../src/bullmq.ts'
 
-// Replicas of 0.7.0 do not run the rules, so their clients copy the queues.
-it.each([
-  ['0.7.0', libraryOf(withClients), 4],
-  ['0.8.0', libraryOf(previous), 0],
-])('each job runs once while the clients and then the replicas are upgraded from %s, and rolled back', (_, released, copying) =>
+it('each job runs once while the clients and then the replicas are upgraded from the previous release, and rolled back', () =>
   inDeployment(
     async (shop) => {
       using warn = vi.spyOn(strictLogger, 'warn')
@@ -45,14 +40,14 @@ it.each([
       const copies = () => clients().filter(({ db }) => db.list().some(({ name }) => name === 'bullmq')).length
       const roll = async () => {
         await replace(current, clients())
-        expect(copies()).toBe(copying)
+        expect(copies()).toBe(0)
         await replace(current, shop.replicas.slice(1, 2))
         await pass(10_000)
-        expect(copies()).toBe(0) // a leader of 0.7.0 still lacks the rules
+        expect(copies()).toBe(0)
         await replace(current, shop.replicas)
         await replace(released, [shop.workers[0], shop.web[0]])
         await replace(released, shop.replicas)
-        expect(copies()).toBe(copying)
+        expect(copies()).toBe(0)
       }
       const load = async () => {
         for (; !rolled.signal.aborted; await pass(200)) {
@@ -64,8 +59,7 @@ it.each([
       await Promise.all([load(), roll().finally(() => rolled.abort())])
       await pass(1_000)
       expect([runs.toSorted((a, b) => a - b), errors]).toEqual([added, []])
-      expect(warn.mock.calls.filter((parts) => parts.join().includes('runs it on copies'))).toHaveLength(copying)
+      expect(warn.mock.calls.filter((parts) => parts.join().includes('runs it on copies'))).toHaveLength(0)
     },
     { library: released, volume: 2 ** 30 },
-  ),
-)
+  ))

@@ -14,7 +14,7 @@ const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
 /** Maximum number of entries and departures in a catalog, including this node's own entry. */
 const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
-/** The root with which a newcomer says that it accepts a `referral`. To a node of 0.7.0, it is a root that differs. */
+/** The root with which a newcomer says that it accepts a `referral`. */
 export const NEWCOMER_ROOT: UniqueId = idFromBytes(new Uint8Array(ID_BYTES))
 const MAX_REFERRED = 4
 

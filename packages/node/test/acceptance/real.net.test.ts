@@ -14,7 +14,7 @@ import { codeOf, metric, outcome, take } from './support.ts'
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 const TCP = '/ip4/127.0.0.1/tcp/0'
 const Ticks = defineStream<number>('ticks')
-const PROTOCOLS = ['/mosaik/discovery/sync/1.0', '/mosaik/discovery/ping/1.0', '/mosaik/streams/1.0']
+const PROTOCOLS = ['/mosaik/discovery/sync/1.0', '/mosaik/discovery/ping/1.0', '/mosaik/streams/1.1']
 
 const start = (name: string, bootstrap: readonly string[] = [], options: NetworkOptions = {}): Promise<Network> =>
   createNetwork(name, { listen: [QUIC], ...options, discovery: { bootstrap, ...options.discovery } })

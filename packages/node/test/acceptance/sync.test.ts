@@ -53,7 +53,7 @@ describe('syncWith', () => {
       const a = await node()
       const listener = await world.endpoint('acceptance')
       const heard: Uint8Array[] = []
-      for (const protocol of ['/mosaik/discovery/sync/1.0', '/mosaik/discovery/ping/1.0', '/mosaik/streams/1.0']) {
+      for (const protocol of ['/mosaik/discovery/sync/1.0', '/mosaik/discovery/ping/1.0', '/mosaik/streams/1.1']) {
         listener.handle(protocol, (stream) => {
           void stream.readable.pipeTo(new WritableStream({ write: (chunk) => void heard.push(chunk) })).catch(() => {})
         })

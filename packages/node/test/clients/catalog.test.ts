@@ -1,5 +1,4 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { release } from '../../../raft/test/releases/released.ts'
 import { createTicket, defineFunction, defineMap, defineStream, type Network, networkOn, secretKey } from '../../src/index.ts'
 import { simWorld } from '../../src/testing/index.ts'
 
@@ -75,12 +74,4 @@ it('replaces the entry of an earlier run with the same key at once', async () =>
   const client = await start({}, key)
   await world.run(200)
   expect(entryAt(bystander, client)?.hasTag('old')).toBe(false)
-})
-
-it('announces a client at once to a peer of 0.7.0', async () => {
-  const { world, start } = await service()
-  const old = await release('0.7.0').createDiscovery(await world.endpoint('net'), {})
-  const client = await start()
-  await world.run(client.discovery.syncWith(old.endpoint.addresses[0]!))
-  expect(old.catalog.value.has(client.local.id)).toBe(true)
 })

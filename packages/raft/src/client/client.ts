@@ -338,7 +338,7 @@ export class GroupClient {
   }
 
   #ping(link: ReplicaLink): void {
-    if (link.hasControl) link.send([['ping', Math.floor(this.#init.peers.clock.monotonic())]], true)
+    link.send([['ping', Math.floor(this.#init.peers.clock.monotonic())]], true)
   }
 
   #greet(link: ReplicaLink): void {

@@ -1,4 +1,4 @@
-import { type CloseReason, CloseReasons, createLink, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
+import { type CloseReason, CloseReasons, createLink, type GroupId, type Link, type PeerId } from '@mosaik/core'
 import type { TicketValidator } from '@mosaik/core'
 import type { PeerContext, PeerEntry } from '@mosaik/discovery'
 import { HostWatch } from '../bond/driver/host-watch.ts'
@@ -39,8 +39,6 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
   /** The monotonic time at which bytes last arrived, and the number of the client's ticks since. */
   heardAt: number
   silentTicks = 0
-  /** Whether the replica knows control messages and pings. */
-  hasControl = false
   readonly #ending = new AbortController()
   #link: Link | undefined
   #sender: PieceSender | undefined
@@ -51,12 +49,12 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
     this.heardAt = target.peers.clock.monotonic()
     this.ended = new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason as CloseReason), { once: true }))
     this.#open(target, entry, listener).catch((error: unknown) =>
-      this.end({ ...CloseReasons.UnexpectedClose, detail: explain(target, entry, error as Error) }),
+      this.end({ ...CloseReasons.UnexpectedClose, detail: (error as Error).message }),
     )
   }
 
   send(message: Out, isControl: boolean = false): void {
-    if (message.length > 0) this.#sender?.send(message, isControl && this.hasControl)
+    if (message.length > 0) this.#sender?.send(message, isControl)
   }
 
   end(reason: CloseReason): void {
@@ -89,11 +87,10 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
     let isWelcome = false
     const join = joinPieces<unknown>(listener.maxBytes, (message, isControl) => {
       if (isWelcome) return isControl ? listener.receivedControl(message as Outcome[]) : listener.received(message as In)
-      const [proof, leader, revision = 0] = message as Welcome
+      const [proof, leader] = message as Welcome
       const expected = steerProof(secretOf(key), { ...instruction, action: 'serve' }, parties)
       if (!isSameProof(bytes(proof, 'proof'), expected)) return this.end(GroupCloseReasons.InvalidProof)
       isWelcome = true
-      this.hasControl = revision > 0
       listener.welcomed(leader ?? undefined)
     })
     const heard = (): void => {
@@ -118,10 +115,4 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
 
 function refusal(side: string, why = 'no reason was given'): CloseReason {
   return { ...GroupCloseReasons.NotAllowed, detail: `${side}: ${why}` }
-}
-
-function explain({ peers }: LinkTarget, { peerId, about }: PeerEntry, error: Error): string {
-  const isRefused = MosaikError.is(error, 'ERR_UNREACHABLE') && peers.endpoint.connections.value.has(peerId)
-  if (!isRefused || /^0\.[56]\./.test(about?.mosaik ?? '0.6.') === false) return error.message
-  return 'it does not serve clients, since it is stopping or runs a release of Mosaik before 0.7; upgrade the replicas first'
 }

@@ -48,8 +48,6 @@ export class ServedClient implements CallingClient, FeedClient {
   /** The last frame's index, and the status as of the last frame. */
   #sent = { index: 0, key: [] as readonly unknown[] }
   #largestFrame = 0
-  /** Whether the client knows control messages. */
-  #hasControl = false
   #pingedAt: number | null = null
 
   constructor(link: Link, member: GroupMember, source: FeedSource, proof: Uint8Array) {
@@ -143,10 +141,9 @@ export class ServedClient implements CallingClient, FeedClient {
     }
   }
 
-  #greet([, level, lineage, index, mayLeave, feed, revision = 0]: Request & { 0: 'hello' }): void {
+  #greet([, level, lineage, index, mayLeave, feed]: Request & { 0: 'hello' }): void {
     if (this.#phase !== 'new') throw malformed('request: a second hello')
     this.#phase = 'greeted'
-    this.#hasControl = count(revision, 'revision') > 0
     const subscribe = (): void => {
       const { view, gate } = this.#member
       if (count(level, 'level') < gate.level) return this.drop('the group has commands that this client does not know; upgrade it')
@@ -157,7 +154,7 @@ export class ServedClient implements CallingClient, FeedClient {
       const shared = isSame ? view.position.value.index : parent === lineage ? (fork?.index ?? -1) : -1
       const from = index !== null && count(index, 'index') <= shared ? index : undefined
       this.#subscription = this.#source.subscribe(this, feed, from)
-      if (isSame && this.#hasControl) this.#sender.send([], true) // renewals need not wait for the first frame, which may be large
+      if (isSame) this.#sender.send([], true) // renewals need not wait for the first frame, which may be large
     }
     // Notices refer to the hello, so they wait behind it. The strong read keeps the client from going back in time.
     this.#due.push(subscribe)
@@ -233,7 +230,7 @@ export class ServedClient implements CallingClient, FeedClient {
     const sender = this.#sender
     if (sender.queuedBytes < ROOM_BYTES) this.#largestFrame = 0
     else if (sender.queuedBytes > MAX_BEHIND_BYTES + this.#largestFrame) return this.drop('the client does not keep up with the changes')
-    if (this.#hasControl && this.#outcomes.some(isUrgent)) {
+    if (this.#outcomes.some(isUrgent)) {
       sender.send(this.#outcomes.filter(isUrgent), true)
       this.#outcomes = this.#outcomes.filter((outcome) => !isUrgent(outcome))
     }

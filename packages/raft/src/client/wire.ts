@@ -8,10 +8,7 @@ import type { Member } from '../types.ts'
  * @internal
  */
 export const CLIENT_PROTOCOL = '/mosaik/client/1.0'
-/**
- * Each side names its revision of the protocol, and sends only what the other knows. Release 0.7 names none. Revision 1 has control
- * messages and pings.
- */
+/** Each side names its revision of the protocol. Release 0.8 sends control messages and pings only to a peer that names one. */
 export const REVISION = 1
 /** Longest time between two frames of a replica, ms. */
 export const BEAT_MS = 500

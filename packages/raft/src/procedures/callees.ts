@@ -88,8 +88,8 @@ export class RemoteCallee implements Callee {
       },
     })
     this.ended = this.#link.ended
-    void this.ended.then(({ code, name: reason, detail = reason }) => {
-      opened.resolve(code === CloseReasons.ProtocolViolation.code ? false : undefined) // release 0.7 does not know the action
+    void this.ended.then(({ name: reason, detail = reason }) => {
+      opened.resolve(undefined)
       this.#error = unanswered(`the link to the replica ${this.peerId} has ended (${detail})`)
       this.#cancelTick?.()
       for (const call of this.#calls.values()) call.reject(this.#error)

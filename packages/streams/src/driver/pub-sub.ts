@@ -72,7 +72,7 @@ export class StreamPubSub implements PubSub<unknown> {
 
   get stats(): PubSub<unknown>['stats'] {
     const { published, received, dropped, missed, invalid } = this.#counts
-    // A gap shows only at the next message, whereas the stream reports at once, but no lost connection to release 0.7.
+    // A gap shows only at the next message, whereas the stream reports at once.
     return {
       published,
       received,

@@ -44,7 +44,7 @@ export interface ItemPosition {
 export interface Credit {
   readonly items: number
   readonly bytes: number
-  /** Number of items that the consumer node has received. Release 0.7 sends it only on a resumable subscription. */
+  /** Number of items that the consumer node has received. */
   readonly received?: number
 }
 
@@ -110,24 +110,23 @@ function readSubscribe(bytes: Uint8Array): Subscribe {
 
 /**
  * Encodes the producer's first message, which accepts the subscription and tells the consumer the producer's `lagging`
- * option. `from` is the position of the subscription's first item, which the previous protocol lacks.
+ * option. `from` is the position of the subscription's first item.
  */
-export function encodeStart(lagging: Lagging, from?: ItemPosition): Uint8Array {
-  const bytes = new Uint8Array(from === undefined ? 2 : START_BYTES)
+export function encodeStart(lagging: Lagging, from: ItemPosition): Uint8Array {
+  const bytes = new Uint8Array(START_BYTES)
   bytes.set([Kind.Start, POLICIES.indexOf(lagging)])
-  if (from === undefined) return bytes
   viewOf(bytes).setBigUint64(2, BigInt(from.series))
   viewOf(bytes).setBigUint64(10, BigInt(from.index))
   return bytes
 }
 
 /** Decodes the producer's Start message. Throws `ERR_PROTOCOL` if it is malformed. */
-export function decodeStart(bytes: Uint8Array): { readonly lagging: Lagging; readonly from?: ItemPosition } {
+export function decodeStart(bytes: Uint8Array): { readonly lagging: Lagging; readonly from: ItemPosition } {
   const lagging = POLICIES[bytes[1] ?? POLICIES.length]
-  if ((bytes.length !== 2 && bytes.length !== START_BYTES) || bytes[0] !== Kind.Start || lagging === undefined)
+  if (bytes.length !== START_BYTES || bytes[0] !== Kind.Start || lagging === undefined)
     throw protocolViolation('the first message from the producer is not a valid Start message')
   const view = viewOf(bytes)
-  return bytes.length === 2 ? { lagging } : { lagging, from: { series: readCount(view, 2), index: readCount(view, 10) } }
+  return { lagging, from: { series: readCount(view, 2), index: readCount(view, 10) } }
 }
 
 export function encodeCredit(credit: Credit): Uint8Array {

@@ -2,8 +2,6 @@ import type { CloseReason } from '@mosaik/core'
 import type { InboundLimits } from '@mosaik/core/internal'
 
 export const STREAMS_PROTOCOL = '/mosaik/streams/1.1'
-/** The protocol of release 0.7. It has no positions, and confirms items only together with new credit. */
-export const PREVIOUS_STREAMS_PROTOCOL = '/mosaik/streams/1.0'
 
 /** Maximum size of an encoded datum, in bytes. Sending a larger one fails with `ERR_TOO_LARGE`. */
 export const MAX_DATUM_BYTES: number = 16 * 1024 * 1024

@@ -66,7 +66,7 @@ export class Presenter {
     })
   }
 
-  /** A peer that does not take the entry, as one of 0.7.0, gets it by an announcement. */
+  /** A peer that does not take the entry gets it by an announcement. */
   async #present(peer: PeerId): Promise<void> {
     const { endpoint, state, scope, log } = this.#node
     const { signal } = scope

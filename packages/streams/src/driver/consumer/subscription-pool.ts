@@ -1,10 +1,10 @@
-import { type ByteStream, MosaikError, type PeerId, type StreamId } from '@mosaik/core'
+import { type ByteStream, type PeerId, type StreamId } from '@mosaik/core'
 import { localPair } from '@mosaik/core/internal'
 import type { ConsumerSettings } from '../../config.ts'
 import type { Bookmarks } from '../../logic/bookmarks.ts'
 import type { EncodedCriteria } from '../../wire/criteria.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
-import { PREVIOUS_STREAMS_PROTOCOL, STREAMS_PROTOCOL } from '../../wire/protocol.ts'
+import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
 import { type Subscriber, Subscription } from './subscription.ts'
@@ -77,10 +77,7 @@ export class SubscriptionPool {
     if (producer !== endpoint.id) {
       const entry = this.#context.entryOf(producer)
       if (entry !== undefined) endpoint.learn(producer, entry.addresses)
-      return endpoint.open(producer, STREAMS_PROTOCOL, { signal }).catch((error: unknown) => {
-        if (!MosaikError.is(error) || (error.cause as Error | undefined)?.name !== 'UnsupportedProtocolError') throw error
-        return endpoint.open(producer, PREVIOUS_STREAMS_PROTOCOL, { signal })
-      })
+      return endpoint.open(producer, STREAMS_PROTOCOL, { signal })
     }
     const { dialer, acceptor } = localPair(endpoint.id, STREAMS_PROTOCOL, clock)
     this.#acceptLocal(acceptor)

@@ -32,13 +32,8 @@ export interface Subscriber {
    * `lagging`, the producer's policy for slow consumers. With `drop`, for example, it discards the item.
    */
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void
-  /**
-   * Called with the number of items that the producer has dropped for this subscriber.
-   *
-   * With `isEarlier`, they were missed before this subscription, by a consumer that was disconnected for being slow. Only
-   * a producer of release 0.7 reports those.
-   */
-  onDropped(count: number, isEarlier: boolean): void
+  /** Called with the number of items that the producer has dropped for this subscriber. */
+  onDropped(count: number): void
   /**
    * Called once when the subscription ends, unless the subscriber has left. `lost` is true if the connection failed,
    * and false if either side chose to end the subscription.
@@ -106,8 +101,6 @@ export class Subscription {
   #cancelConfirm: (() => void) | undefined
   /** The position of the first item. Undefined until the subscription has started. */
   #from: ItemPosition | undefined
-  /** Whether the producer runs release 0.7, which names no position, and takes confirmations only for resuming. */
-  #isPrevious = false
   /** Cuts short the delay before the next attempt to resume the subscription. */
   #wake: () => void = () => {}
   /** Tells the `HandshakeLimiter` that this subscription's handshake is over, so that another may start. */
@@ -288,9 +281,8 @@ export class Subscription {
       if (id !== undefined) return this.#onKept(id)
       const dropped = decodeNotice(message)
       if (dropped === 0) return this.#onItem(EMPTY, false)
-      const isEarlier = this.#isPrevious && this.#lagging === 'disconnect'
       this.#skipped += dropped
-      for (const subscriber of this.#subscribers) subscriber.onDropped(dropped, isEarlier)
+      for (const subscriber of this.#subscribers) subscriber.onDropped(dropped)
       return
     }
     if (message.length === 0) this.#escaped = true
@@ -303,8 +295,7 @@ export class Subscription {
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
-    this.#isPrevious = from === undefined
-    this.#from ??= from ?? context.newSeries()
+    this.#from ??= from
     // Tell the producer that this node can resume the subscription after a lost connection. Skip this in two cases:
     // - The producer does not use `lagging: 'wait'`, the mode in which it waits for slow consumers instead of dropping
     //   items. Only that mode supports resuming.
@@ -350,12 +341,12 @@ export class Subscription {
   readonly #confirm = (): void => {
     this.#cancelConfirm?.()
     this.#cancelConfirm = undefined
-    if (this.isConnected && !this.#isPrevious && this.#confirmed < this.#received) this.#sendCredit({ items: 0, bytes: 0 })
+    if (this.isConnected && this.#confirmed < this.#received) this.#sendCredit({ items: 0, bytes: 0 })
   }
 
   #sendCredit(credit: Capacity): void {
     this.#confirmed = this.#received
-    this.#link?.send(encodeCredit(this.#isPrevious && this.#id === undefined ? credit : { ...credit, received: this.#received }))
+    this.#link?.send(encodeCredit({ ...credit, received: this.#received }))
   }
 
   #setSubscribers(subscribers: readonly Subscriber[]): void {

@@ -83,8 +83,6 @@ export class Upstream implements Subscriber {
   #lost = false
   /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
-  /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
-  #wasCutOff = false
   /** The delays between attempts while either side refuses the other. */
   #refusalDelays: Iterator<number, never> | undefined
   #cancelRetry: () => void = () => {}
@@ -187,7 +185,7 @@ export class Upstream implements Subscriber {
     // that share a subscription get each item in turn, and an earlier consumer's callback may unsubscribe this one.
     if (this.#subscription === undefined) return
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
-    if (isFull && lagging === 'drop') return this.onDropped(1, false)
+    if (isFull && lagging === 'drop') return this.onDropped(1)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
       this.#host.deliver(bytes, this, isOwned)
@@ -209,11 +207,8 @@ export class Upstream implements Subscriber {
     channel.bytes += bytes
   }
 
-  onDropped(count: number, isEarlier: boolean): void {
-    // Other consumers on this node may share the new subscription, although they were not disconnected.
-    if (isEarlier && !this.#wasCutOff) return
-    this.#wasCutOff = false
-    if (!isEarlier && this.channel !== undefined) this.channel.dropped += count
+  onDropped(count: number): void {
+    if (this.channel !== undefined) this.channel.dropped += count
     this.#host.onDropped(count, this.peerId)
   }
 
@@ -337,7 +332,6 @@ export class Upstream implements Subscriber {
     this.channel = undefined
     this.#phase = 'idle'
     this.#slow = reason.code === StreamCloseReasons.TooSlow.code
-    this.#wasCutOff ||= this.#slow
     this.isCrowdedOut = reason.detail === TOO_MANY_FILTERS
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)

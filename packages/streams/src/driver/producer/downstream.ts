@@ -26,7 +26,7 @@ import {
   type Resume,
   protocolViolation,
 } from '../../wire/messages.ts'
-import { KEEP_MS, MAX_CREDIT_ITEMS, STREAMS_PROTOCOL, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
+import { KEEP_MS, MAX_CREDIT_ITEMS, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
@@ -116,8 +116,6 @@ export class Downstream implements Countable {
   /** Sequence number that the consumer expects next. */
   #expected = 0
   readonly #from: ItemPosition
-  /** Whether the consumer node runs release 0.7. It confirms too rarely, so an item counts as delivered once it is sent. */
-  readonly #isPrevious: boolean
   /** Number of items that were queued or sent. */
   #pushed = 0
   /** Number of those that the consumer node has confirmed. It is `Infinity` once the rest have been counted as lost. */
@@ -158,8 +156,6 @@ export class Downstream implements Countable {
       onSpent: () => this.#host.onRoom(),
     })
     this.#from = options.from
-    this.#isPrevious = link.protocol !== STREAMS_PROTOCOL
-    if (this.#isPrevious) this.#next = options.lag
     this.#attach(link, options.credit)
     this.#pump()
   }
@@ -201,8 +197,7 @@ export class Downstream implements Countable {
 
   /** Number of items that have yet to reach the consumer node, as far as this node knows. */
   get pending(): number {
-    if (!this.#isPrevious) return Math.max(0, this.#pushed - this.#delivered.value)
-    return this.#link === undefined ? this.#backlog.size : this.#backlog.waiting
+    return Math.max(0, this.#pushed - this.#delivered.value)
   }
 
   /**
@@ -290,7 +285,7 @@ export class Downstream implements Countable {
   async end(reason: CloseReason, timeoutMs?: number): Promise<void> {
     const link = this.#link
     if (link === undefined) return this.#end(reason)
-    if (this.#expected !== this.#next && (!this.#isPrevious || this.#lagging !== 'disconnect')) this.#reportDrops(this.#next)
+    if (this.#expected !== this.#next) this.#reportDrops(this.#next)
     const closing = link.close(reason, timeoutMs)
     this.#end(reason, link.closed)
     await closing
@@ -311,7 +306,7 @@ export class Downstream implements Countable {
     this.#link = link
     this.#linkReady = true
     this.#grant(credit)
-    link.send(encodeStart(this.#lagging, this.#isPrevious ? undefined : this.#from))
+    link.send(encodeStart(this.#lagging, this.#from))
     this.channel.connect()
     link.onReady = () => {
       this.#linkReady = true
@@ -334,7 +329,6 @@ export class Downstream implements Countable {
     const { channel } = this
     this.#link = undefined
     this.#linkReady = false
-    if (this.#isPrevious) this.#delivered.set(this.#pushed - this.pending)
     channel.suspend()
     this.#logger.info(
       'lost the connection to %s (%s); its subscription is kept for %d s',
@@ -386,7 +380,7 @@ export class Downstream implements Countable {
 
   #confirm(received: number): void {
     this.#backlog.confirm(received)
-    if (!this.#isPrevious && received > this.#delivered.value) this.#delivered.set(received)
+    if (received > this.#delivered.value) this.#delivered.set(received)
   }
 
   #onCredit(credit: Credit): void {
@@ -436,7 +430,6 @@ export class Downstream implements Countable {
       if (this.#expected !== this.#next) this.#reportDrops(this.#next)
       for (const resolve of this.#drainWaits.splice(0)) resolve()
     }
-    if (this.#isPrevious) this.#delivered.set(this.#pushed - this.pending)
     if (this.hasRoom) this.grace.stop()
     if (this.#backlog.waiting < before) this.#host.onRoom()
   }
