@@ -28,8 +28,8 @@ function node(file: string, flags: Readonly<Record<string, string | number>> = {
   return { program: 'node', args: ['--conditions=@mosaik/source', file, ...args] }
 }
 
-function vitest(project: string): Command {
-  return { program: 'vitest', args: ['run', '--config', 'vitest.workspace.ts', '--project', project] }
+function vitest(project: string, ...files: string[]): Command {
+  return { program: 'vitest', args: ['run', '--config', 'vitest.workspace.ts', '--project', project, ...files] }
 }
 
 function world(name: string, weight: number): Part {
@@ -71,9 +71,11 @@ export const PARTS: readonly Part[] = [
     name: 'raft-kills',
     least: RAFT_OVERHEAD_S + 2 * RAFT_KILL_S,
     weight: 10,
-    command: (seconds, seed) =>
-      node('packages/raft/test/process/campaign.ts', { kills: Math.floor((seconds - RAFT_OVERHEAD_S) / RAFT_KILL_S), seed }),
-    covered: /^survived (.+)$/m,
+    command: (seconds, seed) => ({
+      ...vitest('system', 'raft/test/process/kills', 'raft/test/process/restarts'),
+      env: { FULL_SIZE: '1', KILL_ROUNDS: String(Math.floor((seconds - RAFT_OVERHEAD_S) / RAFT_KILL_S)), KILL_SEED: String(seed) },
+    }),
+    covered: TESTS,
   },
   {
     name: 'collection-kills',

@@ -132,12 +132,6 @@ export const COMMANDS: readonly Command[] = [
     ends: true,
   },
   {
-    command: 'node --conditions=@mosaik/source packages/raft/test/process/campaign.ts --kills 20 --seed 7 --victims any --verbose',
-    smaller: [['--kills 20', '--kills 1']],
-    prints: /^\| any \| 7 \| 1 \|/m,
-    ends: true,
-  },
-  {
     command: 'node --conditions=@mosaik/source packages/collections/test/process/campaign.ts --seconds 60 --seed 7 --in-memory 1 --verbose',
     elsewhere: 'packages/collections/test/process/kills.process.test.ts',
   },

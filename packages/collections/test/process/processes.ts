@@ -72,7 +72,7 @@ const FREQUENT: ReadonlySet<string> = new Set(['given', 'done', 'seen', 'states'
 /** A node in a process of its own. */
 export class MemberProcess<
   Args extends { readonly name: string } = MemberArguments,
-  Report extends { readonly type: string } = MemberReport,
+  Report extends { readonly type?: string } = MemberReport,
 > {
   readonly name: string
   /**
@@ -93,7 +93,7 @@ export class MemberProcess<
     createInterface({ input: this.#child.stdout }).on('line', (line) => {
       const report = parsed<Report>(line)
       if (report === undefined) return // the kill cut this line short
-      if (!FREQUENT.has(report.type)) this.#remember(line)
+      if (!FREQUENT.has(report.type ?? '')) this.#remember(line)
       onReport(report)
     })
     this.over = once(this.#child, 'close').then(([code, signal]) =>

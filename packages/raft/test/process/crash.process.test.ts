@@ -30,6 +30,5 @@ it('the leader is killed right after execute has returned; then all at once, in 
   fates.set('after', await (group.members[0] as MemberProcess).execute('after'))
   expect(fates.get('after')).toBe('done')
   expect([...fates.values()].filter((fate) => fate === 'done').length).toBeGreaterThan(3)
-  const states = await Promise.all(group.members.map(async (member) => (await member.state()).lines ?? []))
-  assertHeld(states, fates)
+  assertHeld(await group.lines(), fates)
 })

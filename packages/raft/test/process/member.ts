@@ -77,7 +77,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     )
   } else {
     void write(line).then(
-      () => say({ done: line }),
+      () => say({ type: 'done', done: line }),
       (error: unknown) => say({ failed: line, code: codeOf(error) }),
     )
   }

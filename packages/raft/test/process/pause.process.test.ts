@@ -10,14 +10,14 @@ it('a follower is stopped for ten seconds and goes on: the same leader, nothing 
   const leader = await group.leaderOf(members)
   const { term } = await leader.state()
   const sleeper = members.find((member) => member !== leader) as MemberProcess
-  sleeper.child.kill('SIGSTOP')
+  sleeper.child.stop()
   try {
     for (let i = 0; i < 10; i++) {
       expect(await leader.execute(`line ${i}`)).toBe('done')
       await pass(1_000) // a real delay, since the pause is what this test is about
     }
   } finally {
-    sleeper.child.kill('SIGCONT')
+    sleeper.child.resume()
   }
   const { lines, term: termAfter } = await sleeper.state()
   expect(lines).toEqual(Array.from({ length: 10 }, (_, i) => `line ${i}`))

@@ -1,19 +1,14 @@
-import { spawn } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import type { Readable } from 'node:stream'
 import { randomId } from '@mosaik/core'
 import type { Duration } from '@mosaik/core'
+import { MemberProcess as ReportingProcess } from '../../../collections/test/process/processes.ts'
 import type { ConsensusOptions } from '../../src/group-id.ts'
-
-const REMEMBERED = 40
 
 /** The start-up arguments of a member process. */
 export interface MemberArguments {
+  readonly name: string
   readonly network: string
   readonly directory: string
   readonly listen: string
@@ -33,6 +28,8 @@ export interface MemberArguments {
 
 /** One line of a member's output. */
 export interface Told {
+  /** Set on the frequent lines, which a failure's report leaves out. */
+  readonly type?: 'done'
   readonly started?: string
   readonly address?: string
   readonly voters?: number
@@ -49,8 +46,6 @@ export interface Told {
   readonly ended?: string
   /** An event that must not occur when the only faults are killed processes. */
   readonly surprise?: string
-  /** Time at which the line was received, ms. */
-  readonly at?: number
 }
 
 /** The outcome of a command: `done`, the code of its error, or `gone` if the member exited before reporting it. */
@@ -58,37 +53,24 @@ export type Fate = string
 
 /** A member in a process of its own. */
 export class MemberProcess {
-  readonly child: ChildProcess
+  readonly child: ReportingProcess<MemberArguments, Told>
   /** All output lines except the outcomes of commands. */
   readonly told: Told[] = []
-  /** The last lines of the process's standard error. */
-  readonly complaints: string[] = []
-  /** Resolves with undefined if this test killed the process, and otherwise with a description of its exit. */
-  readonly over: Promise<string | undefined>
   readonly #waiting = new Map<string, (fate: Fate) => void>()
   #wake = Promise.withResolvers<void>()
   #isOver = false
-  #isKilled = false
 
   constructor(args: MemberArguments) {
-    const program = join(import.meta.dirname, 'member.ts')
-    this.child = spawn(process.execPath, ['--conditions=@mosaik/source', program, JSON.stringify(args)], { stdio: 'pipe' })
-    this.child.stdin?.on('error', () => {}) // it may have been killed meanwhile
-    createInterface({ input: this.child.stdout as Readable }).on('line', (line) => this.#hear(line))
-    createInterface({ input: this.child.stderr as Readable }).on('line', (line) => {
-      this.complaints.push(line)
-      if (this.complaints.length > REMEMBERED) this.complaints.shift()
-    })
-    this.over = once(this.child, 'close').then(([code, signal]) => {
+    this.child = new ReportingProcess(args, (told) => this.#hear(told), join(import.meta.dirname, 'member.ts'))
+    void this.child.over.then(() => {
       this.#isOver = true
       for (const settle of this.#waiting.values()) settle('gone')
       this.#next()
-      return this.#isKilled ? undefined : `exit code ${String(code)}, signal ${String(signal)}`
     })
   }
 
   get isOver(): boolean {
-    return this.#isOver || this.#isKilled
+    return this.#isOver || this.child.isKilled
   }
 
   /** Waits for the first output line, from position `from` on, that satisfies `holds`. */
@@ -96,7 +78,7 @@ export class MemberProcess {
     for (;;) {
       const found = this.told.slice(from).find(holds)
       if (found !== undefined) return found
-      if (this.#isOver) throw new Error(`the member has ended and not said it\n${this.story()}`)
+      if (this.#isOver) throw new Error(`the member has ended and not said it\n${this.child.recentOutput()}`)
       await this.#wake.promise
     }
   }
@@ -113,14 +95,14 @@ export class MemberProcess {
         this.#waiting.delete(line)
         resolve(fate)
       })
-      this.child.stdin?.write(`${line}\n`)
+      this.child.say(line)
     })
   }
 
   /** Returns the state, including every write that was acknowledged before the call. */
   async state(): Promise<Told> {
     const from = this.told.length
-    this.child.stdin?.write('?\n')
+    this.child.say('?')
     return this.that(({ lines }) => lines !== undefined, from)
   }
 
@@ -140,38 +122,20 @@ export class MemberProcess {
   }
 
   /** Kills the process immediately. Resolves when all its output has been read. */
-  async kill(): Promise<void> {
-    if (!this.#isOver) this.#isKilled = true
-    this.child.kill('SIGKILL')
-    await this.over
+  kill(): Promise<void> {
+    return this.child.kill()
   }
 
-  /** Returns the member's output, for diagnosing a failure. */
-  story(): string {
-    const told = this.told.slice(-REMEMBERED).map((each) => JSON.stringify(each).slice(0, 200))
-    return [...told, ...this.complaints].map((line) => `    ${line}`).join('\n')
-  }
-
-  #hear(line: string): void {
-    const told = parse(line)
-    if (told === undefined) return // the kill truncated this line
+  #hear(told: Told): void {
     if (told.done !== undefined) this.#waiting.get(told.done)?.('done')
     else if (told.failed !== undefined) this.#waiting.get(told.failed)?.(told.code ?? 'failed')
-    else this.told.push({ at: Math.round(performance.now()), ...told })
+    else this.told.push(told)
     this.#next()
   }
 
   #next(): void {
     this.#wake.resolve()
     this.#wake = Promise.withResolvers<void>()
-  }
-}
-
-function parse(line: string): Told | undefined {
-  try {
-    return JSON.parse(line) as Told
-  } catch {
-    return undefined
   }
 }
 
@@ -223,9 +187,14 @@ export class ProcessGroup implements AsyncDisposable {
     const home = this.#homes[i] as Home
     const bootstrap = this.#homes.flatMap(({ address }, at) => (at === i || address === undefined ? [] : [address]))
     const listen = home.address?.replace(/\/p2p\/.*$/, '') ?? this.#common.listen
-    const member = new MemberProcess({ ...this.#common, ...home.character, directory: home.directory, listen, bootstrap })
+    const member = new MemberProcess({ ...this.#common, ...home.character, name: `m${i}`, directory: home.directory, listen, bootstrap })
     this.members[i] = member
     return member
+  }
+
+  /** Returns each member's state. */
+  lines(): Promise<(readonly string[])[]> {
+    return Promise.all(this.members.map(async (member) => (await member.state()).lines ?? []))
   }
 
   /** Returns the leader that all of these members last reported. */
