@@ -5,10 +5,10 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { cpus, loadavg, totalmem } from 'node:os'
 import { parseArgs } from 'node:util'
-import { startNats } from './nats-server.ts'
-import type { NatsServer } from './nats-server.ts'
+import { startNats, type NatsServer } from './nats-server.ts'
 import { versionsOf } from './peers/server.ts'
 import { quick } from './quick/quick.ts'
+import { adapters } from './rows/adapters.ts'
 import { bullmqBench } from './rows/bullmq.ts'
 import { clients } from './rows/clients.ts'
 import { coordination } from './rows/coordination.ts'
@@ -16,12 +16,23 @@ import { functions } from './rows/functions.ts'
 import { largeState } from './rows/large-state.ts'
 import { networkSize } from './rows/network-size.ts'
 import { original } from './rows/original.ts'
-import { adapters } from './rows/adapters.ts'
 import { asDeployed } from './rows/service.ts'
 import { simulatedClients } from './rows/simulated-clients.ts'
-import { withResults } from './readme.ts'
-import { failed, markdown, progress } from './table.ts'
-import type { Bench, Settings, Table } from './table.ts'
+import { failed, markdown, progress, type Bench, type Settings, type Table, grid } from './table.ts'
+
+const END = '<!-- end -->'
+/** The first column that the README omits. The page shows measurements, and not goals. */
+const FIRST_OMITTED = 'goal'
+
+/** Returns the page `text` with `table` between the marker `<!-- place -->` and the next end marker. */
+function withResults(text: string, place: string, { head, rows }: Table, conditions: string): string {
+  const shown = (cells: readonly string[]): readonly string[] =>
+    head.includes(FIRST_OMITTED) ? cells.slice(0, head.indexOf(FIRST_OMITTED)) : cells
+  const begin = `<!-- ${place} -->`
+  const at = text.indexOf(begin)
+  const [before, after] = [text.slice(0, at), text.slice(text.indexOf(END, at))]
+  return `${before}${begin}\n\n${grid(shown(head), rows.map(shown))}\n${conditions}\n\n${after}`
+}
 
 const { values } = parseArgs({
   options: {

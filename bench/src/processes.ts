@@ -28,7 +28,7 @@ export function watchCpu(pids: readonly number[]): () => Used {
   }
 }
 
-export function cpuOf(pids: readonly number[]): number {
+function cpuOf(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => {
     const stat = statOf(pid)
     return sum + (Number(stat?.[USER_TIME] ?? NaN) + Number(stat?.[SYSTEM_TIME] ?? NaN)) / TICKS_PER_SECOND

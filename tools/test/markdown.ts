@@ -20,7 +20,7 @@ export const blocks: readonly Block[] = pages.flatMap(blocksOf)
 export const programs: readonly Block[] = blocks.filter(({ language }) => language === 'ts')
 
 /** The text of each program in `examples`, by path. Tests are excluded. */
-export const examples: ReadonlyMap<string, string> = new Map(
+const examples: ReadonlyMap<string, string> = new Map(
   files('examples/**/*.ts')
     .filter((path) => !path.endsWith('.test.ts') && !path.includes('/test/'))
     .map((path) => [path, read(path)]),

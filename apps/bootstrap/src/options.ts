@@ -1,4 +1,4 @@
-import { Option, parseProgram } from '@mosaik/cli'
+import { Option } from '@mosaik/cli'
 import type { CommandLine, ConnectionOptions } from '@mosaik/cli'
 
 /** The options from the command line and the environment. */
@@ -15,18 +15,4 @@ export const bootstrapCommand: CommandLine = {
     'Runs a node that others dial first: it introduces peers to each other, serves the DHT, and relays for nodes that cannot be dialled.',
   flags: [new Option('--no-relay', 'do not relay for other nodes')],
   defaults: { tags: ['bootstrap'], listen: 'QUIC and TCP on every interface, free ports' },
-}
-
-/**
- * Parses the command line and the environment.
- *
- * @param argv arguments after the program's name
- * @throws CommanderError if they are invalid; the reason has been printed on stderr
- */
-export function parseOptions(
-  argv: readonly string[],
-  env: Parameters<typeof parseProgram>[2],
-  configure?: Parameters<typeof parseProgram>[3],
-): BootstrapProgramOptions {
-  return parseProgram(bootstrapCommand, argv, env, configure).options as ConnectionOptions as BootstrapProgramOptions
 }

@@ -1,5 +1,8 @@
 import { describe, expect, it, vi } from 'vitest'
-import { parseOptions } from '../src/options.ts'
+import { parseProgram } from '@mosaik/cli'
+import { bootstrapCommand } from '../src/options.ts'
+
+const parseOptions = (argv, env, configure?) => parseProgram(bootstrapCommand, argv, env, configure).options
 
 /** Parses invalid arguments without exiting, and returns the text that would go to stderr. */
 function refused(argv: readonly string[], env: Record<string, string> = {}): string {

@@ -131,7 +131,7 @@ function streamColumns(gone: ReadonlySet<string>): readonly ListColumn<PageStrea
   ]
 }
 
-export function queuedIn({ producers, consumers }: PageStream): string {
+function queuedIn({ producers, consumers }: PageStream): string {
   return formatCount(Math.max(0, ...producers.map(({ queued }) => queued), ...consumers.map(({ queued }) => queued)))
 }
 

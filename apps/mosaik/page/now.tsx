@@ -31,7 +31,7 @@ export function Now({ page }: { readonly page: PageState }): VNode {
   )
 }
 
-export function Notices({ notices }: Pick<PageState, 'notices'>): VNode {
+function Notices({ notices }: Pick<PageState, 'notices'>): VNode {
   return (
     <section class="card notices" aria-live="polite">
       <h2>Needs attention</h2>

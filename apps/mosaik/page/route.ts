@@ -16,7 +16,7 @@ export function hrefOf(kind: SelectionKind, id: string): string {
 
 export const HOME = '#/'
 
-export function selectionIn(hash: string): Selection | undefined {
+function selectionIn(hash: string): Selection | undefined {
   const [, kind = '', id = ''] = hash.split('/')
   return KINDS.has(kind) && id !== '' ? { kind: kind as SelectionKind, id: decodeURIComponent(id) } : undefined
 }

@@ -11,7 +11,7 @@ import { ended, until } from './until.ts'
 const SERVERS = 3
 const API_MS = 200
 const BUCKET_MS = 2_000
-export const BUCKET = 'bench'
+const BUCKET = 'bench'
 /** The name of a stream, of its subject and of its durable consumer. */
 export const LOG = 'log'
 /** A consumer acknowledges in batches, so its last messages wait for the next turn. They must not be delivered again meanwhile. */

@@ -1,16 +1,70 @@
 import { buildCurrent } from '../builds.ts'
+import { LISTEN } from '../listen.ts'
 import { canMakeMachines } from '../machines.ts'
 import type { NatsServer } from '../nats-server.ts'
-import type { Figures } from '../rows/alternate.ts'
+import { pause } from '../pause.ts'
+import { untilIdle } from '../processes.ts'
+import { type Figures, alternate } from '../rows/alternate.ts'
+import { sample, startStream, startSubject, warm, type Ends, type Start } from '../rows/flows.ts'
 import { sayWhoIsMissing } from '../rows/groups/contenders.ts'
 import { figure, median } from '../stats.ts'
-import { failed, progress } from '../table.ts'
-import type { Settings, Table } from '../table.ts'
+import { failed, progress, type Settings, type Table } from '../table.ts'
 import { inMemory, mapInserts, onDisk } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
-import { briefly, finely } from './section.ts'
-import type { Row, Section } from './section.ts'
-import { fanOut, oneToOne } from './streams.ts'
+import { briefly, finely, type Row, type Section, select } from './section.ts'
+
+/** Further warm-up for each consumer, since all of them compile their code on the same cores. */
+const WARM_EACH_MS = 200
+const LEAD_IN_MS = 250
+
+const oneToOne: Section = section(1, [
+  { name: 'stream of bytes, 1 → 1 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s' },
+  { name: 'stream of objects, 1 → 1 ÷ NATS', ours: 'objects', peer: 'NATS', unit: '/s', goal: 1.5 },
+])
+
+const fanOut: Section = section(8, [{ name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', goal: 2 }])
+
+/** Starts and warms each flow once. A flow is paused while another one is measured. */
+function section(consumers: number, rows: readonly Row[]): Section {
+  const title = `streams 1 to ${consumers}`
+  return {
+    title,
+    rows,
+    async run(context) {
+      const { runs, ms, nats, current } = context
+      await using stack = new AsyncDisposableStack()
+      const start: Start = (role, options) => stack.adopt(current.launch(title, role, options), (child) => child.stop())
+      const flows = select<() => Promise<Ends>>(context, {
+        bytes: () => startStream(start, { listen: LISTEN, items: 'bytes', consumers }),
+        objects: () => startStream(start, { listen: LISTEN, items: 'objects', consumers }),
+        NATS: nats !== undefined && (() => startSubject(start, nats.port, consumers)),
+      })
+      const trials: Record<string, () => Promise<number>> = {}
+      for (const [name, startFlow] of Object.entries(flows)) {
+        const ends = await startFlow()
+        await warm(ends.receivers)
+        await pause(WARM_EACH_MS * consumers)
+        await drain(ends)
+        trials[name] = () => rateOf(ends, ms)
+      }
+      return await alternate(title, runs, trials)
+    },
+  }
+}
+
+async function rateOf(ends: Ends, ms: number): Promise<number> {
+  ends.sender.tell({ type: 'resume' })
+  await pause(LEAD_IN_MS)
+  const { rate } = await sample(ends, ms)
+  await drain(ends)
+  return rate
+}
+
+/** Pauses the sender, and waits until the receivers have taken what was queued for them. */
+async function drain({ sender, receivers }: Ends): Promise<void> {
+  sender.tell({ type: 'pause' })
+  await untilIdle(receivers.map(({ pid }) => pid))
+}
 
 const SECTIONS: readonly Section[] = [
   ...[inMemory, briefly(onDisk), briefly(mapInserts), finely(oneToOne), finely(fanOut)],

@@ -1,7 +1,7 @@
 // The test data for collections. An entry has 100 bytes in canonical encoding: a key of 16 characters and a value of 81.
 
 /** Number of distinct keys that writes cycle through. */
-export const KEYS = 100_000
+const KEYS = 100_000
 const VALUE_CHARACTERS = 81
 const VALUES = 1_024
 /**
@@ -13,7 +13,7 @@ const STRIDE = 618_033
 const values = Array.from({ length: VALUES }, (_, n) => `${n}`.padStart(VALUE_CHARACTERS, '.'))
 
 /** Returns the `n`th element of a permutation of the numbers below `count`, which must be a power of ten. */
-export const scattered = (n: number, count: number): number => (n * STRIDE) % count
+const scattered = (n: number, count: number): number => (n * STRIDE) % count
 
 export const keyOf = (n: number): string => `account:${String(n).padStart(8, '0')}`
 export const valueOf = (n: number): string => values[n % VALUES] as string

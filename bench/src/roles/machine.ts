@@ -1,7 +1,14 @@
-import { createNetwork } from '@mosaik/node'
-import type { Network } from '@mosaik/node'
-import { metricSum, syncBytes } from './metrics.ts'
+import { createNetwork, type Network, type Metrics } from '@mosaik/node'
 import { cpuSeconds, tell, told } from './role.ts'
+
+/** Returns the sum of all series of a metric, or of those that have `label`, such as `reason="crossed"`. */
+function metricSum(metrics: Metrics, name: string, label = ''): number {
+  const series = metrics.text().matchAll(new RegExp(`^${name}(\\{.*\\})? (\\S+)$`, 'gm'))
+  return series.reduce((sum, [, labels = '', value]) => sum + (labels.includes(label) ? Number(value) : 0), 0)
+}
+
+/** Returns the bytes that the node's catalog syncs have sent. */
+const syncBytes = ({ discovery }: Network): number => metricSum(discovery.endpoint.metrics, 'mosaik_discovery_sync_bytes_sent')
 
 export interface Machine {
   readonly nodes: number

@@ -19,7 +19,7 @@ export interface Node {
 }
 
 /** Returns a logger that appends to `lines`. */
-export function recordingLogger(lines: string[]): Logger {
+function recordingLogger(lines: string[]): Logger {
   const write = (...args: unknown[]): void => void lines.push(args.map(String).join(' '))
   const logger: Logger = { debug() {}, info: write, warn: write, error: write, forComponent: () => logger }
   return logger

@@ -26,7 +26,7 @@ export function inspectEvidence(report: Uint8Array): Inspection {
  * Guesses the platform from the evidence's size and first byte. Anything other than an SNP report or a CCA token counts
  * as a TDX quote.
  */
-export function platformOf(report: Uint8Array): Platform {
+function platformOf(report: Uint8Array): Platform {
   if (report.length === SNP_REPORT_BYTES) return 'snp'
   return report[0] === CBOR_TAG ? 'cca' : 'tdx'
 }

@@ -1,16 +1,29 @@
-import { canonical, deriveId, MosaikError, noMetrics } from '@mosaik/core'
-import type { Duration, Expiration, Metrics, TicketHolder, TicketValidator, UpdatableValidator } from '@mosaik/core'
+import {
+  canonical,
+  deriveId,
+  MosaikError,
+  noMetrics,
+  type Duration,
+  type Expiration,
+  type Metrics,
+  type TicketHolder,
+  type TicketValidator,
+  type UpdatableValidator,
+} from '@mosaik/core'
 import { check, compareBytes, type FixedValidator, identified } from '@mosaik/core/internal'
-import { ccaVerifier, snpVerifier, tdxVerifier } from './evidence.ts'
-import type { PolicyVerifier, VerifiedEvidence } from './evidence.ts'
-import { checkClaims } from './logic/claims.ts'
-import type { ClaimRules } from './logic/claims.ts'
+import { verifyCcaWithRules } from './cca.ts'
+import { checkClaims, type ClaimRules } from './logic/claims.ts'
 import { checkNames, policyValue, unordered } from './logic/options.ts'
+import { checkCcaPolicy, checkSnpPolicy, checkTdxPolicy, type CcaRules, type SnpRules, type TdxRules } from './logic/policy.ts'
 import { refuserOf } from './logic/refusal.ts'
+import { platformKey } from './pki/cca-keys.ts'
+import { isSnpCollateral, isTdxCollateral } from './pki/collateral-key.ts'
+import { amdRoots, intelRoots, rootsOf } from './pki/vendor-roots.ts'
+import { verifySnpWithRules } from './snp.ts'
+import { verifyTdxWithRules } from './tdx.ts'
 import { reportDataOf, TEE_CLASS } from './ticket.ts'
-import type { CcaPolicy, CollateralLookup, Platform, SnpPolicy, TdxPolicy, TeeRefusal } from './types.ts'
-import { readTicket } from './wire/ticket.ts'
-import type { TicketContent } from './wire/ticket.ts'
+import type { CcaPolicy, CollateralLookup, Platform, SnpPolicy, TdxPolicy, TeeRefusal, Collateral, Evidence } from './types.ts'
+import { readTicket, type TicketContent } from './wire/ticket.ts'
 
 /**
  * Options of `teeValidator`. Set a policy for at least one platform. If a platform has a list of policies, a guest must
@@ -169,4 +182,54 @@ function firstAccepting(policies: readonly PolicyVerifier[], verifyWith: (policy
     }
   }
   throw refusal
+}
+
+/** Verifies evidence of one platform against one validated policy. */
+interface PolicyVerifier {
+  /**
+   * The validated policy. It becomes part of the ticket validator's `signature`, the value that identifies the
+   * validator's settings.
+   */
+  readonly rules: TdxRules | SnpRules | CcaRules
+  verify(evidence: Evidence, collateralOf: () => readonly (Collateral | undefined)[], now: number): VerifiedEvidence
+}
+
+/** The parts of a verification result that are needed to validate a ticket. */
+interface VerifiedEvidence {
+  readonly reportData: Uint8Array
+  readonly validUntil: number
+}
+
+/** Creates the verifier for a TDX policy. Throws `ERR_INVALID_OPTION`. */
+function tdxVerifier(name: string, policy: TdxPolicy): PolicyVerifier {
+  const rules = checkTdxPolicy(name, policy)
+  rootsOf(rules.roots, intelRoots)
+  return {
+    rules,
+    verify: ({ report }, collateralOf, now) =>
+      verifyTdxWithRules(report, () => collateralOf().filter((one) => one !== undefined && isTdxCollateral(one)), now, rules),
+  }
+}
+
+/** Creates the verifier for an SNP policy. Throws `ERR_INVALID_OPTION`. */
+function snpVerifier(name: string, policy: SnpPolicy): PolicyVerifier {
+  const rules = checkSnpPolicy(name, policy)
+  rootsOf(rules.roots, amdRoots)
+  return {
+    rules,
+    verify: (evidence, collateralOf, now) =>
+      verifySnpWithRules(
+        evidence,
+        collateralOf().filter((one) => one !== undefined && isSnpCollateral(one)),
+        now,
+        rules,
+      ),
+  }
+}
+
+/** Creates the verifier for a CCA policy. Throws `ERR_INVALID_OPTION`. */
+function ccaVerifier(name: string, policy: CcaPolicy): PolicyVerifier {
+  const rules = checkCcaPolicy(name, policy)
+  rules.keys.forEach(({ key }, i) => platformKey(`${name}.keys[${i}].key`, key))
+  return { rules, verify: ({ report }) => ({ ...verifyCcaWithRules(report, rules), validUntil: Infinity }) }
 }

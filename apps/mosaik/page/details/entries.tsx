@@ -22,7 +22,7 @@ interface Seen extends Rows {
 const PAGE = 100
 
 /** Returns the field that identifies a row: its key or index, or else its first field. */
-export function rowKeyOf(fields: readonly string[], row: readonly string[]): string {
+function rowKeyOf(fields: readonly string[], row: readonly string[]): string {
   const i = fields.findIndex((field) => field === 'key' || field === 'index')
   return row[Math.max(0, i)] ?? ''
 }

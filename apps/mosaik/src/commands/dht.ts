@@ -52,7 +52,7 @@ export const dht: ProgramCommand<DhtFlags> = {
 }
 
 /** Returns each discovery mechanism with its rendezvous key. The network's nodes use that key to find each other. */
-export function rendezvousKeysOf(network: NetworkId): readonly (readonly [place: string, key: string])[] {
+function rendezvousKeysOf(network: NetworkId): readonly (readonly [place: string, key: string])[] {
   const slots = Array.from({ length: SLOTS }, (_, i) => {
     const key = publicKeyOf(peerIdOf(secretKey(deriveId(network, `mainline/slot/${i}`))))
     return [`Mainline slot ${i}`, Buffer.from(key).toString('hex')] as const

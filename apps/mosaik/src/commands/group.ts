@@ -88,7 +88,7 @@ export const group: ProgramCommand<GroupFlags> = {
 /**
  * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
  */
-export function groupCalled(name: string, { groups, collections, databases }: Overview): GroupState {
+function groupCalled(name: string, { groups, collections, databases }: Overview): GroupState {
   // `name` may also be the name of a collection, so find the groups of such collections too. Comparing group names
   // would miss a collection that has a secret, because nodes do not report its name. `isCalled` finds it anyway: it
   // derives the id from `name` and compares ids.

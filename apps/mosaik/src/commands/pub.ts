@@ -112,7 +112,7 @@ const POLL_MS = 10
  * Waits until the stream's existing consumers have subscribed to a new producer. Returns the names of the consuming
  * nodes that did not subscribe in time.
  */
-export async function awaitSubscribers(
+async function awaitSubscribers(
   producer: Pick<Producer<unknown>, 'consumers'>,
   stream: StreamId,
   { nodes, streams }: Overview,

@@ -74,7 +74,7 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
 }
 
 /** Renders the overview in at most `rows` lines. Each section lists the entries that need attention first. */
-export function renderScreen(overview: Overview, width: number, rows: number, paint: Paint): readonly string[] {
+function renderScreen(overview: Overview, width: number, rows: number, paint: Paint): readonly string[] {
   const warnings = overview.warnings.slice(0, WARNINGS).map(({ name, text, lastAt }) => {
     const line = `${formatDuration(Math.max(0, Date.now() - lastAt))} ago  ${sanitize(name)}: ${sanitize(text)}`
     return paint('yellow', truncateToWidth(line, width))

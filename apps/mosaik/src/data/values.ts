@@ -37,7 +37,7 @@ export function toJson(value: unknown): unknown {
 }
 
 /** Converts the result of `toJson` back to the original value. */
-export function fromJson(json: unknown): unknown {
+function fromJson(json: unknown): unknown {
   if (typeof json !== 'object' || json === null) return json
   if (Array.isArray(json)) return json.map(fromJson)
   const [[name, inner] = ['', undefined], ...others] = Object.entries(json)

@@ -5,10 +5,9 @@
 export { groupAdvice } from './advice.ts'
 export { functionTitle, isFailing, isInTrouble } from './functions.ts'
 export { createMonitor, VISITOR } from './monitor.ts'
-export type { FetchReport, Monitor, MonitorOptions, RefreshOptions } from './monitor.ts'
+export type { FetchReport, Monitor, MonitorOptions } from './monitor.ts'
 export { isDropping } from './streams.ts'
 export { shortPeer } from './observed-node.ts'
 export type {
-  ClientState, CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeStatus, NodeWarning, Overview, Problem, ReplicaState, MemberRole,
-  CallEdge, FunctionEnd, FunctionState, StreamEdge, StreamEnd, StreamState, TimelineEvent,
+  ClientState, CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeWarning, Overview, ReplicaState, CallEdge, FunctionEnd, FunctionState, StreamEdge, StreamState, TimelineEvent,
 } from './types.ts' // prettier-ignore

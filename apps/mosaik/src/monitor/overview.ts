@@ -5,8 +5,38 @@ import { functionStates } from './functions.ts'
 import { groupStates } from './groups.ts'
 import { byName, type NameOf, namesOf, type ObservedNode, stemOf } from './observed-node.ts'
 import { streamStates } from './streams.ts'
-import type { GroupState, NodeState, Overview } from './types.ts'
-import { warningsOf } from './warnings.ts'
+import type { GroupState, NodeState, Overview, NodeWarning } from './types.ts'
+
+/**
+ * Patterns of warnings that are expected while nodes start one after another, or while a node is being replaced. A
+ * warning that matches `FINDS_NO_PEER` is hidden once the node has a peer. One that matches `HAS_NO_LEADER` is hidden
+ * once all the node's groups have a leader.
+ */
+const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
+const HAS_NO_LEADER = /^(?:group|collection) .* waits: |: this client waits: /
+
+/**
+ * Returns the warnings of all nodes, the latest first. Warnings about waiting for peers or for a leader are left out
+ * once the wait has ended.
+ */
+function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly NodeWarning[] {
+  const members = new Set(observed.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
+  const all = observed.flatMap(({ peerId, report }) => {
+    if (report === undefined) return []
+    const hasPeers = report.links.some((link) => members.has(link.peerId))
+    const hasLeaders =
+      report.groups.every(({ leader }) => leader !== undefined) && (report.clientOf ?? []).every(({ missing }) => missing === undefined)
+    return report.warnings
+      .filter(({ text }) => !(hasPeers && FINDS_NO_PEER.test(text)) && !(hasLeaders && HAS_NO_LEADER.test(text)))
+      .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))
+  })
+  return all.toSorted((a, b) => b.lastAt - a.lastAt)
+}
+
+/** Replaces peer ids in a text with display names, and shortens other ids. */
+function readable(text: string, nameOf: NameOf): string {
+  return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
+}
 
 interface Viewpoint {
   /** Peer id of the node that runs the monitor. */
@@ -71,10 +101,7 @@ const DETECTION_MS = 10_000
  * - One node can replace only one other node.
  * - An unreachable node that is still a voter of some group never counts as replaced.
  */
-export function findReplacements(
-  observed: readonly ObservedNode[],
-  groups: readonly GroupState[],
-): ReadonlyMap<ObservedNode, ObservedNode> {
+function findReplacements(observed: readonly ObservedNode[], groups: readonly GroupState[]): ReadonlyMap<ObservedNode, ObservedNode> {
   const nodes = observed.filter(({ isVisitor, isTransient }) => !isVisitor && isTransient !== true)
   const lost = nodes
     .filter(({ unreachableSince }) => unreachableSince !== undefined)

@@ -18,7 +18,7 @@ export function isDropping({ rate, consumers }: StreamState): boolean {
   return (rate?.dropped ?? 0) > 0 || consumers.some((end) => (end.rate?.dropped ?? 0) > 0)
 }
 
-export function sumOf(parts: readonly (Traffic | undefined)[]): Traffic | undefined {
+function sumOf(parts: readonly (Traffic | undefined)[]): Traffic | undefined {
   const known = parts.filter((part) => part !== undefined)
   if (known.length === 0) return undefined
   return known.reduce((a, b) => ({ items: a.items + b.items, bytes: a.bytes + b.bytes, dropped: a.dropped + b.dropped }))

@@ -112,6 +112,6 @@ export type SortedMap<K, V> = sorted.default<K, V>
 const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
 const NODE_SIZE = 64
 
-export function createSortedMap<K, V>(compare: (a: K, b: K) => number): SortedMap<K, V> {
+function createSortedMap<K, V>(compare: (a: K, b: K) => number): SortedMap<K, V> {
   return new BTree<K, V>(undefined, compare, NODE_SIZE)
 }

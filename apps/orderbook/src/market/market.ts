@@ -148,7 +148,7 @@ function emptyTally(): AccountTotals {
 }
 
 /** One trader's orders that are waiting in the book to be filled, by sequence number. */
-export class OpenOrders {
+class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
    * One more than the highest sequence number ever added. `add` uses it to detect an order that arrives out of
@@ -195,7 +195,7 @@ export class OpenOrders {
 }
 
 /** A ring buffer of the most recent trades (fills). */
-export class FillRing {
+class FillRing {
   /** Number of fills ever made, which is also the number of the latest fill. */
   count = 0
   readonly #fills: Fill[] = []

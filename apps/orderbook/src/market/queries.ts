@@ -4,7 +4,7 @@ import { marketTotals, type MarketTotals, type Position, positionOf, traderTotal
 import type { Fill, Side } from './types.ts'
 
 /** Maximum number of items in the result of a query. */
-export const MAX_RESULT_ITEMS = 4_096
+const MAX_RESULT_ITEMS = 4_096
 
 /**
  * A query of the order book. `limit` and `levels` default to `MAX_RESULT_ITEMS`, which is also their maximum. An

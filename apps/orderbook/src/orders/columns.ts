@@ -4,7 +4,7 @@ import { checkInstruction } from '../market/check-instruction.ts'
 import type { TraderInstruction } from '../market/types.ts'
 
 /** The columns or JSON fields of an instruction in a file. */
-export const COLUMNS = ['trader', 'sequence', 'type', 'pair', 'side', 'price', 'quantity', 'order'] as const
+const COLUMNS = ['trader', 'sequence', 'type', 'pair', 'side', 'price', 'quantity', 'order'] as const
 export type OrderColumn = (typeof COLUMNS)[number]
 
 /** The raw values of one row: text from CSV, or parsed JSON values. */
@@ -21,7 +21,7 @@ const SCIENTIFIC = /^(\d)(?:[.,](\d+))?e\+?(\d{1,2})$/i
  * Returns the position of each known column in a header. Letter case is ignored, but an exact lower-case name wins.
  * Throws `ERR_INVALID_ORDER` if two names match one column.
  */
-export function columnPositions(names: readonly string[]): ReadonlyMap<OrderColumn, number> {
+function columnPositions(names: readonly string[]): ReadonlyMap<OrderColumn, number> {
   const lower = names.map((name) => name.trim().toLowerCase())
   const places = new Map<OrderColumn, number>()
   for (const column of COLUMNS) {

@@ -120,7 +120,7 @@ const LOWEST = 100
  * The mid price of a pair in ticks, as a random walk over logical time. It starts between 5 000 and 14 999. Every 100
  * ms it moves up or down by one tick, with probability 1/8 each. It never falls below 100.
  */
-export class MidPrice {
+class MidPrice {
   readonly #prng: Prng
   #price: number
   #steps = 0

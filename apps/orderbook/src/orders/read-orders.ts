@@ -81,7 +81,7 @@ interface Run {
  *
  * The same file always gets the same numbers. Memory use grows with the number of traders and gaps.
  */
-export class Numbering {
+class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()
 
   /**

@@ -1,13 +1,80 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { sleep } from '@mosaik/core'
-import type { LogStore, Network } from '@mosaik/node'
+import { sleep, createWatch, type Clock } from '@mosaik/core'
+import type { LogStore, Network, Consumer, Producer } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
-import { type MarketAdmission, type Emit, Fills, marketOptions, Orders, ReplayRequests, Reports } from './protocol.ts'
-import { publishFills } from './publish-fills.ts'
+import {
+  type MarketAdmission,
+  type Emit,
+  Fills,
+  marketOptions,
+  Orders,
+  ReplayRequests,
+  Reports,
+  type FillBatch,
+  type ReplayRequest,
+} from './protocol.ts'
 import { type Matchers, takeOrders } from './take-orders.ts'
 import { untilOneEnds } from './until-one-ends.ts'
 import { openViews, updateViews, type Views } from './views.ts'
+
+interface PublishFills {
+  readonly clock: Clock
+  readonly group: Matchers
+  readonly book: OrderBook
+  readonly fills: Producer<FillBatch>
+  readonly replayRequests: Consumer<ReplayRequest>
+}
+
+const MAX_FILLS_PER_BATCH = 256
+/**
+ * Interval at which the leader announces the total number of trades (fills), even if there are no new ones, ms. The
+ * announcement lets an observer notice that it has missed the most recent fills.
+ */
+const REMINDER_MS = 200
+
+/**
+ * Publishes each new trade (fill) until the signal aborts. It does not publish earlier fills, not even those that the
+ * previous leader failed to publish. An observer that lacks such fills must request them.
+ */
+async function publishFills({ clock, group, book, fills, replayRequests }: PublishFills, signal: AbortSignal): Promise<void> {
+  let from = book.fillsFrom(Number.MAX_SAFE_INTEGER).next
+  let isReminderDue = true
+  const news = createWatch(0)
+  const tell = (): void => news.set(news.value + 1)
+  await untilOneEnds(
+    signal,
+    async (over) => {
+      for (; ; tell()) await group.position.changed({ signal: over })
+    },
+    async (over) => {
+      for (; ; tell()) {
+        const again = await replayRequests.receive({ signal: over })
+        from = Math.min(from, again.from)
+      }
+    },
+    async (over) => {
+      for (; ; tell()) {
+        await sleep(clock, REMINDER_MS, { signal: over })
+        isReminderDue = true
+      }
+    },
+    async (over) => {
+      for (;;) {
+        const seen = news.value
+        const found = book.fillsFrom(from, MAX_FILLS_PER_BATCH)
+        if (found.fills.length > 0 || isReminderDue) {
+          // `from` is the number of the next fill to send. Advance it before the `await`, because an observer's replay
+          // request may lower it during the send.
+          from = (found.fills.at(-1)?.number ?? from - 1) + 1
+          isReminderDue = false
+          await fills.send(found, { signal: over })
+        }
+        if (found.fills.length < MAX_FILLS_PER_BATCH) await news.until((now) => now !== seen, { signal: over })
+      }
+    },
+  )
+}
 
 export interface MatcherOptions {
   readonly network: Network
@@ -138,7 +205,7 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
 }
 
 /** Hashes the whole state in O(state). Members with the same state get the same digest. */
-export function digestOf(book: OrderBook): string {
+function digestOf(book: OrderBook): string {
   const hash = createHash('sha256')
   const length = Buffer.alloc(4)
   for (const item of book.source().items()) {

@@ -68,7 +68,7 @@ function commandOf(batch: readonly OrderBatch[]): readonly TraderInstruction[] {
  * Builds one acknowledgement (`Report`) for each trader process in the batch. It runs after the batch's Raft command
  * was applied, so the traders' progress that it reports is committed state.
  */
-export function reportsOn(batch: readonly OrderBatch[], reply: MarketReply, book: OrderBook): readonly Report[] {
+function reportsOn(batch: readonly OrderBatch[], reply: MarketReply, book: OrderBook): readonly Report[] {
   const exceptions = new Map('refused' in reply ? [] : reply.exceptions.map((exception) => [exception.at, exception]))
   const reports = new Map<string, { traders: Set<string>; isGap: boolean; refused: Set<string> }>()
   let at = 0

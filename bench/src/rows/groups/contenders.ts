@@ -73,7 +73,7 @@ export interface Servers extends AsyncDisposable {
 }
 
 /** Starts the callers of `servers`. The first calls at the leader, and the optional second at a follower. */
-export async function called(servers: Servers, start: () => Promise<readonly Child[]>): Promise<Running> {
+async function called(servers: Servers, start: () => Promise<readonly Child[]>): Promise<Running> {
   let callers: readonly Child[] = []
   const end = async (): Promise<void> => {
     await Promise.all(callers.map((child) => child.stop()))

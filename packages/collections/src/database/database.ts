@@ -1,5 +1,5 @@
-import { uniqueId, type WaitOptions } from '@mosaik/core'
-import { allPending, closedError, explained, showAs, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
+import { uniqueId, type WaitOptions, type Endpoint } from '@mosaik/core'
+import { allPending, closedError, explained, showAs, waitNames, warnUnknownOptions, check } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { checkName, type DefinitionParts, partsOf, storeIdOf } from '../definition.ts'
 import { ofWrite } from '../host/handle.ts'
@@ -11,7 +11,6 @@ import type { CollectionDescription, DatabaseDescription } from '../types/collec
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
 import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
-import { CloseTasks } from './close-tasks.ts'
 import { DatabaseFeeds } from './feed/source.ts'
 import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './host.ts'
 import { addressText, type CollectionAddress, identityOf, listCollections, type Slot } from './machine/slots.ts'
@@ -24,6 +23,52 @@ import { DatabaseTransactions } from './transaction.ts'
 
 /** Timeout of the lease behind `holdDatabase`, ms. If the restoring process dies, the database continues after this time. */
 const HOLD_MS = 30_000
+
+/** The tasks of `Database.beforeClose`. */
+class CloseTasks {
+  readonly #endpoint: Endpoint
+  readonly #tasks = new Set<() => unknown>()
+  readonly #running = new Set<Promise<unknown>>()
+  #hasBegun = false
+
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint
+  }
+
+  add(task: () => unknown): () => void {
+    check.callback('task', task ?? null)
+    const own = (): unknown => task()
+    this.#tasks.add(own)
+    if (this.#hasBegun) this.begin()
+    return () => void this.#tasks.delete(own)
+  }
+
+  begin(): void {
+    this.#hasBegun = true
+    for (const task of this.#tasks) {
+      this.#tasks.delete(task)
+      const running: Promise<unknown> = Promise.try(task)
+        .catch((error: unknown) => this.#endpoint.logger.error('a task of beforeClose has failed: %o', error))
+        .then(() => this.#running.delete(running))
+      this.#running.add(running)
+    }
+  }
+
+  /** Resolves when all tasks have ended, or after `timeout` ms. Returns undefined if none runs. */
+  finish(timeout: number): Promise<void> | undefined {
+    this.begin()
+    if (this.#running.size === 0) return undefined
+    return new Promise((resolve) => {
+      const cancel = this.#endpoint.clock.after(Math.ceil(timeout), () => {
+        if (this.#running.size > 0)
+          this.#endpoint.logger.warn("a task of beforeClose, such as a BullMQ job, has outlasted the close's timeout")
+        this.#running.clear()
+        resolve()
+      })
+      void Promise.all(this.#running).then(() => (cancel(), resolve()))
+    })
+  }
+}
 
 /**
  * Pauses the workers, consumers and schedules of a database for a restore, by taking a lease that belongs to no collection (a

@@ -1,8 +1,8 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Codec, type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
 import { MapEntries } from '../kinds/map/machine/entries.ts'
-import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { MapRoom } from '../kinds/map/types.ts'
-import { JobCredit } from './job-credit.ts'
+import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { CollectionLog } from './log.ts'
 
 /** Fractions of the memory limit. The node warns when its usage reaches `warn`, and again only after it has been below `calm`. */
@@ -14,6 +14,48 @@ const SHARES = { calm: 0.7, warn: 0.8 }
  */
 const SPARE = { share: 1 / 16, bytes: 64 * 1024 }
 const CANNOT_GROW = ' cannot grow: '
+
+/** The credit with which a node starts, and the most that it can save, in bytes. */
+const MAX_CREDIT_BYTES = 1024 * 1024
+
+/**
+ * Lets the handlers of jobs write at the memory limit, so that a backlog can drain. Their writes spend a *credit*, and each job that
+ * they complete earns its size back. Handlers therefore add at most `MAX_CREDIT_BYTES` and one write more than their jobs held.
+ */
+class JobCredit {
+  /** Has a value in the handlers that have started at the limit. Other handlers do not pay for a context. */
+  readonly #inHandler = new AsyncLocalStorage<true>()
+  /** The `args` of the writes that have been paid for. A write is checked again when it is sent, outside its handler's context. */
+  readonly #paid = new WeakSet<object>()
+  #bytes = MAX_CREDIT_BYTES
+
+  /** Calls a handler whose writes may spend the credit. */
+  run<R>(handler: () => R): R {
+    return this.#inHandler.run(true, handler)
+  }
+
+  earn(bytes: number): void {
+    this.#bytes = Math.min(MAX_CREDIT_BYTES, this.#bytes + bytes)
+  }
+
+  /** Lets the write with these arguments pass without paying. */
+  waive(args: object): void {
+    this.#paid.add(args)
+  }
+
+  hasPaid(args: object): boolean {
+    return this.#paid.has(args)
+  }
+
+  /** Returns whether the credit pays for the write with these arguments, or has already. */
+  pays(args: object, size: () => number): boolean {
+    if (this.#paid.has(args)) return true
+    if (this.#inHandler.getStore() === undefined || this.#bytes <= 0) return false
+    this.#bytes -= size()
+    this.#paid.add(args)
+    return true
+  }
+}
 
 /** Whether `error`, or its cause, is that of a write that was refused for lack of room, and not for a limit of one collection. */
 export function isOutOfRoom(error: unknown): boolean {

@@ -5,7 +5,7 @@ import { DatabaseWorld } from '../database/kit.ts'
 /** The default timings, with three replicas that wait for each other. */
 export const REPLICA = { consensus: {}, replicas: 3 }
 
-export class ClientWorld extends DatabaseWorld {
+class ClientWorld extends DatabaseWorld {
   /** Starts three replicas, and returns them with the leader first. */
   async replicas(options = {}) {
     const all = []

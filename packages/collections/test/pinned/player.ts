@@ -8,7 +8,7 @@ import { asSent, createSubject, type Machine } from './seam.ts'
 const GROUP = { groupId: uniqueId('g'), networkId: uniqueId('n') } as Pick<ApplyContext, 'groupId' | 'networkId'>
 
 /** Writes bytes as one word. Letters, digits and some signs stand for themselves, and any other byte is `%` and two hex digits. */
-export function wordOf(bytes: Uint8Array): string {
+function wordOf(bytes: Uint8Array): string {
   const text = Buffer.from(bytes).toString('latin1')
   return text.replaceAll(/[^\w~.:@]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`) || '-'
 }

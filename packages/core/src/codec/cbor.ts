@@ -1,13 +1,89 @@
 import { MosaikError } from '../check/error.ts'
 import { bigInteger, decodeCbor, encodeCbor } from './cbor-vendor.ts'
 import type { Codec } from './codec.ts'
-import { NotData } from './data-form.ts'
-import { refusal } from './explain.ts'
-import { mayBeNumber, withNumbers } from './int64.ts'
+import { NotData, checkPropertyName, checkText, dataForm, isPlain } from './data-form.ts'
+import { refusal, TooDeep } from './explain.ts'
 import { decodePlain, OTHER } from './plain-decode.ts'
 import { encodePlain } from './plain-encode.ts'
-import { portable } from './portable.ts'
 import { scanCbor } from './scan.ts'
+
+/**
+ * Smallest integer that needs CBOR's 64-bit form. Encoders write smaller numbers in a shorter form. If a smaller
+ * integer arrives in the 64-bit form anyway, its sender must have meant a bigint.
+ */
+const LEAST = 2n ** 32n
+
+const MAX_DEPTH = 64
+const BIGINT_END = 1n << 512n
+
+/**
+ * Prepares a value for encoding with cbor-x. Returns a deep copy without class instances or objects from other
+ * JavaScript realms. `bigintOf` converts each bigint. Throws `NotData` for a value that the receiver could not decode.
+ */
+function portable(value: unknown, bigintOf: (value: bigint) => unknown, depth: number = 0): unknown {
+  switch (typeof value) {
+    case 'function':
+    case 'symbol':
+      throw new NotData(`is a ${typeof value}`)
+    case 'string':
+      checkText(value)
+      return value
+    case 'bigint':
+      if (value >= BIGINT_END || value < -BIGINT_END) throw new NotData('is a bigint of more than 64 bytes')
+      return bigintOf(value)
+    case 'object':
+      if (value === null) return value
+      if (depth >= MAX_DEPTH) throw new TooDeep(MAX_DEPTH)
+      return portableForm(value, (part) => portable(part, bigintOf, depth + 1))
+    default:
+      return value
+  }
+}
+
+function portableForm(value: object, inner: (part: unknown) => unknown): unknown {
+  const form = dataForm(value)
+  if (Array.isArray(form)) return form.map((item) => inner(item))
+  if (form instanceof Map) return new Map(Array.from(form, ([key, item]) => [inner(key), inner(item)]))
+  if (form instanceof Set) return new Set(Array.from(form, (item) => inner(item)))
+  if (!isPlain(form)) return form // dates, bytes and typed arrays contain no nested values to convert
+  const fields = form as Record<string, unknown>
+  if (Object.hasOwn(fields, '__proto__')) throw new NotData('has a property __proto__')
+  for (const name of Object.keys(fields)) {
+    checkPropertyName(name)
+    fields[name] = inner(fields[name])
+  }
+  return fields
+}
+
+/**
+ * Returns true if it is unclear whether a 64-bit CBOR integer with this value was written as a number or as a bigint.
+ *
+ * Release 0.1.0 of Mosaik wrote bigints as 64-bit integers. Other CBOR encoders use the same form for numbers from 2³²
+ * upwards. So a safe integer of that size could be either.
+ */
+function mayBeNumber(value: bigint): boolean {
+  return (value < 0n ? -1n - value : value) >= LEAST && Number.isSafeInteger(Number(value))
+}
+
+/**
+ * Returns a copy of the CBOR bytes in which ambiguous 64-bit integers decode as numbers instead of bigints. An integer
+ * is ambiguous if its sender may have meant either type (see `mayBeNumber`). The function rewrites each such integer as
+ * a 64-bit float.
+ *
+ * `places` lists the offsets of all 64-bit integers in `bytes`.
+ */
+function withNumbers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
+  const copy = new Uint8Array(bytes)
+  const view = new DataView(copy.buffer)
+  for (const at of places) {
+    const argument = view.getBigUint64(at + 1)
+    const value = copy[at] === 0x1b ? argument : -1n - argument
+    if (!mayBeNumber(value)) continue
+    view.setUint8(at, 0xfb)
+    view.setFloat64(at + 1, Number(value))
+  }
+  return copy
+}
 
 /** Options of `cbor`. */
 export interface CborOptions {

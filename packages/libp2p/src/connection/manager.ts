@@ -43,7 +43,7 @@ import { PeerConnection } from './peer-connection.ts'
 import type { TransportSelector } from './transport-selector.ts'
 
 /** Time limit for the exchange of hello and ack on a new connection, ms. */
-export const HELLO_MS = 10_000
+const HELLO_MS = 10_000
 /** Maximum number of inbound streams per connection that are held until the connection is verified. */
 export const MAX_HELD = 64
 /**
@@ -54,7 +54,7 @@ const MAX_UNVERIFIED = 512
  * Time limit for closing a connection gracefully with a goodbye frame, ms. Within it, the data already sent must arrive
  * and the peer must close the connection.
  */
-export const GOODBYE_MS = 1500
+const GOODBYE_MS = 1500
 
 /**
  * How long this node remembers the incarnation ids of a disconnected peer, in ms. It uses them to detect two running

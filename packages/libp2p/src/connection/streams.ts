@@ -7,10 +7,10 @@ import { createByteStream, type OpenStream } from '../stream/byte-stream.ts'
 import { duplexOf } from '../stream/libp2p-duplex.ts'
 
 /** Maximum number of open inbound streams per peer, and in total. Further streams are reset. */
-export const MAX_INBOUND_PER_PEER = 512
-export const MAX_INBOUND = 16_384
+const MAX_INBOUND_PER_PEER = 512
+const MAX_INBOUND = 16_384
 /** Time after which an inbound stream without a reader is reset, ms. */
-export const UNREAD_MS = 10_000
+const UNREAD_MS = 10_000
 const SWEEP_MS = 1000
 
 export interface OpenStreamsInit {

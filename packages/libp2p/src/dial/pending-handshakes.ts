@@ -12,7 +12,7 @@ import { hostOf, isNearTls } from './logic/dial-order.ts'
  * A dialer that gives up loses its place in that queue. Its dead socket stays there, and its next dials add more, so a
  * short timeout turns a slow start into one that never finishes.
  */
-export const BUSY_PEER_MS = 180_000
+const BUSY_PEER_MS = 180_000
 /** Time for which handshakes with an address are not shared, after a shared one has only wasted time, ms. */
 const UNRESPONSIVE_MS = 60_000
 /**

@@ -13,7 +13,7 @@ import { publicHost } from './public-ip-ranges.ts'
  * Protocol for testing whether a node is reachable. The node sends a list of ports, and the peer dials them at the IP
  * address that the request came from.
  */
-export const DIAL_BACK_PROTOCOL = '/mosaik/reach/1.0'
+const DIAL_BACK_PROTOCOL = '/mosaik/reach/1.0'
 /** Maximum number of ports in a dial-back request. */
 const MAX_PORTS = 4
 const PORT = /^(?:udp\/[1-9]\d{0,4}\/quic-v1|tcp\/[1-9]\d{0,4})$/

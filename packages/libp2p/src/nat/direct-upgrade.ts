@@ -294,7 +294,7 @@ class DirectUpgrades {
 }
 
 /** True for a connection through a relay. */
-export function isRelayed(connection: Connection): boolean {
+function isRelayed(connection: Connection): boolean {
   return connection.remoteAddr.toString().includes('/p2p-circuit')
 }
 

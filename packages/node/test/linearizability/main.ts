@@ -3,27 +3,49 @@
  *
  * Exit codes: 0 every history is linearizable, and none is with weak reads; 1 otherwise, or a prerequisite is missing; 2 bad arguments.
  */
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { execFile, spawnSync } from 'node:child_process'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
+import { parseArgs, promisify } from 'node:util'
 import { seededPrng } from '@mosaik/core'
 import { labMissing } from '../../../libp2p/test/nat/lab.ts'
 import { Cluster } from './cluster.ts'
-import { History } from './history.ts'
-import type { Call } from './history.ts'
+import { History, type Call } from './history.ts'
 import { SUBJECTS } from './messages.ts'
-import { buildChecker, goMissing } from './porcupine.ts'
-import type { Checker } from './porcupine.ts'
-import { SCENARIOS } from './scenarios.ts'
-import type { Round, Scenario } from './scenarios.ts'
+import { SCENARIOS, type Round, type Scenario } from './scenarios.ts'
 
 /** A scenario causes at least this many faults, however short `--seconds` is. */
 const MIN_FAULTS = 4
 const CALM_MS = 3_000
 /** Time for members to become ready, or voters, after their processes have started. */
 const FORM_MS = 60_000
+
+const run = promisify(execFile)
+
+interface Verdict {
+  /** `Unknown`: the checker ran out of time. */
+  readonly verdict: 'Ok' | 'Illegal' | 'Unknown'
+  /** The first key that is not `Ok`. */
+  readonly key: string
+}
+
+/** Writes the calls to `file`, and checks them. */
+type Checker = (calls: readonly Call[], file: string) => Promise<Verdict>
+
+const goMissing: string | undefined =
+  spawnSync('go', ['version']).status === 0 ? undefined : 'needs Go 1.23 or later on the PATH, to build the Porcupine checker'
+
+/** Compiles the checker into `directory`. The first time, Go downloads Porcupine. */
+async function buildChecker(directory: string): Promise<Checker> {
+  const program = join(directory, 'checker')
+  await run('go', ['build', '-buildvcs=false', '-o', program, '.'], { cwd: join(import.meta.dirname, 'checker') })
+  return async (calls, file) => {
+    await writeFile(file, JSON.stringify(calls))
+    return JSON.parse((await run(program, [file])).stdout) as Verdict
+  }
+}
 
 interface Run {
   readonly seconds: number

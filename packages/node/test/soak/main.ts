@@ -2,15 +2,13 @@
  * Checks that memory is level under churn: `node --conditions=@mosaik/source packages/node/test/soak/main.ts --minutes 20`.
  * README.md describes the load and the verdict.
  */
-import { fork } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
+import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { growthOf, mediansOf, PARTS, TOLERANCE, WARM_UP_PARTS } from './level.ts'
 import type { MemberArguments, Report, Request, Sample, Work } from './messages.ts'
 
 const RESTART_MS = 8_000
@@ -18,6 +16,29 @@ const SAMPLES = 60
 const MIN_SAMPLE_MS = 2_000
 /** A process that has not answered within this time hangs. */
 const HANG_MS = 60_000
+
+const MIB = 2 ** 20
+
+/** Growth that still counts as level: compiled code and bounded caches keep filling for some minutes. */
+const TOLERANCE = { heapUsed: 4 * MIB, heapData: 1.5 * MIB, external: 1 * MIB, arrayBuffers: 1 * MIB } as const
+/** A run has this many parts of equal length. */
+const PARTS = 5
+/** Number of parts at the start that are not checked. */
+const WARM_UP_PARTS = 2
+
+/** The median of each part of a series. One sample may include whatever is in flight; a median does not. */
+function mediansOf(series: readonly number[]): number[] {
+  return Array.from({ length: PARTS }, (_, i) => {
+    const part = series.slice(Math.floor((i * series.length) / PARTS), Math.floor(((i + 1) * series.length) / PARTS))
+    return part.toSorted((a, b) => a - b)[Math.floor(part.length / 2)] ?? Number.NaN
+  })
+}
+
+/** Growth from the first part after the warm-up to the last part. NaN when there are too few samples. */
+function growthOf(series: readonly number[]): number {
+  const medians = mediansOf(series)
+  return (medians.at(-1) as number) - (medians[WARM_UP_PARTS] as number)
+}
 
 const { values } = parseArgs({ options: { minutes: { type: 'string', default: '20' } } })
 const minutes = Number(values.minutes)

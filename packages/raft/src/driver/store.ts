@@ -111,7 +111,7 @@ export async function discardStore(store: LogStore, incarnation: string): Promis
  * Decodes a record from a store. Throws `ERR_STORAGE`, also if the record has an unknown field. Ignoring such a field
  * would lose it the next time that the record is written.
  */
-export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>): T {
+function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>): T {
   try {
     const value = decodeCanonical(bytes)
     const known = shape(value, what)

@@ -27,7 +27,7 @@ export interface Called {
 }
 
 /** The driver components on top of one node's core: its pending calls, client sessions and state machine. */
-export class Caller {
+class Caller {
   readonly journal = new Journal()
   readonly view = { lineage: 'first', role: { value: 'follower' } }
   readonly calls: PendingProposals

@@ -178,7 +178,7 @@ export class Automata {
 }
 
 /** Returns a name for the state in a snapshot. The log's running hash identifies the entries that produced it. */
-export function nameOf({ index, hash }: SnapshotMeta): string {
+function nameOf({ index, hash }: SnapshotMeta): string {
   return `${index}/${hash}`
 }
 

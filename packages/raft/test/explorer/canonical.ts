@@ -123,7 +123,7 @@ function near(ms: number, far = FAR): number {
   return Math.max(-far * TICK, Math.min(far * TICK, ms))
 }
 
-export function frozen(value: object): string {
+function frozen(value: object): string {
   let text = known.get(value)
   if (text === undefined) {
     text = JSON.stringify(value, (_key, each: unknown) => (each instanceof Uint8Array ? String.fromCharCode(...each) : each)) ?? ''

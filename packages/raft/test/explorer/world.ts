@@ -361,7 +361,7 @@ export function textOf(number: number): string {
   return `c${number}`
 }
 
-export function numberOf(text: string): number {
+function numberOf(text: string): number {
   return Number(text.slice(1))
 }
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { createCore } from '../../src/logic/core.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import type { Entry } from '../../src/logic/entry.ts'
-import { DEFAULT_LIMITS, DEFAULT_TIMING } from '../../src/logic/options.ts'
+import { DEFAULT_LIMITS } from '../../src/logic/options.ts'
 import { Cluster, TIMING } from './cluster.ts'
 
 const lineage = { id: uniqueId('a lineage') }
@@ -24,7 +24,7 @@ function offered(index: number, term: number, more: { readonly fetched?: boolean
       groupId: uniqueId('a group') as string as GroupId,
       preference: 'normal',
       durable: true,
-      timing: DEFAULT_TIMING,
+      timing: TIMING,
       maxVoters: 5,
       minMembers: 1,
       quorum: 1,
@@ -73,7 +73,7 @@ test('a snapshot at a mark before the fork names the parent, so that its ancestr
       groupId: uniqueId('a group') as string as GroupId,
       preference: 'normal',
       durable: true,
-      timing: DEFAULT_TIMING,
+      timing: TIMING,
       maxVoters: 5,
       minMembers: 1,
       quorum: 1,

@@ -43,7 +43,7 @@ function entryText(entry: Entry, lineages: Lineages): string {
   return `${at(entry)} ${what()}`
 }
 
-export function votersText({ voters }: Configuration): string {
+function votersText({ voters }: Configuration): string {
   return voters.map((voter) => (voter.incarnation === '1' ? voter.peerId : `${voter.peerId}'${voter.incarnation}`)).join(' ')
 }
 

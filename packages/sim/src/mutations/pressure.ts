@@ -24,7 +24,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
     file: 'collections/src/kinds/work-queue/machine/commands.ts',
     find: 'grows: () => -Infinity',
     replacement: 'grows: () => 0',
-    also: [{ file: 'collections/src/host/job-credit.ts', find: 'this.#bytes <= 0', replacement: 'true' }],
+    also: [{ file: 'collections/src/host/memory-budget.ts', find: 'this.#bytes <= 0', replacement: 'true' }],
     invariant: 'room-can-be-freed',
     seed: 1041,
   },

@@ -1,7 +1,7 @@
 import { createDraw } from '../draw.ts'
 import type { Draw } from '../draw.ts'
 
-export const OPERATIONS_KINDS = ['map', 'vec', 'set', 'cell', 'once', 'queue'] as const
+const OPERATIONS_KINDS = ['map', 'vec', 'set', 'cell', 'once', 'queue'] as const
 export type OperationsKind = (typeof OPERATIONS_KINDS)[number]
 
 export type Ending = 'close' | 'kill'

@@ -1,9 +1,8 @@
 import type { Endpoint } from '@mosaik/core'
-import { defineMap, fileLog, healthFetchHandler, networkOn, secretKey } from '@mosaik/node'
-import type { MapWriter, Network } from '@mosaik/node'
+import { defineMap, fileLog, healthFetchHandler, networkOn, secretKey, type MapWriter, type Network } from '@mosaik/node'
+import { CopyOracle } from '../copies.ts'
 import { openerOf, usesDatabase } from '../form.ts'
 import { printingLogger } from '../operations/cluster.ts'
-import { type ServiceClient, startClient } from './clients.ts'
 import type { ServiceRelease } from './plan.ts'
 import type { ReleasesRun } from './run.ts'
 import { StateCopy, Volume } from './volume.ts'
@@ -12,6 +11,39 @@ import { StateCopy, Volume } from './volume.ts'
 const LIVENESS = { periodMs: 10_000, failures: 3 }
 const BACKOFF_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000]
 const MAX_BACKOFF_MS = 300_000
+
+const SLEEP_MS = 20_000
+
+/** A client of the service's database. It runs through all releases, and reaches both sides of a partition. */
+interface ServiceClient {
+  readonly name: string
+  readonly network: Network
+  readonly orders: MapWriter<string, number>
+  /** Undefined if the client holds no copy. */
+  readonly copies: CopyOracle | undefined
+}
+
+async function startClient(run: ReleasesRun, copy: boolean): Promise<ServiceClient> {
+  const name = copy ? 'the client with a copy' : 'the client without a copy'
+  const endpoint = await run.world.endpoint('releases', { logger: run.detail === undefined ? false : printingLogger(name, run.detail) })
+  const network = await networkOn(endpoint, {})
+  const database = network.database('shop', { client: true })
+  const orders = database.writer(defineMap<string, number>('orders'), { copy }) as MapWriter<string, number>
+  const copies = copy ? new CopyOracle(run, name, database) : undefined
+  copies?.handles.set('orders', orders)
+  run.related?.watch(database)
+  run.related?.join({ name, db: database, isClient: true, hasCopy: copy, isRunning: () => true })
+  const draw = run.draw.under('sleep')
+  if (copy && draw.chance(0.3))
+    void run.pass(draw.int(5_000, 20_000)).then(async () => {
+      run.log(`${name} sleeps for ${SLEEP_MS} ms`)
+      run.world.pause(endpoint)
+      await run.pass(SLEEP_MS)
+      run.world.resume(endpoint)
+    })
+  run.count(copy ? 'clients with copies' : 'clients without copies')
+  return { name, network, orders, copies }
+}
 
 /** One process of a pod. */
 export interface PodProcess {

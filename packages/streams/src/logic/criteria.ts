@@ -2,10 +2,10 @@ import { MosaikError } from '@mosaik/core'
 import { isBytes } from '@mosaik/core/internal'
 
 /** Limits on the size of a consumer's `where` filter, which the producer must evaluate for every datum. */
-export const MAX_FIELDS = 64
-export const MAX_CHOICES = 256
+const MAX_FIELDS = 64
+const MAX_CHOICES = 256
 export const MAX_DEPTH = 8
-export const MAX_CRITERIA_VALUES = 1024
+const MAX_CRITERIA_VALUES = 1024
 
 /** Returns whether a datum matches. Never throws. */
 export type Matcher = (datum: unknown) => boolean

@@ -80,7 +80,7 @@ interface PlatformTcb {
  *
  * `tdx` holds the security version numbers of the platform's TDX components.
  */
-export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
+function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)
   // If the TDX module's major version is above 0, the first two security version numbers in `tdx` describe the module
   // rather than the machine. Skip them when looking for the machine's patch level. The module's own patch level is

@@ -57,7 +57,7 @@ export interface EnclaveReport {
   readonly reportData: Uint8Array
 }
 
-export const MAX_QUOTE_BYTES: number = 64 * 1024
+const MAX_QUOTE_BYTES: number = 64 * 1024
 
 const HEADER_BYTES = 48
 const TYPE_ECDSA_P256 = 2
@@ -72,7 +72,7 @@ const CERTIFICATE_CHAIN = 5
 const BODIES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 }
 
 /** Parses a quote's header and report, but not its signature data. */
-export function readTdReport(bytes: Uint8Array): Pick<TdxQuote, 'version' | 'signed' | 'report'> {
+function readTdReport(bytes: Uint8Array): Pick<TdxQuote, 'version' | 'signed' | 'report'> {
   if (bytes.length > MAX_QUOTE_BYTES) refuseTdx('malformed', `the quote has ${bytes.length} bytes; the limit is ${MAX_QUOTE_BYTES}`)
   const reader = new Reader(bytes, refuseTdx)
   const version = readHeader(reader)

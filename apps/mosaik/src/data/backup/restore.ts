@@ -8,15 +8,16 @@ import {
   type StoredItem,
   unpackItems,
   type WholeKind,
+  CHARGED_BYTES,
 } from '@mosaik/collections/internal'
 import type { Codec } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
 import { type Collection, MosaikError, type WorkQueueReader } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
-import type { CollectionState } from '../../monitor/index.ts'
 import { referenceOf } from '../../monitor/collections.ts'
-import { RestoreTargets, type TargetOptions } from './targets.ts'
-import { formatCount, plural } from '../../terminal/units.ts'
+import type { CollectionState, Overview } from '../../monitor/index.ts'
+import { sanitize } from '../../terminal/text.ts'
+import { formatCount, plural, formatBytes } from '../../terminal/units.ts'
 import type { CollectionCopy } from '../collections/copy.ts'
 import { hasAdapter, KIND_ADAPTERS } from '../collections/kinds.ts'
 import { openFound } from '../collections/open.ts'
@@ -31,8 +32,8 @@ import {
   whyNotReplaceable,
 } from '../collections/replace.ts'
 import { type Failure, isSavedKind, type SavedCollection } from './file.ts'
-import { freedBy, isRefilled, type Step, stepsToShrink } from './room.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
+import { RestoreTargets, type TargetOptions } from './targets.ts'
 
 export interface RestoreOptions extends TargetOptions {
   /** Whether the restore may overwrite a collection that already has entries (`--replace`). */
@@ -347,4 +348,50 @@ function hasOtherOptions(saved: SavedCollection, target: CollectionState): boole
 function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {
   const [first] = unpackItems(wanted.length > 0 ? wanted : current)
   return first !== undefined && formatOf(kind).entryOf(first)['priority'] instanceof Uint8Array
+}
+
+/** The restore of one collection. */
+interface Step {
+  readonly saved: SavedCollection
+  readonly target: CollectionState
+  /** An estimate of the memory that the step frees, in bytes. It is negative if the collection grows. */
+  readonly freed: number
+  /** The numbers of entries to write and to remove, as counted before the restore began. */
+  readonly planned: Differences
+}
+
+/** Estimates `Step.freed`. Like a restore, `current` leaves out the leased entries of a Map. */
+function freedBy(saved: SavedCollection, { size, bytes = 0 }: CollectionState, current: SplitSnapshot): number {
+  const { count, items, withLeased = items, overhead: typical = formatOf(saved.kind)?.overhead ?? 0 } = current
+  const ttlBytes = ({ extra }: Pick<SplitSnapshot, 'extra'>): number =>
+    saved.kind === 'map' ? CHARGED_BYTES.ttl * lifetimesOf(extra).size : 0
+  // The reported bytes tell what the present entries take. For new ones, there are only typical figures.
+  const overhead = count > saved.entries ? Math.max(0, bytes - withLeased.length - ttlBytes(current)) / Math.max(size, count) : typical
+  return items.length - saved.items.length + ttlBytes(current) - ttlBytes(saved) + overhead * (count - saved.entries)
+}
+
+/** Whether making room removes entries that must be written again. */
+function isRefilled({ saved: { kind, items, extra = items }, planned }: Step): boolean {
+  return kind === 'vec' ? planned.written > 0 : !hasAdapter(kind) && items.length + extra.length > 0
+}
+
+/**
+ * Returns the steps that must make room ahead of all writes, because a voter is at its memory limit. Throws `ERR_FULL` if
+ * that voter would stay there, so that a list, queue or topic could not be refilled.
+ */
+function stepsToShrink(steps: readonly Step[], { nodes, groups }: Overview): ReadonlySet<Step> {
+  const shrinking = new Set<Step>()
+  for (const { peerId, name, report } of nodes) {
+    const { used = 0, limit = Infinity } = report?.memory ?? {}
+    if (used < limit) continue
+    const votesIn = groups.filter(({ members }) => members.some((each) => each.peerId === peerId && each.standing === 'voter'))
+    const own = steps.filter(({ target }) => votesIn.some(({ id }) => id === target.group))
+    if (own.some(isRefilled) && own.reduce((left, { freed }) => left - freed, used) >= limit)
+      throw new MosaikError(
+        'ERR_FULL',
+        `nothing was changed, since by an estimate ${sanitize(name)} would stay above its memoryLimit of ${formatBytes(limit)}; clear a large collection first, or raise the limit`,
+      )
+    for (const step of own) if (step.target.size > 0 && (step.freed > 0 || !isRefilled(step))) shrinking.add(step)
+  }
+  return shrinking
 }

@@ -25,7 +25,7 @@ export interface Checked {
   readonly repeated: number
 }
 
-export const MAX_IMPORT_ENTRIES = 5_000_000
+const MAX_IMPORT_ENTRIES = 5_000_000
 /** Maximum encoded size of one write to a group, in bytes. */
 const MAX_WRITE = 16 * 1024 * 1024
 /** Maximum nesting depth of a value that a collection can store with a single write, such as `insert`. */

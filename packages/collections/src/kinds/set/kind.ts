@@ -1,7 +1,16 @@
+import { decodeKey, encodeKey } from '../../logic/keys/key-text.ts'
+import { NO_BYTES } from '../../logic/structures/key-tree.ts'
+import type { EntryFormat } from '../format.ts'
 import type { Kind } from '../kind.ts'
-import { setFormat } from './format.ts'
 import { SetReaderHandle, SetWriterHandle } from './handles.ts'
 import { setMachine, type SetState } from './machine.ts'
+
+const setFormat: EntryFormat = {
+  overhead: 64,
+  itemOf: ({ value }) => [encodeKey(value), NO_BYTES],
+  entryOf: ([key]) => ({ value: decodeKey(key) }),
+  commandOf: ({ value }) => ['insert', value],
+}
 
 export const SET: Kind<SetState<unknown>> = {
   types: 'single',

@@ -1,13 +1,31 @@
 import type { Replica } from '../../host/replica.ts'
+import { keyOfText } from '../../logic/keys/key-text.ts'
 import { type GivenRetention, givenRetention } from '../../logic/retention.ts'
+import { elementOf } from '../../logic/values/element.ts'
 import type { CollectionDetails } from '../../types/details.ts'
+import { lossOfName, type WholeFormat } from '../format.ts'
 import { type Kind, NEED } from '../kind.ts'
 import { publicCursorName } from './consumer.ts'
-import { topicFormat } from './format.ts'
 import { holdEarlyWrites, TopicReaderHandle, TopicWriterHandle } from './handles.ts'
 import { TOPIC_LEVEL, topicMachine } from './machine.ts'
-import type { TopicState } from './state.ts'
-import type { TopicOptions } from './types.ts'
+import { readSaved } from './snapshot.ts'
+import { type TopicState, MAX_CURSORS } from './state.ts'
+import type { TopicOptions, TopicReader } from './types.ts'
+
+const topicFormat: WholeFormat<TopicReader<unknown>> = {
+  overhead: 7,
+  named: { noun: 'cursors', max: MAX_CURSORS },
+  restoreOrder: (items) => items,
+  losses({ start, cursors }) {
+    return (item, copied) => {
+      if (copied?.equals(item[1]) === true) return undefined
+      const saved = readSaved([item], elementOf(undefined), true)
+      const [[entry], [cursor]] = [saved.entries, saved.cursors]
+      if (entry !== undefined) return entry.position >= start ? 'refused' : undefined
+      return cursor !== undefined && copied === undefined ? lossOfName(cursors, keyOfText(cursor[0]) as string, MAX_CURSORS) : undefined
+    }
+  },
+}
 
 export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
   types: 'single',

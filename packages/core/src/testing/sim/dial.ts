@@ -34,7 +34,7 @@ export interface DialEndpoint extends ConnectionOwner {
 
 const RETRY_MS = 1000
 /** Time after which the dial of one address fails, in milliseconds. */
-export const DIAL_MS = 5000
+const DIAL_MS = 5000
 const HANDSHAKE_BYTES = 1200
 
 /**

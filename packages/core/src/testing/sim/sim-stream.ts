@@ -29,7 +29,7 @@ export interface StreamMessage {
 }
 
 /** Maximum number of in-flight or unread bytes per direction, like the flow-control window of a QUIC stream. */
-export const STREAM_WINDOW_BYTES: number = 256 * 1024
+const STREAM_WINDOW_BYTES: number = 256 * 1024
 const PIECE_BYTES = 64 * 1024
 const HIGH_WATER_BYTES = 64 * 1024
 /** The stream is aborted if a writer that ignores backpressure queues more than this many bytes. */

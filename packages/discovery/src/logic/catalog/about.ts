@@ -6,7 +6,7 @@ import type { About, ReadableName } from '../../types.ts'
 export const MAX_ABOUT_TEXT = 64
 export const MAX_KIND = 16
 /** Maximum number of names in one entry. Further streams and groups are listed without a name. */
-export const MAX_NAMES = 256
+const MAX_NAMES = 256
 
 const NOTHING: About = Object.freeze({ label: undefined, version: undefined, mosaik: undefined, names: new Map() })
 

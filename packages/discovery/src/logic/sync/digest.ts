@@ -81,7 +81,7 @@ class BucketDigest implements CatalogDigest {
   }
 }
 
-export function bucketOf(key: string): number {
+function bucketOf(key: string): number {
   return Number.parseInt(key.slice(0, 2), 16)
 }
 

@@ -5,7 +5,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Protocol of the private DHTs that Mosaik nodes form among themselves. */
-export const PRIVATE_PROTOCOL = '/mosaik/kad/1.0.0'
+const PRIVATE_PROTOCOL = '/mosaik/kad/1.0.0'
 /** Protocol of the public IPFS DHT. */
 export const PUBLIC_PROTOCOL = '/ipfs/kad/1.0.0'
 /** Lifetime of a provider record in a private DHT unless it is renewed, ms. */

@@ -24,7 +24,7 @@ export const MUX_HEADER_BYTES = 8
 /** Maximum payload of a data frame, bytes. It bounds how long one stream can block the others. */
 export const MAX_DATA_BYTES: number = 64 * 1024
 /** Maximum payload of a frame that is not a data frame, bytes. */
-export const MAX_PAYLOAD_BYTES = 1024
+const MAX_PAYLOAD_BYTES = 1024
 
 const EMPTY = new Uint8Array(0)
 

@@ -70,7 +70,7 @@ export class BondDial {
 }
 
 /** Converts the error of a failed attempt into a close reason. */
-export function closeReasonOf(error: unknown): CloseReason {
+function closeReasonOf(error: unknown): CloseReason {
   if (MosaikError.is(error, 'ERR_CLOSED') && isReason(error.value)) return error.value
   const detail = error instanceof Error ? error.message : String(error)
   if (MosaikError.is(error, 'ERR_PROTOCOL')) return { ...CloseReasons.ProtocolViolation, detail }

@@ -3,10 +3,8 @@ import { createScope, onPolicyChange, type Scope } from '@mosaik/core/internal'
 import { createPeerRoster, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
 import type { StartFrame } from '../wire/frames.ts'
 import { BOND_PROTOCOL } from '../wire/protocol.ts'
-import { ConfigMismatchDetector } from './config-mismatch.ts'
 import { BondAcceptor } from './connect.ts'
 import type { BondContext } from './context.ts'
-import { KnownMembers } from './known-members.ts'
 import type { LocalGroup } from './local-group.ts'
 import { PeerState, type PeerStateHost } from './peer-state.ts'
 
@@ -15,6 +13,114 @@ import { PeerState, type PeerStateHost } from './peer-state.ts'
  * bonds are refused with `TooManyRequests`.
  */
 const MAX_UNPROVED = 256
+
+/** Each group warns only once about a misconfigured peer. It remembers at most this many such peers. */
+const MAX_WARNED_PEERS = 4096
+
+/** Tracks which peers in the catalog advertise each group, and for how long this node has been part of the network. */
+class KnownMembers {
+  readonly #context: BondContext
+  /**
+   * The peers that advertise each group. Every leader needs this list every few seconds, and scanning the catalog that
+   * often would be too costly.
+   */
+  readonly #advertisers = new Map<GroupId, Set<PeerId>>()
+  /**
+   * Monotonic time at which this node entered the network. This is normally its start time. If the node started alone,
+   * it is the time when it discovered its first peer.
+   */
+  #since: number
+  #isAlone: boolean
+
+  constructor(context: BondContext) {
+    this.#context = context
+    this.#since = context.clock.monotonic()
+    this.#isAlone = context.discovery.catalog.value.size === 0
+    for (const entry of context.discovery.catalog.value) this.#add(entry)
+  }
+
+  /**
+   * Updates the record of which peers advertise each group, after a peer's catalog entry was added, changed or removed.
+   */
+  onEntry(entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
+    if (before !== undefined) this.#remove(before)
+    if (entry !== undefined) this.#add(entry)
+    this.#noteFirstPeer()
+  }
+
+  #noteFirstPeer(): void {
+    if (!this.#isAlone || this.#context.discovery.catalog.value.size === 0) return
+    this.#isAlone = false
+    this.#since = this.#context.clock.monotonic()
+  }
+
+  isBondedWithAll(group: LocalGroup, ms: number): boolean {
+    this.#noteFirstPeer()
+    if (this.#context.clock.monotonic() - this.#since < ms) return false
+    return this.unbonded(group).length === 0
+  }
+
+  unbonded({ groupId, bonds }: LocalGroup): PeerEntry[] {
+    const unbonded = new Set(this.#advertisers.get(groupId))
+    for (const { peerId } of bonds.value) unbonded.delete(peerId)
+    return [...unbonded].flatMap((peerId) => this.#context.discovery.catalog.value.get(peerId) ?? [])
+  }
+
+  #add({ peerId, groups }: PeerEntry): void {
+    for (const groupId of groups) this.#advertisers.set(groupId, (this.#advertisers.get(groupId) ?? new Set<PeerId>()).add(peerId))
+  }
+
+  #remove({ peerId, groups }: PeerEntry): void {
+    for (const groupId of groups) {
+      const peers = this.#advertisers.get(groupId)
+      if (peers?.delete(peerId) === true && peers.size === 0) this.#advertisers.delete(groupId)
+    }
+  }
+}
+
+/**
+ * Warns about peers that use the key of a local group but advertise a different group id. Such peers are probably
+ * configured differently by mistake.
+ */
+class ConfigMismatchDetector {
+  readonly #context: BondContext
+  readonly #warned = new WeakMap<LocalGroup, Set<PeerId>>()
+
+  constructor(context: BondContext) {
+    this.#context = context
+  }
+
+  /**
+   * Warns if a peer seems to have joined `group` with different settings. A group's id depends on its settings, so such
+   * a peer's catalog entry lists a group with the same key but a different id.
+   *
+   * There is no warning if this node has joined that other group too, which `isJoined` checks.
+   */
+  check(group: LocalGroup, { peerId, groups, hints }: PeerEntry, isJoined: (groupId: string) => boolean): void {
+    if (hints === undefined || groups.has(group.groupId) || peerId === this.#context.endpoint.id) return
+    for (const [groupId, hint] of hints) {
+      if (hint === group.hint && !isJoined(groupId)) return this.#warn(group, peerId)
+    }
+  }
+
+  /** Forgets a peer that has left the network. */
+  forget(group: LocalGroup, peerId: PeerId): void {
+    this.#warned.get(group)?.delete(peerId)
+  }
+
+  #warn(group: LocalGroup, peerId: PeerId): void {
+    const warned = this.#warned.get(group) ?? new Set<PeerId>()
+    if (warned.has(peerId)) return
+    if (warned.size >= MAX_WARNED_PEERS) warned.delete(warned.values().next().value as PeerId)
+    this.#warned.set(group, warned.add(peerId))
+    this.#context.metrics.configMismatches.add()
+    this.#context.logger.warn(
+      '%s has the key of %s but different settings, so the two nodes form separate groups; give both the same machine (its name and version, or the kind of collection) and the same consensus, sync and requireTicket options',
+      peerId,
+      group.title,
+    )
+  }
+}
 
 /**
  * Holds all groups and peers of a node. It watches the catalog to decide which peers need a bond (the link between two

@@ -1,7 +1,7 @@
 import type { Coverage } from '../../merging.ts'
 
 /** Maximum number of ranges in a `CoverageSet`. Adding one more evicts the least recently used range. */
-export const MAX_RANGES = 65_536
+const MAX_RANGES = 65_536
 const BUCKET_SIZE = 256
 
 /** The commands of one client session numbered from `from` to `to`, both included. */

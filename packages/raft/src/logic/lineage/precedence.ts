@@ -7,7 +7,7 @@ import { sharedIndex } from './summary.ts'
  * - Both lineages can merge their states.
  * - The log of `a` still has all the commands that `b` lacks, so that they can be resubmitted to `b`.
  */
-export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
+function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover.mergesStates && b.handover.mergesStates) return true
   return a.handover.first <= 1 + sharedIndex({ ...a, forks: a.handover.forks }, { ...b, forks: b.handover.forks })
 }

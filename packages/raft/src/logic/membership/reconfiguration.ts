@@ -20,7 +20,7 @@ const MAX_NAMED = 255
  * Whether the leader may change the voters now. It must have committed an entry of its own term (the erratum to the
  * Raft thesis, 4.1), and no other change may be pending.
  */
-export function mayReconfigure({ leading, commit, log }: State): boolean {
+function mayReconfigure({ leading, commit, log }: State): boolean {
   if (leading === undefined || leading.transfer !== undefined) return false
   return commit >= leading.start && log.configurationIndex <= commit && log.yieldIndex === undefined
 }

@@ -30,7 +30,7 @@ export interface WindowLimits {
  * acknowledged bytes. That rate allows for the follower's *latency*: the time that an append takes without a queue. A
  * distant follower or a slow disk thus gets a large window, and a narrow link a small one.
  */
-export class InFlight {
+class InFlight {
   readonly #window: WindowLimits
   readonly #lasts: number[]
   readonly #sizes: number[]

@@ -133,7 +133,7 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
  * Time allowed for a member to leave gracefully, in ms. Leaving may take two election timeouts plus one second. If
  * peers do not respond, closing the group's links takes another 2 s, and closing the node's links takes 2 s more.
  */
-export const LEAVE_MS = 6_000
+const LEAVE_MS = 6_000
 /** Time that a close gives the running handlers of jobs, in ms. */
 const HANDLERS_MS = 4_000
 

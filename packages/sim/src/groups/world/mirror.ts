@@ -9,7 +9,7 @@ export interface Boundary extends Cursor {
   readonly lineage: LineageId | undefined
 }
 
-export const START: Boundary = { term: 0, index: 0, lineage: undefined }
+const START: Boundary = { term: 0, index: 0, lineage: undefined }
 
 /** The simulator's copy of the entries in a store. */
 export class LogMirror {

@@ -28,7 +28,7 @@ export async function runConsumer(sim: NetworkSim, proc: NodeProcess, plan: Cons
   }
 }
 
-export async function closeConsumer(sim: NetworkSim, run: ConsumerRun): Promise<void> {
+async function closeConsumer(sim: NetworkSim, run: ConsumerRun): Promise<void> {
   if (run.closingAt !== undefined) return
   run.closingAt = sim.now
   await run.proc.expect(run.consumer.close(), `close() of consumer ${run.id}`, sim.now, CLOSE_CONSUMER_MS)

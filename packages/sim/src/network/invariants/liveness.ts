@@ -107,7 +107,7 @@ export const pairsConnect: NetworkGoal = {
   },
 }
 
-export function shouldConnect(sim: NetworkSim, producer: ProducerRun, consumer: ConsumerRun): boolean {
+function shouldConnect(sim: NetworkSim, producer: ProducerRun, consumer: ConsumerRun): boolean {
   const [from, to] = [producer.proc, consumer.proc]
   if (producer.plan.stream !== consumer.plan.stream || from.machine.plan.network !== to.machine.plan.network) return false
   if (from === to && !consumer.plan.includeLocal) return false

@@ -4,7 +4,7 @@ import type { ConsumerChannel, ConsumerRun, ProducerChannel, ProducerRun } from 
 import type { NetworkSim } from './network-sim.ts'
 
 /** Returns the simulator's record of a connected channel, creating it on first sight. */
-export function consumerChannel(sim: NetworkSim, run: ConsumerRun, info: ChannelInfo): ConsumerChannel {
+function consumerChannel(sim: NetworkSim, run: ConsumerRun, info: ChannelInfo): ConsumerChannel {
   const known = run.channels.get(info)
   if (known !== undefined) return known
   const channel: ConsumerChannel = {
@@ -20,7 +20,7 @@ export function consumerChannel(sim: NetworkSim, run: ConsumerRun, info: Channel
   return channel
 }
 
-export function producerChannel(sim: NetworkSim, run: ProducerRun, info: ChannelInfo): ProducerChannel {
+function producerChannel(sim: NetworkSim, run: ProducerRun, info: ChannelInfo): ProducerChannel {
   const known = run.channels.get(info)
   if (known !== undefined) return known
   const channel: ProducerChannel = { info, run, connectedAt: sim.now - (info.stats.uptime ?? 0), ended: undefined }

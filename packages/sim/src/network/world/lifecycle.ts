@@ -7,7 +7,7 @@ import type { NetworkSim } from './network-sim.ts'
 import { NodeProcess, type NodeMachine } from './records.ts'
 
 /** The timeout for `Network.close`, which must finish within it. */
-export const CLOSE_MS = 5_000
+const CLOSE_MS = 5_000
 
 /** Starts a process on a machine, for the first time or again. */
 export async function startNodeProcess(sim: NetworkSim, machine: NodeMachine): Promise<void> {

@@ -1,12 +1,37 @@
 import type { Endpoint } from '@mosaik/core'
-import { fileLog, networkOn, secretKey } from '@mosaik/node'
-import type { Network } from '@mosaik/node'
+import { fileLog, networkOn, secretKey, type Network, defineMap, groupKey, type MapWriter } from '@mosaik/node'
+import { openerOf } from '../../form.ts'
 import { printingLogger } from '../../operations/cluster.ts'
-import { MIB } from './plan.ts'
-import type { FleetSlot } from './plan.ts'
+import { MIB, type FleetSlot, type FleetPlan } from './plan.ts'
 import type { FleetRun } from './run.ts'
-import { openStore } from './store.ts'
-import type { FleetStore } from './store.ts'
+
+const Orders = defineMap<string, string>('orders')
+
+/** One process's copy of the service's keys and values. */
+interface FleetStore {
+  readonly group: Pick<MapWriter<string, string>['group'], 'lineage' | 'isLeader' | 'leader' | 'members' | 'status' | 'recover'>
+  get(key: string): string | undefined
+  set(key: string, value: string): Promise<unknown>
+}
+
+/** Opens the store as a Map in a database, as a standalone Map, or as a group with its own state machine. */
+function openStore(network: Network, { form, hasShortLogs }: FleetPlan['service'], resubmit: boolean): FleetStore {
+  const options = hasShortLogs ? { retention: { entries: 8, resubmitBytes: 0 } } : {}
+  if (form !== 'group') {
+    const orders = openerOf(network, form === 'database' && 'shop', options)(Orders)
+    return { group: orders.group, get: (key) => orders.get(key), set: (key, value) => orders.insert(key, value) }
+  }
+  let values = new Map<string, string>()
+  const machine = {
+    name: 'orders',
+    apply: ([key, value]: [string, string]) => void values.set(key, value),
+    query: (key: string) => values.get(key),
+    snapshot: () => [...values],
+    install: (entries: [string, string][]) => void (values = new Map(entries)),
+  }
+  const group = network.groups.join({ key: groupKey('the secret of the fleet'), machine, resubmit, ...options })
+  return { group, get: (key) => values.get(key), set: (key, value) => group.execute([key, value]) }
+}
 
 export interface FleetProcess {
   readonly endpoint: Endpoint

@@ -7,7 +7,7 @@ import type { LossReport } from './loss-report.ts'
 import type { MissedItems } from './missed-items.ts'
 
 /** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms are disconnected. */
-export const STALL_MS = 10_000
+const STALL_MS = 10_000
 
 /** Maximum number of sends that may be waiting for consumers or for queue space. Further sends are rejected. */
 export const MAX_WAITING = 65_536

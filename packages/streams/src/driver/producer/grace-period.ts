@@ -4,7 +4,7 @@ import type { Clock } from '@mosaik/core'
  * Base length of the grace period, in ms. The grace period is how long sends may wait for a consumer with a full queue
  * while other consumers have room. Its full length is this value plus twice the consumer's round-trip time.
  */
-export const GRACE_MS = 500
+const GRACE_MS = 500
 /**
  * Amount of data after which a consumer gets a fresh grace period.
  *

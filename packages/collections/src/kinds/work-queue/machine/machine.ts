@@ -1,21 +1,56 @@
-import type { Clearance } from '../logic/clearance.ts'
-import { JobIndex } from '../logic/job-index.ts'
-import type { Job, QueueEntry } from '../logic/job.ts'
-import { isUnlimited, NO_RETENTION } from '../logic/settings.ts'
+import type { CanonicalValue } from '@mosaik/core'
+import { canonicalPooled, Encoded } from '@mosaik/core/internal'
 import type { RetentionLimits } from '../../../logic/retention.ts'
 import { treeLoader, treeSource } from '../../../logic/structures/key-tree.ts'
-import { detachingElementOf } from '../../../logic/values/stored.ts'
-import { decodeQueueEntry, type JobElements, workerData, decodeWorker } from './job-records.ts'
 import type { ElementType } from '../../../logic/values/element.ts'
+import { detachingElementOf } from '../../../logic/values/stored.ts'
 import { CHANGES_BACKLOG, CommandScope } from '../../../machine/command-scope.ts'
 import { createMachine } from '../../../machine/machine.ts'
 import { type Section, treeSection, valueSection } from '../../../machine/sections.ts'
 import type { KindMachine, MachineOptions } from '../../../machine/types.ts'
+import type { Clearance } from '../logic/clearance.ts'
+import { JobIndex } from '../logic/job-index.ts'
+import type { Job, QueueEntry } from '../logic/job.ts'
+import { isUnlimited, NO_RETENTION } from '../logic/settings.ts'
 import { prepareQueuePart, queueCommands } from './commands.ts'
-import { EntryEncodings } from './encodings.ts'
+import { decodeQueueEntry, type JobElements, workerData, decodeWorker, entryData } from './job-records.ts'
 import { mergeableQueue } from './merge.ts'
 import { JobQueue } from './queue.ts'
 import { infoOf, assignedWorker, WorkQueueState } from './state.ts'
+
+/** Number of entries of one queue whose encodings are kept. A larger queue takes snapshots so rarely that they cost little. */
+const MAX_ENTRIES = 16_384
+/** Maximum size of a kept encoding, in bytes. A larger job consists mostly of data that is stored encoded anyway. */
+const MAX_BYTES = 512
+
+/**
+ * Keeps the encodings of a queue's entries from one snapshot to the next. A change replaces an entry's object, so an encoding is
+ * never outdated. It is kept as Latin-1 text, which takes less memory than a buffer, and shares none.
+ */
+class EntryEncodings {
+  readonly #elements: JobElements
+  #kept: WeakMap<QueueEntry, string> | undefined
+
+  constructor(elements: JobElements) {
+    this.#elements = elements
+  }
+
+  /** Returns the converter for a snapshot of `size` entries. Each of its results is valid until the next call. */
+  forSnapshot(size: number): (entry: QueueEntry) => CanonicalValue {
+    const elements = this.#elements
+    const kept = (this.#kept = size === 0 || size > MAX_ENTRIES ? undefined : (this.#kept ?? new WeakMap()))
+    if (kept === undefined) return (entry) => entryData(entry, elements)
+    const reused = new Encoded(Buffer.allocUnsafe(MAX_BYTES), 0, 0)
+    return (entry) => {
+      const text = kept.get(entry)
+      if (text !== undefined) return ((reused.end = reused.bytes.write(text, 'latin1')), reused) as never
+      const { buffer, byteOffset, length } = canonicalPooled(entryData(entry, elements))
+      const bytes = Buffer.from(buffer, byteOffset, length)
+      if (length <= MAX_BYTES) kept.set(entry, bytes.toString('latin1'))
+      return new Encoded(bytes, 0, length) as never
+    }
+  }
+}
 
 export interface WorkQueueTypes<T, R> {
   readonly data?: ElementType<T>

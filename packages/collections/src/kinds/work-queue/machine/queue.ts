@@ -1,4 +1,11 @@
 import type { Steps } from '@mosaik/raft/internal'
+import { keyText } from '../../../logic/keys/key-text.ts'
+import { type GivenRetention, mergedRetention, type RetentionLimits } from '../../../logic/retention.ts'
+import { Stamper } from '../../../logic/stamps/stamper.ts'
+import { eachInSteps } from '../../../logic/steps.ts'
+import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
+import { TICK_LIMIT, Timekeeper } from '../../../machine/time/timekeeper.ts'
+import type { SharedState } from '../../../machine/types.ts'
 import { nextAssignment } from '../logic/assignment.ts'
 import type { Clearance } from '../logic/clearance.ts'
 import { type Control, controlKey } from '../logic/controls.ts'
@@ -26,15 +33,42 @@ import {
 } from '../logic/job.ts'
 import { NO_RETENTION } from '../logic/settings.ts'
 import { WorkerTable } from '../logic/worker-table.ts'
-import { keyText } from '../../../logic/keys/key-text.ts'
-import { type GivenRetention, mergedRetention, type RetentionLimits } from '../../../logic/retention.ts'
-import { Stamper } from '../../../logic/stamps/stamper.ts'
-import { eachInSteps } from '../../../logic/steps.ts'
-import { createKeyTree, type KeyTree } from '../../../logic/structures/key-tree.ts'
 import { completedBytes, type JobElements } from './job-records.ts'
-import { TICK_LIMIT, Timekeeper } from '../../../machine/time/timekeeper.ts'
-import type { SharedState } from '../../../machine/types.ts'
-import { RateWindow } from './rate-window.ts'
+
+const FIRST_KEY = keyText(-Number.MAX_SAFE_INTEGER)
+const LAST_KEY = keyText(-1)
+
+/**
+ * Counts the jobs that were started within the period of a queue's `rateLimit`. Each start has a timer that ends its count. The
+ * timer's key is the negated serial of the attempt.
+ */
+class RateWindow {
+  starts = 0
+  readonly #time: Timekeeper
+
+  constructor(time: Timekeeper) {
+    this.#time = time
+  }
+
+  add(serial: number, per: number): void {
+    this.starts++
+    this.#time.timers.set(keyText(-serial), per)
+  }
+
+  /** Must be called for every timer that fires and belongs to no entry. */
+  onTimer(key: string): void {
+    if (key >= FIRST_KEY && key <= LAST_KEY) this.starts--
+  }
+
+  clear(): void {
+    const { timers } = this.#time
+    for (const [key] of timers.byKey.clone().entries(FIRST_KEY)) {
+      if (key > LAST_KEY) break
+      timers.clear(key)
+    }
+    this.starts = 0
+  }
+}
 
 /** The numbers that a queue issues next. */
 export interface QueueCounters {

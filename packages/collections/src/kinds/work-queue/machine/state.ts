@@ -38,7 +38,7 @@ export class WorkQueueState<T, R> {
 }
 
 /** The jobs of a queue at one moment, by id. It iterates in the order of adding. */
-export class JobsSnapshot<T, R> extends MapView<string, JobInfo<T, R>> {
+class JobsSnapshot<T, R> extends MapView<string, JobInfo<T, R>> {
   readonly #entries: KeyTree<QueueEntry>
   readonly #byOrder: LabelledArray<Job>
   readonly #workers: KeyTree<Worker>
