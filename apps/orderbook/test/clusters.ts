@@ -11,7 +11,7 @@ export const WITHIN: number = 120_000 * TIME_FACTOR
 export function createCluster(network: string, show?: (children: readonly Child[]) => void): DemoCluster {
   const silent = silentView(process.stderr)
   const view = show === undefined ? silent : { ...silent, show }
-  return new DemoCluster({ view, network, within: performance.now() + WITHIN, signal: new AbortController().signal })
+  return new DemoCluster({ view, network, signal: new AbortController().signal })
 }
 
 /** Waits until all matchers have the same state with this number of instructions, and returns that state. */

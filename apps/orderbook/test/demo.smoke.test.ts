@@ -28,7 +28,7 @@ async function demo(flags: readonly string[], onPrint: (printed: string, child: 
   return { ...printed, code }
 }
 
-it('stops a follower, kills the leader, lets a matcher join, and every sum holds', { timeout: 60_000 * TIME_FACTOR }, async () => {
+it('stops a follower, kills the leader, lets a matcher join, and every sum holds', { timeout: 150_000 * TIME_FACTOR }, async () => {
   // At this rate the traders could be done long before the kill, as they can on a busy machine at any rate.
   const { stdout, stderr, code } = await demo(['--json', '--count', '2500', '--rate', '100000', '--network-id', 'orderbook-test'])
   expect(code, stderr).toBe(0)

@@ -5,11 +5,6 @@ import { openMarket } from '../demo/open-market.ts'
 import { type Result, runScenario } from '../demo/scenario.ts'
 import { createView, silentView } from '../demo/view.ts'
 
-/** Timeout for the whole demo, ms. An idle machine needs about half of it. */
-const WITHIN_MS = 55_000
-
-/** Timeout for starting the market and its page with `--ui`, ms. */
-const OPENS_WITHIN_MS = 180_000
 /**
  * Maximum number of instructions (orders and cancels) per second that each trader sends with `--ui`, where the market
  * runs indefinitely.
@@ -41,7 +36,6 @@ export const demoCommand: ProgramCommand<DemoFlags> = {
     const cluster = new DemoCluster({
       view,
       network: options.networkId ?? (options.ui ? `market-${randomId().slice(0, 4)}` : randomId()),
-      within: options.ui ? OPENS_WITHIN_MS : WITHIN_MS,
       signal,
     })
     try {

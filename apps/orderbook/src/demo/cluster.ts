@@ -2,16 +2,18 @@ import { fileURLToPath } from 'node:url'
 import { abortable } from '@mosaik/core/internal'
 import { type Child, startChild } from './child.ts'
 import { leaderOf } from './status-lines.ts'
+import { number } from './summary.ts'
 import type { DemoView } from './view.ts'
 
 export interface DemoClusterOptions {
   readonly view: DemoView
   /** Name of the network. */
   readonly network: string
-  /** Deadline for all waits (calls of `DemoCluster.until`), in ms since the start of this process. */
-  readonly within: number
   readonly signal: AbortSignal
 }
+
+/** Time without progress after which a step has hung, ms. */
+const STALL_MS = 120_000
 
 /** Whether this code runs from the bundled `mosaik` package, where all programs are files in one directory. */
 const isBundled = import.meta.url.endsWith('/orderbook.js')
@@ -73,12 +75,13 @@ export class DemoCluster {
 
   /**
    * Waits until `condition` holds, and resolves with the elapsed ms. The condition is checked whenever a child process
-   * prints an event. Rejects if a process fails, the signal aborts or the deadline passes. `what` describes the wait in
+   * prints an event. Rejects if a process fails, the signal aborts or progress stops. `what` describes the wait in
    * the error message.
    */
   until(what: string, condition: () => boolean): Promise<number> {
-    const { signal, within } = this.#options
+    const { signal } = this.#options
     const begun = performance.now()
+    let progress = this.#progress
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {
         clearTimeout(timer)
@@ -88,12 +91,14 @@ export class DemoCluster {
       }
       const fail = (why: string): void => done(() => reject(new Error(`${why} while waiting for ${what}`)))
       const check = (): void => {
+        if (this.#progress > progress) timer.refresh()
+        progress = Math.max(progress, this.#progress)
         const failed = this.children.find(({ state }) => state === 'failed')
         if (condition()) done(() => resolve(Math.round(performance.now() - begun)))
         else if (failed !== undefined) fail(`${failed.name} exited unexpectedly`)
         else if (signal.aborted) fail('interrupted')
       }
-      const timer = setTimeout(() => fail(`timed out after ${within / 1000} s`), Math.max(0, within - performance.now()))
+      const timer = setTimeout(() => fail(`timed out after ${STALL_MS / 1000} s without progress`), STALL_MS)
       this.#checks.add(check)
       signal.addEventListener('abort', check)
       check()
@@ -111,6 +116,13 @@ export class DemoCluster {
   async kill(): Promise<void> {
     const all = this.#page === undefined ? this.children : [...this.children, this.#page]
     await Promise.all(all.map((child) => child.kill()))
+  }
+
+  /** A number that grows when a process starts, applies instructions or sees fills. */
+  get #progress(): number {
+    const of = ({ lastEvent }: Child): number =>
+      Number('event' in lastEvent('started')) + number(lastEvent('status'), 'instructions') + number(lastEvent('status'), 'fills')
+    return this.children.reduce((sum, child) => sum + of(child), 0)
   }
 
   async #askAllToLeave(): Promise<void> {
