@@ -16,11 +16,16 @@ const MAX_VALUES = 10
 const MAX_PARTS = 4
 /** Maximum length of a message that shares its space with causes or with stack frames. */
 const MAX_HEAD = 500
+/** A stack frame up to the name of its file. The group is the part before the path. */
+const DIRECTORY = /^( {4}at (?:[^/\\\n]*? \(|async )?).*[/\\]/gm
 const UNREADABLE = 'a thrown value that cannot be read'
 const RENDERED_FIELDS = new Set(['name', 'message', 'stack', 'code', 'cause'])
 
-/** Renders any thrown value, and never throws. The message of an error without code, cause or parts stays as it is. */
-export function renderError(thrown: unknown): RenderedError {
+/**
+ * Renders any thrown value, and never throws. The message of an error without code, cause or parts stays as it is. A stack
+ * that `isPortable` names files without their directories, so it is the same wherever the program lies.
+ */
+export function renderError(thrown: unknown, isPortable: boolean = false): RenderedError {
   const seen = new Set<unknown>()
   const stacks: string[] = []
   const render = (value: unknown, label: string): string => {
@@ -28,7 +33,8 @@ export function renderError(thrown: unknown): RenderedError {
     try {
       if (!isError(value)) return typeof value === 'string' && value.trim() !== '' ? value : show(value)
       seen.add(value)
-      if (typeof value.stack === 'string' && value.stack !== '') stacks.push(label + stackOf(value, value.stack))
+      if (typeof value.stack === 'string' && value.stack !== '')
+        stacks.push(label + stackOf(value, isPortable ? value.stack.replaceAll(DIRECTORY, '$1') : value.stack))
       return reasonOf(value, render)
     } catch {
       return UNREADABLE // A getter or a proxy has thrown.

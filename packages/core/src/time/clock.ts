@@ -25,4 +25,6 @@ export interface Clock {
    * batch.
    */
   turn(task: () => void): void
+  /** @internal True in a simulated world, whose runs must not depend on the real machine. */
+  readonly isSimulated?: boolean
 }

@@ -65,6 +65,7 @@ export class SimHost implements EventOwner {
 export function timelineClock(timeline: Timeline, owner: EventOwner | undefined, epochMs: () => number, rate = 1): Clock {
   return {
     now: () => Math.floor(epochMs() + (timeline.now / 1000) * rate),
+    isSimulated: true,
     monotonic: () => (timeline.now / 1000) * rate,
     after: (ms, task) => {
       if (Number.isNaN(ms))

@@ -180,7 +180,7 @@ export class AttemptRunner {
     const consequence = delay === null ? 'stays until it is retried or removed' : 'is tried again'
     // Other nodes can read the first line of a warning, so the job's id and error are on the second.
     replica.warn('a job has failed in attempt %d, and %s\njob %j: %o', job.attempt, consequence, job.id, error)
-    const { message, stack = '' } = renderError(error)
+    const { message, stack = '' } = renderError(error, replica.clock.isSimulated)
     // The errors that the worker or `fatal` has created are stored with their plain message, which programs may compare.
     const isOwn = (isFatal || outcome !== 'failed') && (error as Error).cause === undefined
     attempt.reportProgress()
