@@ -14,7 +14,7 @@ export interface Rulebook<Rule extends string, Count extends string> {
 
 /** The base class for the simulation of one seed on whole nodes, whose oracles report violations by a rule's name. */
 export abstract class RuledRun<Rule extends string, Count extends string> extends WatchedRun<never> {
-  abstract override readonly world: Pick<SimWorld, 'now' | 'trace' | 'clock' | 'run' | 'close'>
+  abstract override readonly world: Pick<SimWorld, 'seed' | 'now' | 'trace' | 'clock' | 'run' | 'close'>
   readonly counts: Record<string, number>
   /** Prints a line that is too detailed for the run's log. Undefined unless `--logs` was given. */
   readonly detail: ((line: string) => void) | undefined

@@ -1,4 +1,4 @@
-import type { Clock } from '@mosaik/core'
+import { type Clock, uniqueId } from '@mosaik/core'
 import { GatheredCounts } from './gathered-counts.ts'
 import { awaitIdleMinute, REST_RULE, type RestingGroup } from './idle-minute.ts'
 import type { Violation } from './outcome.ts'
@@ -14,6 +14,7 @@ export interface InvariantSpec<Run, Probe> {
 }
 
 interface World {
+  readonly seed: string
   /** The current virtual time in ms. */
   readonly now: number
   readonly clock: Clock
@@ -73,9 +74,10 @@ export abstract class WatchedRun<Probe> {
     return undefined
   }
 
-  /** Ends a run with an idle minute. `groups` are the handles of all running members. */
-  async rest(groups: readonly RestingGroup[]): Promise<void> {
+  /** Ends one run in `every` with an idle minute. `groups` are the handles of all running members. */
+  async rest(groups: readonly RestingGroup[], every: number = 8): Promise<void> {
     this.isResting = true
+    if (parseInt(uniqueId(this.world.seed).slice(0, 8), 16) % every !== 0) return
     this.log('the idle minute begins')
     const change = await awaitIdleMinute(this.world.clock, groups)
     if (change !== undefined) this.fail('voters-come-to-rest', REST_RULE, change)

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'
+import { withoutLeftListeners } from '../src/abort-listeners.ts'
 import { usesDatabase } from '../src/form.ts'
 import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
 import { MUTATIONS } from '../src/mutations/list.ts'
@@ -62,6 +63,14 @@ const KEPT = {
   ],
   releases: [108, 115, 120, 182, 316, 825, 5003], // in 108, a long disk failure makes the liveness probe restart a pod; 5003 has clients
 }
+/** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
+const SAMPLES = {
+  releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
+  collections: [5097], // clients
+  database: [3],
+  bullmq: [22, 45],
+  pressure: [1005, 1009],
+}
 const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
 const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_SEED + i).filter(
   (seed) => isFleet(String(seed)) || isOfChanges(String(seed)),
@@ -104,7 +113,12 @@ const RELEASES = [
 
 function seedsOf(world: WorldName): string[] {
   const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
-  const seeds = [...FIRST, ...(world === 'releases' ? [...FIRST_FLEETS, ...FIRST_ISSUERS] : []), ...recorded, ...(KEPT[world] ?? [])]
+  const seeds = [
+    ...FIRST,
+    ...(world === 'releases' ? [...FIRST_FLEETS, ...FIRST_ISSUERS] : []),
+    ...sized(SAMPLES[world] ?? [], recorded),
+    ...(KEPT[world] ?? []),
+  ]
   return [...new Set([...seeds, ...(WITH_ONE_FORM.has(world) ? [] : FIRST_IN_DATABASES)])].map(String)
 }
 
@@ -113,7 +127,7 @@ async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
   const totals = new Map<string, number>()
   for (const world of worlds) {
     for (const seed of seedsOf(world)) {
-      const outcome = await WORLDS[world](seed)
+      const outcome = await withoutLeftListeners(() => WORLDS[world](seed))
       expect(outcome.violation, failureReport(outcome)).toBeUndefined()
       for (const [name, count] of Object.entries(outcome.counts)) totals.set(name, (totals.get(name) ?? 0) + count)
     }

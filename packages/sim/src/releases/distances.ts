@@ -72,7 +72,10 @@ class DistancesRun extends RuledRun<keyof typeof RULES, never> {
     const healedAt = this.now
     await this.#awaitReady()
     const healedInMs = this.now - healedAt
-    await this.rest(this.#sites.map(({ visits }) => visits.group))
+    await this.rest(
+      this.#sites.map(({ visits }) => visits.group),
+      1,
+    )
     return healedInMs
   }
 

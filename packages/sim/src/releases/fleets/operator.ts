@@ -37,7 +37,10 @@ export class FleetOperator {
       await this.#perform(episode)
       healedInMs = await this.#heal()
     }
-    await run.rest(this.#fleet.running.flatMap(({ process }) => process?.store.group ?? []))
+    await run.rest(
+      this.#fleet.running.flatMap(({ process }) => process?.store.group ?? []),
+      1,
+    )
     return healedInMs
   }
 

@@ -1,0 +1,20 @@
+import { getEventListeners } from 'node:events'
+
+/**
+ * Plays a seed, and then removes the abort listeners that it has left. Node keeps some signals until they abort, which never
+ * happens in a killed process. Their listeners would keep the whole world in memory, and slow each garbage collection.
+ */
+export async function withoutLeftListeners<T>(play: () => Promise<T>): Promise<T> {
+  const signals = new Set<AbortSignal>()
+  AbortSignal.prototype.addEventListener = function (this: AbortSignal, ...args: Parameters<EventTarget['addEventListener']>): void {
+    signals.add(this)
+    EventTarget.prototype.addEventListener.apply(this, args)
+  }
+  try {
+    return await play()
+  } finally {
+    Reflect.deleteProperty(AbortSignal.prototype, 'addEventListener')
+    for (const signal of signals)
+      for (const each of getEventListeners(signal, 'abort')) signal.removeEventListener('abort', each as () => void)
+  }
+}
