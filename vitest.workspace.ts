@@ -53,7 +53,9 @@ export default defineConfig({
       // Tests on real sockets spend much of their time waiting. More than two at a time could starve their heartbeats.
       project('smoke', PROJECTS.smoke, 1, 2),
       project('demo', PROJECTS.demo, 1, 2),
-      project('system', PROJECTS.system, 2, 2),
+      project('system', PROJECTS.system, 2, 2, {
+        NODE_OPTIONS: `${env.NODE_OPTIONS} --import=${new URL('tools/dist/hook.js', import.meta.url).href}`,
+      }),
       project('campaign', PROJECTS.campaign, 3, 1),
       // These projects repeat files of the others, so they exist only when they are asked for.
       ...['database', 'client'].flatMap((form) =>

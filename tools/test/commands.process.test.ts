@@ -9,6 +9,9 @@ import { commandsOf, sessions } from './shell.ts'
 import { addressOf, killAll, type } from './terminal.ts'
 import type { Terminal } from './terminal.ts'
 
+// The commands run from the sources, as the pages say.
+process.env.NODE_OPTIONS = '--conditions=@mosaik/bundled'
+
 vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * TIME_FACTOR, hookTimeout: 20_000 * TIME_FACTOR })
 
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-commands-'))

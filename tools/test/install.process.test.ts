@@ -9,6 +9,9 @@ import { blocks } from './markdown.ts'
 import { describeToolchains } from './toolchains.ts'
 import { manifest, root } from './workspace.ts'
 
+// The children load the installed package, also in other runtimes.
+process.env.NODE_OPTIONS = '--conditions=@mosaik/bundled'
+
 // The setup takes two installs and a build. `pnpm check:install` tries other package managers, Node versions and strict
 // types.
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR, hookTimeout: 300_000 * TIME_FACTOR })

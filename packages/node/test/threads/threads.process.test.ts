@@ -8,6 +8,9 @@ import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { createNetwork, defineWorkQueue, inThreads } from '../../src/index.ts'
 import type { Order } from './handler.ts'
 
+// The children test how threads load their modules, so no hook may take part.
+process.env.NODE_OPTIONS = '--conditions=@mosaik/bundled'
+
 const HANDLER = new URL('handler.ts', import.meta.url)
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-threads-'))
 const logged: string[] = []
