@@ -20,6 +20,9 @@ const layers: Record<string, readonly string[]> = {
   cli: ['core', 'node'],
 }
 
+/** The folders of `raft`. Each may import only those before it. */
+const raftFolders = ['logic', 'wire', 'storage', 'bond', 'link', 'procedures', 'driver', 'server', 'client', 'testing']
+
 /** Globals that only `core/system` and `libp2p` may use, each with its replacement for the other layers. */
 const machine = {
   Date: 'clock.now()',
@@ -73,6 +76,18 @@ function layerImports(name: string): Rule {
 
 function logicImports(name: string): Rule {
   return ['error', { paths: noLibp2p.paths, patterns: [oursOnly(layers[name] ?? []), ...noLibp2p.patterns, noPlatform] }]
+}
+
+/** Adds the order of `raftFolders` to a rule. `bond` has a `driver` of its own, so a pattern must know the depth of its files. */
+function raftOrder(folder: string, below: string, [, rule]: Rule): { files: string[]; rules: Rules } {
+  const later = raftFolders.slice(raftFolders.indexOf(folder) + 1)
+  const up = '../'.repeat(below.split('/').length)
+  const order = {
+    group: later.map((name) => `${up}${name}/**`),
+    message: `raft's folders import in this order: ${raftFolders.join(' < ')}.`,
+  }
+  const patterns = [...(rule['patterns'] as object[]), order]
+  return { files: [`packages/raft/src/${folder}/${below}`], rules: { 'no-restricted-imports': ['error', { ...rule, patterns }] } }
 }
 
 const noMachineGlobals = Object.entries(machine).map(([name, instead]) => ({ name, message: `Use ${instead}.` }))
@@ -137,6 +152,12 @@ const overrides: { files: string[]; rules: Rules }[] = [
     files: [`packages/${name}/src/**/logic/**`],
     rules: { 'no-restricted-imports': logicImports(name) },
   })),
+  ...raftFolders
+    .slice(0, -1)
+    .flatMap((folder) => [
+      ...['*.ts', '*/*.ts'].map((below) => raftOrder(folder, below, folder === 'logic' ? logicImports('raft') : layerImports('raft'))),
+      raftOrder(folder, 'logic/*.ts', logicImports('raft')),
+    ]),
   {
     files: [
       'packages/core/src/system/**',

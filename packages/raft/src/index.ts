@@ -64,5 +64,5 @@ export type {
   /** @deprecated */ FeedSink,
   /** @deprecated */ FeedSource,
   /** @deprecated */ FeedSubscription,
-} from './client/types.ts'
-export { /** @deprecated */ CLIENT_PROTOCOL } from './client/wire.ts'
+} from './link/feed.ts'
+export { /** @deprecated */ CLIENT_PROTOCOL } from './link/wire.ts'

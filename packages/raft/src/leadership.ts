@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { FeedSource } from './client/types.ts'
+import type { FeedSource } from './link/feed.ts'
 import type { MemoryUse } from './logic/membership/voter-selection.ts'
 import type { ProcedureHandler, ProcedureRouter } from './procedures/types.ts'
 

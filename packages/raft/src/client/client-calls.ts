@@ -4,7 +4,7 @@ import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/c
 import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
 import { SequenceMap } from '../logic/sequence-map.ts'
 import { AbandonedCalls } from './abandoned-calls.ts'
-import { fitsWindow, type Lane, type Outcome, type Request, type SentCall, URGENT_LANE, WINDOW } from './wire.ts'
+import { fitsWindow, type Lane, type Outcome, type Request, type SentCall, URGENT_LANE, WINDOW } from '../link/wire.ts'
 
 /** Time after which a client tries to open a session under another name, ms. It doubles with each attempt. */
 const REOPEN_MS = { min: 250, max: 4_000 }

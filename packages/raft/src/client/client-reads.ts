@@ -2,7 +2,7 @@ import { type CanonicalValue, type Clock, MosaikError } from '@mosaik/core'
 import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/internal'
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
-import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type Request, WINDOW } from './wire.ts'
+import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type Request, WINDOW } from '../link/wire.ts'
 
 const MAX_READS = 65_536
 /** A large question travels alone, so it may fill a message. */

@@ -18,9 +18,9 @@ import { type CallTerms, ClientCalls } from './client-calls.ts'
 import { ClientReads } from './client-reads.ts'
 import { Freshness } from './freshness.ts'
 import { ReplicaChoice } from './replica-choice.ts'
-import { type LinkTarget, ReplicaLink } from './replica-link.ts'
-import type { FeedSink } from './types.ts'
-import { FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, REVISION, URGENT_LANE } from './wire.ts'
+import { type LinkTarget, ReplicaLink } from '../link/replica-link.ts'
+import type { FeedSink } from '../link/feed.ts'
+import { FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, REVISION, URGENT_LANE } from '../link/wire.ts'
 
 const TICK_MS = 250
 /** Silence after which a client leaves its replica, ms. Each further failure in a row doubles it, for slow links. */
@@ -61,7 +61,8 @@ export interface ClientInit extends LinkTarget {
 }
 
 /**
- * Uses a group through one of its members. See `types.ts`.
+ * Uses a group through one of its members. See `link/feed.ts`. Calls wait in `ClientCalls`. `#flush` sends them at the end of
+ * the iteration, and the member's `ServedClient` answers.
  *
  * @internal
  */

@@ -1,7 +1,7 @@
 import { type CloseReason, type GroupId, type PeerId, sleep, uniqueId } from '@mosaik/core'
 import { abortable, deadline } from '@mosaik/core/internal'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
-import { OTHER_LINEAGE } from './wire.ts'
+import { OTHER_LINEAGE } from '../link/wire.ts'
 
 /** A member that is at most this much further away than the nearest one is as good as that one, ms. Without copies, each read travels. */
 const NEAR_MS = { spread: 5, other: 1 }

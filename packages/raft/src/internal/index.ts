@@ -4,8 +4,8 @@
  * @module
  */
 export type { ClientGroups, GroupClient } from '../client/client.ts'
-export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from '../client/types.ts'
-export { CLIENT_PROTOCOL } from '../client/wire.ts'
+export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from '../link/feed.ts'
+export { CLIENT_PROTOCOL } from '../link/wire.ts'
 export { MAX_LEVEL, RELEASES } from '../logic/level.ts'
 export type { Coverage, MergeCoverages, MergingStateMachine, PreparedMerge, StateMerging, Steps } from '../merging.ts'
 export type { ProcedureHandler, ProcedureRouter } from '../procedures/types.ts'

@@ -1,9 +1,9 @@
 import { type CanonicalValue, type CloseReason, CloseReasons, MosaikError, type PeerId } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
-import { type LinkTarget, ReplicaLink } from '../client/replica-link.ts'
+import { type LinkTarget, ReplicaLink } from '../link/replica-link.ts'
 import type { Callee, ProcedureHandler } from './types.ts'
-import { type CalleeMessage, type CallerMessage, MAX_PROCEDURE_BYTES, MAX_PROCEDURE_CALLS } from './wire.ts'
+import { type CalleeMessage, type CallerMessage, MAX_PROCEDURE_BYTES, MAX_PROCEDURE_CALLS } from '../link/procedure-wire.ts'
 
 /**
  * A caller pings at the tick after a call, and gives up a member that is then silent for `SILENT_TICKS`. That exceeds the election

@@ -1,7 +1,7 @@
-import { CloseReasons, createWatch, type PeerId, sleep, type Watch } from '@mosaik/core'
+import { CloseReasons, createWatch, type PeerId, sleep, type Watch, type WatchSource } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
-import type { LinkTarget } from '../client/replica-link.ts'
-import type { MemberView } from '../driver/status/view.ts'
+import type { LinkTarget } from '../link/replica-link.ts'
+import type { Member } from '../types.ts'
 import { LocalCallee, RemoteCallee } from './callees.ts'
 import type { Callee, ProcedureHandler } from './types.ts'
 
@@ -10,7 +10,7 @@ const SEARCH_PAUSE_MS = { min: 50, none: 500, other: 10_000 }
 
 export interface RouteInit {
   readonly target: LinkTarget
-  readonly view: MemberView
+  readonly view: { readonly leader: WatchSource<PeerId | undefined>; readonly members: Watch<readonly Member[]> }
   readonly name: string
   readonly start: (ended: AbortSignal) => ProcedureHandler
   /** Returns the member that this node can reach for certain: itself, or a client's replica. */

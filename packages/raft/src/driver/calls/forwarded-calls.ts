@@ -1,6 +1,6 @@
 import { type CloseReason, CloseReasons, type PeerId } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
-import { URGENT_LANE, WINDOW, type Lane } from '../../client/wire.ts'
+import { URGENT_LANE, WINDOW, type Lane } from '../../link/wire.ts'
 import { entryCountOf } from '../../logic/entry.ts'
 import { MAX_LEVEL } from '../../logic/level.ts'
 import type { Proposal } from '../../logic/messages.ts'
@@ -65,6 +65,8 @@ class ForwardedCall extends LogPlace {
 /**
  * Proposes the commands of this member's clients under the clients' own sessions and numbers, in order, until they are applied or
  * the client's link has ended. All clients share one window, which urgent calls bypass.
+ *
+ * A `ServedClient` adds the calls, and `#flush` gives them to the `Runner` at the end of the iteration. `Applier` reports to `applied`.
  */
 export class ForwardedCalls {
   readonly clients: Set<CallingClient> = new Set()

@@ -1,4 +1,4 @@
-import type { InitialState } from '../../backup.ts'
+import type { InitialState } from './backup.ts'
 import { NO_VOTERS } from '../../logic/configuration.ts'
 import type { LineageId } from '../../logic/types.ts'
 import type { SnapshotItem } from '../../types.ts'

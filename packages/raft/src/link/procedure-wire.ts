@@ -1,5 +1,5 @@
 import { type CanonicalValue, MAX_MESSAGE_BYTES } from '@mosaik/core'
-import type { ReplicaError } from '../client/wire.ts'
+import type { ReplicaError } from './wire.ts'
 
 /** Maximum size of a request or a reply. It leaves room for the largest write in an encoding that is less compact. */
 export const MAX_PROCEDURE_BYTES: number = 4 * MAX_MESSAGE_BYTES

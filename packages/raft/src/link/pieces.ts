@@ -1,7 +1,7 @@
 import { canonical, type CanonicalValue, decodeCanonical, type Link, MosaikError } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
 import { malformed } from '../wire/shape.ts'
-import type { CalleeMessage, CallerMessage } from '../procedures/wire.ts'
+import type { CalleeMessage, CallerMessage } from './procedure-wire.ts'
 import type { Outcome, ReplicaFrame, Request, Welcome } from './wire.ts'
 
 // A message travels in pieces, so that a client sees progress on a narrow link, and so that a *control message* can overtake it.

@@ -4,11 +4,11 @@ import { createInboundGate, deadline } from '@mosaik/core/internal'
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
-import { CLIENT_LINK } from '../client/pieces.ts'
-import { ServedClient } from '../client/served-client.ts'
-import { CLIENT_PROTOCOL } from '../client/wire.ts'
+import { CLIENT_LINK } from '../link/pieces.ts'
+import { ServedClient } from './served-client.ts'
+import { CLIENT_PROTOCOL } from '../link/wire.ts'
 import { secretOf } from '../group-key.ts'
-import { ServedCaller } from '../procedures/served-caller.ts'
+import { ServedCaller } from './served-caller.ts'
 import type { SnapshotSource } from '../types.ts'
 import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
 import {
@@ -21,7 +21,7 @@ import {
   steerProof,
   type SteerRequest,
 } from '../wire/steering.ts'
-import type { GroupMember } from './member.ts'
+import type { GroupMember } from '../driver/member.ts'
 
 /**
  * Maximum number of concurrent administrative requests, in total and per peer. Further requests are refused with

@@ -2,12 +2,12 @@
 import { gunzipSync } from 'node:zlib'
 import { deriveId, type GroupId, MosaikError, shortId } from '@mosaik/core'
 import { beginsAsBackup, damagedBackup, isBytes, joinBackup, parseBackup } from '@mosaik/core/internal'
-import type { MemberEnvironment } from './driver/context.ts'
-import type { MachineHost } from './driver/machine-host.ts'
-import type { Index, LineageId } from './logic/types.ts'
-import type { SnapshotSource } from './types.ts'
-import { count, uniqueIdShape } from './wire/shape.ts'
-import { decodePiece, encodePieces, type MachineFacts, machineShape, type StateHead } from './wire/state-copy.ts'
+import type { MemberEnvironment } from '../context.ts'
+import type { MachineHost } from '../machine-host.ts'
+import type { Index, LineageId } from '../../logic/types.ts'
+import type { SnapshotSource } from '../../types.ts'
+import { count, uniqueIdShape } from '../../wire/shape.ts'
+import { decodePiece, encodePieces, type MachineFacts, machineShape, type StateHead } from '../../wire/state-copy.ts'
 
 /** The first format that can hold groups. */
 const FORMAT = 3

@@ -1,12 +1,12 @@
 import { type CanonicalValue, type Link } from '@mosaik/core'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
-import { CLIENT_LINK, joinPieces, PieceSender } from '../client/pieces.ts'
-import { failureOf } from '../client/served-client.ts'
-import { REVISION } from '../client/wire.ts'
+import { CLIENT_LINK, joinPieces, PieceSender } from '../link/pieces.ts'
+import { failureOf } from './served-client.ts'
+import { REVISION } from '../link/wire.ts'
 import type { GroupMember } from '../driver/member.ts'
 import { count, malformed, text } from '../wire/shape.ts'
-import type { ProcedureHandler } from './types.ts'
-import { type CallerMessage, MAX_PROCEDURE_BYTES, MAX_PROCEDURE_CALLS } from './wire.ts'
+import type { ProcedureHandler } from '../procedures/types.ts'
+import { type CallerMessage, MAX_PROCEDURE_BYTES, MAX_PROCEDURE_CALLS } from '../link/procedure-wire.ts'
 
 const GONE = new Error('the caller no longer waits')
 /** While this many bytes wait for the caller, no handler starts and no reply is encoded. */

@@ -6,10 +6,10 @@ import type { GroupMember } from '../driver/member.ts'
 import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'
 import { bytes, count, malformed, oneOf, text } from '../wire/shape.ts'
-import { joinPieces, PieceSender } from './pieces.ts'
-import type { FeedClient, FeedSource, FeedSubscription } from './types.ts'
-import { BEAT_MS, type ReplicaError, FeedEnded, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from './wire.ts'
-import { OTHER_LINEAGE, type Request, REVISION, URGENT_LANE } from './wire.ts'
+import { joinPieces, PieceSender } from '../link/pieces.ts'
+import type { FeedClient, FeedSource, FeedSubscription } from '../link/feed.ts'
+import { BEAT_MS, type ReplicaError, FeedEnded, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from '../link/wire.ts'
+import { OTHER_LINEAGE, type Request, REVISION, URGENT_LANE } from '../link/wire.ts'
 
 /** Time for which a frame that answers no call waits for more changes, ms. */
 const GATHER_MS = 10
@@ -24,7 +24,10 @@ const MAX_SESSIONS = 64
 const READ_LIMITS = { timeout: 60_000 }
 const laneShape = oneOf<Lane>(0, 1)
 
-/** Serves one client on one link. */
+/**
+ * Serves one `GroupClient` on one link. It adds the calls to `ForwardedCalls`, which reports to `applied`. `#flush` then sends
+ * the outcomes and the feed in one frame.
+ */
 export class ServedClient implements CallingClient, FeedClient {
   readonly peerId: PeerId
   readonly #link: Link
