@@ -188,6 +188,7 @@ export type {
   GroupStatus,
   JoinOptions,
   KeyedStateMachine,
+  RemoteGroup,
   ReplicaOptions,
   LogStore,
   Member,

@@ -44,7 +44,7 @@ export type {
   StoreSpace,
 } from './storage/types.ts' // prettier-ignore
 export type {
-  ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions, ReplicaOptions,
+  ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions, RemoteGroup, ReplicaOptions,
   KeyedStateMachine, Machine, Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine, UnreadyGroup,
 } from './types.ts' // prettier-ignore
 

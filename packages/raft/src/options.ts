@@ -228,9 +228,10 @@ export const CALL_OPTION_NAMES: OptionNames = optionNames<CallOptions & { consis
   consistency: true,
 })
 
-export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machine: unknown }>('groups.join', {
+export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machine: unknown; copy: boolean }>('groups.join', {
   key: true,
   machine: true,
+  copy: true,
   consensus: CONSENSUS,
   storage: true,
   restore: true,

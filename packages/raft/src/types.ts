@@ -477,6 +477,26 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
 }
 
 /**
+ * A client's handle on a group. A client is no member: it holds no state, calls no method of its machine, and sends its calls
+ * to one member, its replica. Calls have the promises and errors of a {@link Group}'s.
+ */
+export interface RemoteGroup<Command, Query, Result, Reply>
+  extends
+    AsyncDisposable,
+    Pick<Group<Command, Query, Result, Reply>, 'id' | 'leader' | 'isOnline' | 'execute' | 'executeMany' | 'status' | 'events'> {
+  /** The version of the rules that the replica has last reported, at the latest with a call's outcome. */
+  readonly rulesVersion: number
+  readonly when: Pick<GroupConditions, 'online' | 'offline'>
+  /**
+   * Runs a linearizable query on the replica, which also awaits an async one. If it throws, the call rejects with its message
+   * and `ERR_HANDLER_FAILED`. A result that cannot be sent gives `ERR_INVALID_DATUM`, or `ERR_TOO_LARGE` beyond 16 MiB.
+   */
+  query(query: Query, options?: CallOptions & { consistency?: 'strong' }): Promise<{ result: Awaited<Result>; index: Index }>
+  /** Closes this client. Pending calls reject with `ERR_CLOSED`, and may still be applied. Idempotent. */
+  close(): Promise<void>
+}
+
+/**
  * Waits for conditions of a group. Each method resolves at once if its condition already holds, and rejects if the
  * group fails or this handle is closed (`ERR_CLOSED`).
  */
@@ -514,11 +534,18 @@ export interface Groups extends AsyncDisposable {
    * The handle reports all later errors.
    */
   join<Command, Query, Result, Reply>(
-    options: JoinOptions & { machine: KeyedStateMachine<Command, Query, Result, Reply> },
+    options: JoinOptions & { machine: KeyedStateMachine<Command, Query, Result, Reply>; copy?: true },
   ): Group<Command, Query, Result, Reply>
   join<Command, Query, Result, Reply, Snapshot>(
-    options: JoinOptions & { machine: StateMachine<Command, Query, Result, Reply, Snapshot> },
+    options: JoinOptions & { machine: StateMachine<Command, Query, Result, Reply, Snapshot>; copy?: true },
   ): Group<Command, Query, Result, Reply>
+  /** With `copy: false`, makes this node a client of the group. Only the options in the group's id, and `name`, then have an effect. */
+  join<Command, Query, Result, Reply, Snapshot>(
+    options: JoinOptions & {
+      machine: KeyedStateMachine<Command, Query, Result, Reply> | StateMachine<Command, Query, Result, Reply, Snapshot>
+      copy: boolean
+    },
+  ): RemoteGroup<Command, Query, Result, Reply>
   /** Joins a group that has no state machine and only elects a leader. */
   join(options: JoinOptions): Group<never, never, never, never>
   /** Describes every group that this node is in. */

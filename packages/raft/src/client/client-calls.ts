@@ -4,7 +4,7 @@ import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/c
 import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
 import { SequenceMap } from '../logic/sequence-map.ts'
 import { AbandonedCalls } from './abandoned-calls.ts'
-import { fitsWindow, type Lane, type Outcome, type Request, type SentCall, URGENT_LANE, WINDOW } from '../link/wire.ts'
+import { fitsWindow, type Lane, type Outcome, type Request, type SentCall, sizeOfCall, URGENT_LANE } from '../link/wire.ts'
 
 /** Time after which a client tries to open a session under another name, ms. It doubles with each attempt. */
 const REOPEN_MS = { min: 250, max: 4_000 }
@@ -22,7 +22,7 @@ export interface CallTerms {
 class ClientCall<Result> extends PendingCall<Result> {
   declare earlier: AnyCall | undefined
   declare later: AnyCall | undefined
-  payload!: Uint8Array
+  payloads!: readonly Uint8Array[]
   terms: CallTerms | undefined
   number = 0
   /** Whether the call was sent on an earlier link. The client may then have missed that it was applied. */
@@ -37,8 +37,8 @@ interface CallsContext {
   /** Schedules a call of `requests`. */
   wake(): void
   missing(): string
-  /** Returns an encoded command that changes nothing. */
-  noop(): Uint8Array
+  /** Returns an encoded batch that changes nothing. */
+  noop(): readonly Uint8Array[]
 }
 
 /**
@@ -75,9 +75,14 @@ export class ClientCalls {
     return this.#session
   }
 
-  call<R>(method: CallMethod<R>, command: unknown, payload: Uint8Array, { timeout, signal }: CallLimits, terms?: CallTerms): Promise<R> {
-    const call = new ClientCall(method, [command], this.#context.clock.monotonic() + timeout, signal)
-    const { commands } = call
+  call<R>(
+    method: CallMethod<R>,
+    commands: readonly unknown[],
+    payloads: readonly Uint8Array[],
+    { timeout, signal }: CallLimits,
+    terms?: CallTerms,
+  ): Promise<R> {
+    const call = new ClientCall(method, commands, this.#context.clock.monotonic() + timeout, signal)
     if (signal?.aborted === true) call.reject(signal.reason)
     else if (this.#pending.size >= MAX_CALLS)
       call.reject(
@@ -86,7 +91,7 @@ export class ClientCalls {
         }),
       )
     else {
-      call.payload = payload
+      call.payloads = payloads
       call.terms = terms
       this.#pending.add(call)
       this.#waiting.push(call)
@@ -101,16 +106,16 @@ export class ClientCalls {
     while (this.#waiting.first?.isOver === true) this.#waiting.shift()
     if (this.#session === undefined) return this.#waiting.length === 0 ? [] : this.#open()
     const lowWater = this.#numbered.firstKey ?? this.#next
-    const calls: SentCall[] = this.abandoned.startFence(this.#next, lowWater) ? [[this.#next++, false, this.#context.noop()]] : []
+    const calls: SentCall[] = this.abandoned.startFence(this.#next, lowWater) ? [[this.#next++, false, asSent(this.#context.noop())]] : []
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
-      const bytes = call.payload.length + WINDOW.callBytes
+      const bytes = sizeOfCall(call.payloads)
       const isDue = !call.isOver && !this.#block(call)
       if (isDue && (!fitsWindow(this.#inFlightBytes, bytes) || (call.number === 0 && this.abandoned.mayFollow(lowWater)))) break
       this.#waiting.shift()
       if (!isDue) continue
       if (call.number === 0) this.#numbered.set((call.number = this.#next++), call)
       // An earlier copy may still be applied, so the replica must not report a refusal.
-      calls.push([call.number, !call.isDoubtful && call.terms?.needsRoom !== false, call.payload])
+      calls.push([call.number, !call.isDoubtful && call.terms?.needsRoom !== false, asSent(call.payloads)])
       call.sent = true
       this.#inFlight.set(call.number, bytes)
       this.#inFlightBytes += bytes
@@ -131,7 +136,8 @@ export class ClientCalls {
       if (call !== undefined && outcome[0] === 'refused')
         this.#reject(call, new MosaikError(outcome[3][0] as `ERR_${string}`, outcome[3][1], { commands: call.commands }))
       else if (call?.signal?.aborted === true) this.#reject(call, call.signal.reason)
-      else if (call !== undefined && outcome[0] === 'reply') this.#end(call).resolve({ index: outcome[3], replies: [outcome[4]] })
+      else if (call !== undefined && outcome[0] === 'reply')
+        this.#end(call).resolve({ index: outcome[3], replies: outcome[4] instanceof Uint8Array ? [outcome[4]] : outcome[4] })
     }
     if (this.#waiting.length > 0 || wasUnsettled) this.#context.wake()
   }
@@ -236,4 +242,8 @@ export class ClientCalls {
     if (call.sent && this.#lane !== URGENT_LANE) this.abandoned.add(call.number, this.#inFlight.has(call.number))
     this.#end(call).reject(call.signal?.aborted === true ? call.signal.reason : error)
   }
+}
+
+function asSent(payloads: readonly Uint8Array[]): SentCall[2] {
+  return payloads.length === 1 ? (payloads[0] as Uint8Array) : payloads
 }

@@ -41,6 +41,8 @@ const WARN_MS = 10_000
 const MAX_FRAME_BYTES = 2 ** 30
 const CLOSE_MS = 500
 const TIMEOUT = { default: 15_000 }
+/** What a client must have in common with its replicas. */
+const [OF_GROUP, OF_DATABASE] = ['key, machine, consensus, sync', 'name, secret']
 const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to another replica' }
 
 /**
@@ -49,7 +51,7 @@ const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client move
  * @internal
  */
 export interface ClientGroups {
-  /** Uses a group as a client. The group's timing must not be part of its id. */
+  /** Uses a database as a client. Its timing is not part of its id. */
   use(options: JoinOptions & { machine: object }, sink: FeedSink): GroupClient
 }
 
@@ -79,7 +81,8 @@ export class GroupClient {
   readonly #lanes: readonly [ClientCalls, ClientCalls]
   readonly #reads: ClientReads
   readonly #alarm: Alarm
-  readonly #method: CallMethod<{ index: Index; reply: unknown }>
+  readonly #one = this.#method((index, [reply]) => ({ index, reply }))
+  readonly #many = this.#method((index, replies) => ({ index, replies }))
   readonly #freshness: Freshness
   #link: ReplicaLink | undefined
   /** The member for which the client has ended its link. */
@@ -116,17 +119,12 @@ export class GroupClient {
     this.view = new MemberView(clock)
     const waiting = { view: this.view, logger: init.logger, ended: () => this.ended, missing: () => this.missing() }
     this.when = conditionsOf(waiting, this.#ending.signal)
-    this.#choice = new ReplicaChoice(init.peers.discovery, init.group)
+    this.#choice = new ReplicaChoice(init.peers.discovery, init.group, init.host.merging === undefined ? OF_GROUP : OF_DATABASE)
     this.#freshness = new Freshness(clock)
-    const context = { clock, prng, noop: () => this.#encode(init.sink.noop), wake: () => this.wake(), missing: () => this.missing() }
+    const noop = (): Uint8Array[] => (init.sink.noop === undefined ? [] : this.#encode([init.sink.noop]))
+    const context = { clock, prng, noop, wake: () => this.wake(), missing: () => this.missing() }
     this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT_LANE)]
     this.#reads = new ClientReads(clock, this.#lanes[0].abandoned)
-    this.#method = {
-      kind: 'execute',
-      resultOf: ({ index, replies }) => ({ index, reply: init.host.openReply(init.host.decodeReply(replies[0] as Uint8Array)) }),
-      failureOf: (error, { signal }) =>
-        explained(Promise.reject(error as Error), signal, () => `waited for 1 command to be applied; ${this.missing()}`),
-    }
     this.#alarm = new Alarm(clock, this.#ending.signal, () => this.#tick())
     this.#alarm.ringBy(clock.monotonic() + TICK_MS)
     // The caller opens its collections first, and they decide which member suits the client.
@@ -145,6 +143,9 @@ export class GroupClient {
   }
   get level(): number {
     return this.#known?.level ?? 0
+  }
+  get rulesVersion(): number {
+    return this.#known?.rulesVersion ?? 0
   }
   /** Whether the replica refuses writes that add data. */
   get isFull(): boolean {
@@ -186,13 +187,35 @@ export class GroupClient {
 
   /** Like `Group.execute`. It resolves when the feed has brought the command's changes. */
   execute(command: unknown, options: CallOptions | undefined, terms?: CallTerms): Promise<{ index: Index; reply: unknown }> {
+    return this.#call(this.#one, [command], options, terms)
+  }
+
+  executeMany(commands: readonly unknown[], options?: CallOptions): Promise<{ index: Index; replies: readonly unknown[] }> {
+    return this.#call(this.#many, commands, options)
+  }
+
+  #call<T>(method: CallMethod<T>, commands: readonly unknown[], options: CallOptions | undefined, terms?: CallTerms): Promise<T> {
     try {
-      const { host } = this.#init
       const limits = this.#check(options)
-      const payload = this.#encode(command)
-      return this.#lanes[host.isUrgent(command) ? URGENT_LANE : 0].call(this.#method, command, payload, limits, terms)
+      if (commands.length === 0) throw new MosaikError('ERR_INVALID_OPTION', 'commands is an empty list; give at least one command')
+      const payloads = this.#encode(commands)
+      return this.#lanes[this.#init.host.isUrgent(commands[0]) ? URGENT_LANE : 0].call(method, commands, payloads, limits, terms)
     } catch (error) {
       return Promise.reject(error as Error)
+    }
+  }
+
+  #method<T>(resultOf: (index: Index, replies: readonly unknown[]) => T): CallMethod<T> {
+    const open = (reply: unknown): unknown => this.#init.host.openReply(this.#init.host.decodeReply(reply as Uint8Array | string))
+    return {
+      kind: 'execute',
+      resultOf: ({ index, replies }) => resultOf(index, replies.map(open)),
+      failureOf: (error, { signal, commands: { length } }) =>
+        explained(
+          Promise.reject(error as Error),
+          signal,
+          () => `waited for ${length} ${length === 1 ? 'command' : 'commands'} to be applied; ${this.missing()}`,
+        ),
     }
   }
 
@@ -263,8 +286,8 @@ export class GroupClient {
     return { timeout: check.duration<number>('timeout', options?.timeout, TIMEOUT), signal: options?.signal }
   }
 
-  #encode(command: unknown): Uint8Array {
-    return Buffer.from(this.#init.host.encodeCommands([command])[0] as Uint8Array)
+  #encode(commands: readonly unknown[]): Uint8Array[] {
+    return this.#init.host.encodeCommands(commands).map((payload) => Buffer.from(payload))
   }
 
   #flush(): void {

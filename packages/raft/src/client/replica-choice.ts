@@ -19,6 +19,7 @@ const PAUSE_MS = { min: 100, max: 2_000 }
 const REFUSED_PAUSE_MS = 750
 /** Time after which a waiting client dials again, ms. */
 const REDIAL_MS = 1_000
+const NOT_SERVED = 'it has left the group, or serves no clients in it; a group with your own machine needs members of release 0.9 for that'
 const NO_CHANGE = new Error('no member has connected')
 
 interface Failure {
@@ -31,6 +32,8 @@ interface Failure {
 export class ReplicaChoice {
   readonly #discovery: Discovery
   readonly #group: GroupId
+  /** The options that make up the group's id, for a message. */
+  readonly #shared: string
   readonly #trips = new Map<PeerId, number | undefined>()
   /** The monotonic time at which the client last left each member because it led. */
   readonly #leftAsLeader = new Map<PeerId, number>()
@@ -45,7 +48,8 @@ export class ReplicaChoice {
   /** The connections at the last choice. */
   #connected: { has(peerId: PeerId): boolean } = new Set()
 
-  constructor(discovery: Discovery, group: GroupId) {
+  constructor(discovery: Discovery, group: GroupId, shared: string) {
+    this.#shared = shared
     this.#discovery = discovery
     this.#group = group
   }
@@ -53,7 +57,8 @@ export class ReplicaChoice {
   /** Says why no member serves the client. */
   get missing(): string {
     const members = this.#members()
-    if (members.length === 0) return 'no replica is known; start one, and give this client the same network, name, secret and requireTicket'
+    if (members.length === 0)
+      return `no replica is known; start one, and give this client the same network, ${this.#shared} and requireTicket`
     const failed = members.flatMap(({ peerId }) => (this.#failures.has(peerId) ? `${peerId}: ${this.#failures.get(peerId)?.why}` : []))
     return failed.length === 0 ? 'it is connecting to a replica' : `no replica serves this client (${failed.slice(0, 3).join('; ')})`
   }
@@ -159,7 +164,7 @@ export class ReplicaChoice {
     this.#leftAsLeader.set(peerId, this.#discovery.endpoint.clock.monotonic())
   }
 
-  linkFailed(peerId: PeerId, { name, detail = name }: CloseReason): void {
+  linkFailed(peerId: PeerId, { name, detail = name === 'GroupNotFound' ? NOT_SERVED : name }: CloseReason): void {
     this.#tried.add(peerId)
     this.#failed(peerId, detail, name === 'NotAllowed' || detail === OTHER_LINEAGE)
   }

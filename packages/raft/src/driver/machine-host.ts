@@ -116,6 +116,7 @@ export class MachineHost {
   readonly #queries: Codec<unknown>
   readonly #replies: Codec<unknown>
   readonly #snapshots: Codec<unknown>
+  #results: Codec<unknown> | undefined
   readonly #hasReplyCodec: boolean
   readonly #logger: Logger
   /** The content that the latest reply or snapshot has lost in the default codec. */
@@ -133,8 +134,7 @@ export class MachineHost {
     this.rulesVersion = machine.rulesVersion ?? 0
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
-    // A query is never sent to another node, and is encoded only to validate it. Nothing keeps the encoded bytes, so
-    // they need no defensive copy.
+    // A member encodes its own query only to validate it, so the bytes need no defensive copy.
     this.#queries = datumCodec(withoutCopies(query), GIVEN)
     this.#replies = datumCodec(reply, this.merging === undefined ? this.#checked('reply') : KEPT)
     this.#snapshots = datumCodec(snapshot, this.#checked('snapshot()'))
@@ -309,11 +309,32 @@ export class MachineHost {
     return this.#machine.query(query)
   }
 
+  /** Encodes a client's query. Throws `ERR_INVALID_DATUM`. */
+  encodeQuery(query: unknown): Uint8Array {
+    return Buffer.from(this.#queries.encode(query))
+  }
+
+  /** Like `query`, for the result of `encodeQuery`. */
+  queryEncoded(query: Uint8Array): unknown {
+    return this.#machine.query(this.#queries.decode(query))
+  }
+
+  /** Codec for the results that clients get. */
+  get results(): Codec<unknown> {
+    return (this.#results ??= datumCodec(this.#machine.codecs?.result))
+  }
+
   encodeReply(kept: unknown): Uint8Array {
     return kept instanceof KeptReply ? kept.bytes : this.#replies.encode(kept)
   }
 
-  decodeReply(bytes: Uint8Array): unknown {
+  /** Like `encodeReply`, but returns the reason for a reply that fails its call. */
+  replyToSend(kept: unknown): Uint8Array | string {
+    return kept instanceof FailedReply ? kept.reason.toWellFormed() : Buffer.from(this.encodeReply(kept))
+  }
+
+  decodeReply(bytes: Uint8Array | string): unknown {
+    if (typeof bytes === 'string') return new FailedReply(bytes)
     return NO_REPLY.equals(bytes) ? new FailedReply('its codec has refused it') : new KeptReply(bytes)
   }
 

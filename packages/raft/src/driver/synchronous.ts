@@ -17,7 +17,11 @@ export function synchronous<T>(name: string, result: T): T {
 
 /** Whether `value` is a promise. Its rejection then cannot end the process. */
 export function abandonIfPromise(value: unknown): boolean {
-  if (typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return false
+  if (!isPromise(value)) return false
   Promise.resolve(value).catch(() => {})
   return true
+}
+
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
 }

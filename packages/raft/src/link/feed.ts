@@ -37,7 +37,7 @@ export interface FeedSubscription {
   /** Handles one of `FeedSink.notices`. */
   notice(notice: CanonicalValue): void
   /** Responds to `GroupClient.ask`, after a strong read. An error goes to the caller. */
-  answer(question: CanonicalValue): CanonicalValue
+  answer(question: CanonicalValue): CanonicalValue | Promise<CanonicalValue>
   /** Returns the changes up to the applied index, if there are any. With `hasRoom`, it may add a part of a snapshot. */
   take(hasRoom: boolean): CanonicalValue | undefined
   /** `isLost` is true if the link has broken, so that the client may be dead. */
@@ -56,7 +56,7 @@ export interface FeedSink {
   readonly isCurrent: boolean
   /** Whether a snapshot is on its way, which a new link would have to send from its start. */
   readonly isLoading: boolean
-  /** A command that changes nothing. */
+  /** A command that changes nothing, or undefined if the replicas take an empty batch. */
   readonly noop: unknown
   /** Returns the argument of `FeedSource.subscribe`. Called for each new link. */
   hello(): CanonicalValue

@@ -15,6 +15,11 @@ export const BEAT_MS = 500
 /** The size of a client's unanswered commands, or reads, beyond which it sends no more. Each counts as its length plus `callBytes`. */
 export const WINDOW = { bytes: (2 * 1024 * 1024) as number, callBytes: 512 } as const
 
+/** Returns what a call counts towards the window. */
+export function sizeOfCall(commands: readonly Uint8Array[]): number {
+  return commands.reduce<number>((sum, { length }) => sum + length, WINDOW.callBytes)
+}
+
 /** Whether a request of `bytes` may follow those in flight. One that is larger than the window travels alone. */
 export function fitsWindow(inFlightBytes: number, bytes: number): boolean {
   return inFlightBytes === 0 || inFlightBytes + bytes <= WINDOW.bytes
@@ -52,12 +57,15 @@ export type Request =
   | readonly [type: 'tell', notice: CanonicalValue]
   | readonly [type: 'expire', session: string]
 
-export type SentCall = readonly [number: number, needsRoom: boolean, command: Uint8Array]
+/** A database takes only single commands. A program's own machine also takes a batch, which may be empty. */
+export type SentCall = readonly [number: number, needsRoom: boolean, commands: Uint8Array | readonly Uint8Array[]]
+/** A database's one reply, or all replies of a program's own machine. Text says why a reply cannot be sent. */
+export type SentReplies = Uint8Array | readonly (Uint8Array | string)[]
 export type ReplicaError = readonly [code: string, message: string]
 
 export type Outcome =
   | readonly [type: 'opened' | 'expired', lane: Lane, session: string]
-  | readonly [type: 'reply', lane: Lane, number: number, index: Index, reply: Uint8Array]
+  | readonly [type: 'reply', lane: Lane, number: number, index: Index, replies: SentReplies]
   | readonly [type: 'refused', lane: Lane, number: number, failure: ReplicaError]
   | readonly [type: 'answer', lane: 0, id: number, answer: CanonicalValue, failure: ReplicaError | null]
 
@@ -72,6 +80,8 @@ export interface ReplicaStatus {
   readonly missing: string | null
   readonly term: Term
   readonly level: number
+  /** Absent while it is 0. */
+  readonly rulesVersion?: number
   readonly isFull: boolean
   readonly members: readonly Member[]
 }

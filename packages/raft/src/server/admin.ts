@@ -5,6 +5,7 @@ import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
 import { CLIENT_LINK } from '../link/pieces.ts'
+import { machineFeed } from './machine-feed.ts'
 import { ServedClient } from './served-client.ts'
 import { CLIENT_PROTOCOL } from '../link/wire.ts'
 import { secretOf } from '../group-key.ts'
@@ -98,7 +99,7 @@ export class AdminServer {
   async #welcome(link: Link): Promise<CloseReason | undefined> {
     const request = decodeSteerRequest(await link.receive())
     const member = this.#memberOf(request.group)
-    const feeds = member?.leadership.feeds
+    const feeds = member !== undefined && member.env.host.merging === undefined ? machineFeed(member) : member?.leadership.feeds
     if (member === undefined || feeds === undefined || (request.action !== 'use' && request.action !== 'call'))
       return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)

@@ -5,7 +5,8 @@ import type { CallingClient, ForwardedSession } from '../driver/calls/forwarded-
 import type { GroupMember } from '../driver/member.ts'
 import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'
-import { bytes, count, malformed, oneOf, text } from '../wire/shape.ts'
+import { MAX_COMMANDS } from '../wire/entry-codec.ts'
+import { bytes, count, listOf, malformed, oneOf, text } from '../wire/shape.ts'
 import { joinPieces, PieceSender } from '../link/pieces.ts'
 import type { FeedClient, FeedSource, FeedSubscription } from '../link/feed.ts'
 import { BEAT_MS, type ReplicaError, FeedEnded, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from '../link/wire.ts'
@@ -22,6 +23,7 @@ const MAX_REQUESTS = 4 * 65_536
 /** Maximum number of sessions on one link. A client tries a new name whenever an opening is late. */
 const MAX_SESSIONS = 64
 const READ_LIMITS = { timeout: 60_000 }
+const batchShape = listOf(bytes, MAX_COMMANDS)
 const laneShape = oneOf<Lane>(0, 1)
 
 /**
@@ -95,6 +97,10 @@ export class ServedClient implements CallingClient, FeedClient {
     this.#subscription?.close(reason.code === CloseReasons.UnexpectedClose.code)
   }
 
+  admit(command: Uint8Array, needsRoom: boolean): void {
+    this.#source.admit(command, needsRoom)
+  }
+
   opened({ lane, name }: ForwardedSession): void {
     this.#report(['opened', lane, name])
   }
@@ -108,9 +114,13 @@ export class ServedClient implements CallingClient, FeedClient {
     const { env, calls } = this.#member
     if (number >= FIRST_TRIM + MAX_TRIMS - 1) calls.forwarded.proposeOnce('session-expire', session.name)
     if (number >= FIRST_TRIM) return
-    if (outcome?.replies.length === 1)
-      return this.#report(['reply', session.lane, number, outcome.index, Buffer.from(env.host.encodeReply(outcome.replies[0]))])
-    this.#report(['refused', session.lane, number, outcome === undefined ? FORGOTTEN : APPLIED_ELSEWHERE])
+    // An empty batch has no replies either, but no caller waits for it.
+    if (outcome === undefined || outcome.replies.length === 0)
+      return this.#report(['refused', session.lane, number, outcome === undefined ? FORGOTTEN : APPLIED_ELSEWHERE])
+    const { host } = env
+    const { index, replies } = outcome
+    const sent = host.merging === undefined ? replies.map((each) => host.replyToSend(each)) : Buffer.from(host.encodeReply(replies[0]))
+    this.#report(['reply', session.lane, number, index, sent])
   }
 
   refused({ lane }: ForwardedSession, number: number, error: unknown): void {
@@ -180,12 +190,22 @@ export class ServedClient implements CallingClient, FeedClient {
   }
 
   #answer(id: number, question: CanonicalValue): void {
-    try {
-      this.#outcomes.push(['answer', 0, id, question === null ? null : (this.#subscription as FeedSubscription).answer(question), null])
-    } catch (error) {
-      this.#outcomes.push(['answer', 0, id, null, failureOf(error)])
+    if (question === null) return void this.#outcomes.push(['answer', 0, id, null, null])
+    const respond = (answer: CanonicalValue, failure: ReplicaError | null): void => {
+      this.#outcomes.push(['answer', 0, id, answer, failure])
+      this.#send(false) // the link's queue shows whether there is room for the next answer
     }
-    if (question !== null) this.#send(false) // the link's queue shows whether there is room for the next answer
+    let answer: ReturnType<FeedSubscription['answer']>
+    try {
+      answer = (this.#subscription as FeedSubscription).answer(question)
+    } catch (error) {
+      return respond(null, failureOf(error))
+    }
+    if (!(answer instanceof Promise)) return respond(answer, null)
+    answer.then(
+      (value) => this.#enqueue(() => respond(value, null)),
+      (error: unknown) => this.#enqueue(() => respond(null, failureOf(error))),
+    )
   }
 
   #sessionOf(lane: Lane, name: string): ForwardedSession {
@@ -201,12 +221,19 @@ export class ServedClient implements CallingClient, FeedClient {
   #call([, lane, name, lowWater, sent]: Request & { 0: 'calls' }): void {
     const { calls, applier } = this.#member
     const session = this.#sessionOf(lane, name)
-    for (const [number, needsRoom, command] of sent) {
+    for (const [number, needsRoom, commands] of sent) {
       if (session.bytes > MAX_REQUEST_BYTES || count(number, 'number') >= FIRST_TRIM) throw malformed('call: it is beyond the window')
       const admission = applier.admit(name, number)
       if (admission === 'unknown') return calls.forwarded.expired(name)
       if (admission !== 'new') this.applied(session, number, admission.outcome)
-      else calls.forwarded.add(session, number, count(lowWater, 'lowWater'), needsRoom, bytes(command, 'command'))
+      else
+        calls.forwarded.add(
+          session,
+          number,
+          count(lowWater, 'lowWater'),
+          needsRoom,
+          batchShape(Array.isArray(commands) ? commands : [commands], 'command'),
+        )
     }
   }
 
@@ -269,8 +296,9 @@ export class ServedClient implements CallingClient, FeedClient {
     // A member that is still catching up would keep a new client waiting for its strong read.
     const obstacle = this.#lineage === undefined ? member.whyNotReady() : incarnation?.whyStuck()
     const leader = member.isHandingOver || obstacle !== undefined ? undefined : view.leader.value
+    const { rulesVersion } = member.applier
     const { isFull } = this.#source
-    const key = [this.#lineage, leader, term, gate.level, isFull, view.members.value]
+    const key = [this.#lineage, leader, term, gate.level, isFull, view.members.value, rulesVersion]
     if (leader !== undefined && key.every((each, i) => each === this.#sent.key[i])) return null
     this.#sent.key = key
     return {
@@ -280,6 +308,7 @@ export class ServedClient implements CallingClient, FeedClient {
       leader: leader ?? null,
       missing: leader === undefined ? (obstacle ?? member.missing()) : null,
       ...{ term, level: gate.level, isFull, members: view.members.value },
+      ...(rulesVersion > 0 && { rulesVersion }),
     }
   }
 }

@@ -1,6 +1,6 @@
 import { type CloseReason, CloseReasons, type PeerId } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
-import { URGENT_LANE, WINDOW, type Lane } from '../../link/wire.ts'
+import { sizeOfCall, URGENT_LANE, WINDOW, type Lane } from '../../link/wire.ts'
 import { entryCountOf } from '../../logic/entry.ts'
 import { MAX_LEVEL } from '../../logic/level.ts'
 import type { Proposal } from '../../logic/messages.ts'
@@ -18,6 +18,8 @@ export interface CallingClient {
   readonly peerId: PeerId
   /** Index of the last frame that the client was sent, and the bytes that wait on its link. */
   readonly progress: { readonly index: Index; readonly queuedBytes: number }
+  /** See `FeedSource.admit`. */
+  admit(command: Uint8Array, needsRoom: boolean): void
   opened(session: ForwardedSession): void
   expired(session: ForwardedSession): void
   applied(session: ForwardedSession, number: number, outcome: CallOutcome | undefined): void
@@ -119,10 +121,10 @@ export class ForwardedCalls {
     if (this.#hasLeader) this.#context.incarnation?.runner.propose([{ id: 0, data: { kind, session }, again: true }])
   }
 
-  add(session: ForwardedSession, number: number, lowWater: number, needsRoom: boolean, command: Uint8Array): void {
+  add(session: ForwardedSession, number: number, lowWater: number, needsRoom: boolean, commands: readonly Uint8Array[]): void {
     if (session.calls.has(number)) return
-    const data = session.sealer.seal(session.name, number, lowWater, [command])
-    const call = new ForwardedCall(session, data, command.length + WINDOW.callBytes, needsRoom)
+    const data = session.sealer.seal(session.name, number, lowWater, commands)
+    const call = new ForwardedCall(session, data, sizeOfCall(commands), needsRoom)
     session.calls.set(number, call)
     session.bytes += call.bytes
     this.#waiting[session.lane]?.push(call)
@@ -217,8 +219,8 @@ export class ForwardedCalls {
   }
 
   #flush(): void {
-    const { state, isHandingOver, incarnation } = this.#context
-    if (!this.#hasLeader || this.#mustRetry || isHandingOver || state?.isStoreHung !== false) return
+    const { state, isHandingOver, incarnation, gate } = this.#context
+    if (!this.#hasLeader || this.#mustRetry || isHandingOver || gate.lacksRules || state?.isStoreHung !== false) return
     const due = [...this.#takeDue(URGENT_LANE), ...this.#takeDue(0)]
     if (due.length === 0) return
     const bySession = Map.groupBy(due, ({ session }) => session)
@@ -243,7 +245,7 @@ export class ForwardedCalls {
   #check(call: ForwardedCall): void {
     call.isChecked = true
     try {
-      this.#context.leadership.feeds?.admit(call.data.open().payloads[0] as Uint8Array, call.needsRoom)
+      for (const command of call.data.open().payloads) call.session.client.admit(command, call.needsRoom)
     } catch (error) {
       this.#end(call)
       call.session.client.refused(call.session, call.data.number, error)

@@ -1,0 +1,111 @@
+import { createMetrics, groupKey } from '@mosaik/node'
+import { expect, it } from 'vitest'
+import { z } from 'zod'
+import { codeOf, stage } from './support.ts'
+
+const key = groupKey('orders')
+const QUERIES = {
+  all: (orders) => [...orders],
+  date: () => new Map([['at', new Date(5)]]),
+  later: async (orders) => orders.length,
+  throws: () => JSON.parse('broken'),
+  rejects: () => Promise.reject(new Error('no such order')),
+  lossy: () => ({ home: new URL('https://example.com') }),
+  large: () => new Uint8Array(17 * 2 ** 20),
+}
+
+function ledger(more = {}) {
+  let orders = []
+  return {
+    name: 'ledger',
+    codecs: { command: z.string() },
+    apply: (order) => (orders.push(order), order === 'lossy' ? QUERIES.lossy() : orders.length),
+    query: (name) => QUERIES[name](orders),
+    snapshot: () => [...orders],
+    install: (saved) => void (orders = [...saved]),
+    ...more,
+  }
+}
+
+const never = () => expect.unreachable('a client has called its machine')
+const unused = { name: 'ledger', apply: never, query: never, snapshot: never, install: never }
+
+async function service(scene, options = {}, more = {}) {
+  const nodes = await scene.nodes(3, { logger: false })
+  const groups = nodes.map((node) => node.groups.join({ key, machine: ledger(more), replicas: 3, ...options }))
+  const node = await scene.node({ logger: false })
+  const client = node.groups.join({ key, machine: unused, copy: false, ...options })
+  await node.ready()
+  return { nodes, groups, node, client, replica: () => nodes.find((each) => each.groups.describe()[0].clients !== undefined) }
+}
+
+it('a client calls a group with settings of its own, and is no member', () =>
+  stage(1, async (scene) => {
+    const { groups, client } = await service(scene, { consensus: 'fast', sync: { fetchBatchSize: 10 } }, { rulesVersion: 2 })
+    const [one, many] = await Promise.all([client.execute('a'), client.executeMany(['b', 'c'])])
+    expect([one.reply, many]).toEqual([1, { index: one.index + 1, replies: [2, 3] }])
+    expect(await client.query('all')).toEqual({ result: ['a', 'b', 'c'], index: many.index })
+    expect([groups[0].members.value.length, client.rulesVersion]).toEqual([3, 0])
+    await groups[0].upgrade()
+    expect((await client.query('date')).result).toEqual(QUERIES.date())
+    expect((await client.query('later')).result).toBe(3)
+    expect(client.rulesVersion).toBe(2)
+    await client.close()
+    expect(await codeOf(client.execute('d'))).toBe('ERR_CLOSED')
+  }))
+
+it('a bad command, reply or query fails only its call', () =>
+  stage(2, async (scene) => {
+    const { client } = await service(scene)
+    const failures = [
+      [client.execute(5), 'ERR_INVALID_DATUM', 'was not applied'],
+      [client.executeMany(['a', 5]), 'ERR_INVALID_DATUM', 'expected string'],
+      [client.executeMany([]), 'ERR_INVALID_OPTION', 'empty list'],
+      [client.execute('lossy'), 'ERR_INVALID_DATUM', 'reply.home is a URL'],
+      [client.query('throws'), 'ERR_HANDLER_FAILED', 'broken'],
+      [client.query('rejects'), 'ERR_HANDLER_FAILED', 'no such order'],
+      [client.query('lossy'), 'ERR_INVALID_DATUM', 'home is a URL'],
+      [client.query('large'), 'ERR_TOO_LARGE', 'ask for less'],
+      [client.query('all', { consistency: 'weak' }), 'ERR_INVALID_OPTION', 'copy: false'],
+    ].map(([call, code, text]) => expect(call).rejects.toMatchObject({ code, message: expect.stringContaining(text) }))
+    await Promise.all([...failures, client.execute('last')])
+    expect((await client.query('all')).result).toEqual(['lossy', 'last'])
+  }))
+
+it('a client is refused like a member while the log is full', () =>
+  stage(3, async (scene) => {
+    const { client } = await service(scene, { retention: { bytes: 1_000 } }, { snapshot: QUERIES.lossy })
+    await client.execute('x'.repeat(40_000))
+    await scene.pass(2_000)
+    expect(await codeOf(client.execute('a'))).toBe('ERR_FULL')
+  }))
+
+it('a check is final, although the former replica still holds the abandoned command', () =>
+  stage(4, async (scene) => {
+    const { nodes, groups, node, client, replica } = await service(scene)
+    await client.execute('first')
+    const others = nodes.filter((each) => each !== replica())
+    const former = replica()
+    await groups[0].transferLeadership(others[0].local.id)
+    await scene.pass(1_000)
+    const heals = [scene.world.partition(former, others)]
+    expect(await codeOf(client.execute('abandoned', { timeout: 100 }))).toBe('ERR_UNKNOWN')
+    heals.push(scene.world.partition(former, node))
+    expect((await client.query('all')).result).toEqual(['first'])
+    heals[0]()
+    await scene.pass(20_000)
+    expect((await client.query('all')).result).toEqual(['first'])
+  }))
+
+it('a client without a replica is not ready, and its metrics say so', () =>
+  stage(5, async (scene) => {
+    const metrics = createMetrics()
+    const [node, member] = [await scene.node({ logger: false, metrics }), await scene.node()]
+    const client = node.groups.join({ key, machine: unused, copy: false })
+    const online = () => /^mosaik_groups_client_online\{.*\} (\d)/m.exec(metrics.text())?.[1]
+    expect(await codeOf(client.execute('a'))).toBe('ERR_OFFLINE')
+    expect([node.whyNotReady(), online()]).toEqual([[expect.stringContaining('the same network, key, machine')], '0'])
+    member.groups.join({ key, machine: ledger() })
+    await node.ready()
+    expect(online()).toBe('1')
+  }))

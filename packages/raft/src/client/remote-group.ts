@@ -1,0 +1,83 @@
+import { type GroupId, MAX_MESSAGE_BYTES, MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
+import { check, showAs } from '@mosaik/core/internal'
+import type { MachineHost } from '../driver/machine-host.ts'
+import type { FeedSink } from '../link/feed.ts'
+import type { Index } from '../logic/types.ts'
+import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, RemoteGroup } from '../types.ts'
+import type { GroupClient } from './client.ts'
+
+/** The end of a `machineFeed`, which has no changes. */
+export const NO_COPY: FeedSink = {
+  prefersFollower: false,
+  isCurrent: true,
+  isLoading: false,
+  noop: undefined,
+  hello: () => null,
+  notices: () => [],
+  wouldReload: () => false,
+  receive: () => {},
+  settled: () => {},
+}
+
+/** A client's handle on a group that has a program's own state machine. */
+export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown, unknown> {
+  readonly id: GroupId
+  readonly when: GroupConditions
+  readonly #client: GroupClient
+  readonly #host: MachineHost
+
+  constructor(client: GroupClient, host: MachineHost) {
+    this.id = client.id
+    this.when = client.when
+    this.#client = client
+    this.#host = host
+  }
+
+  get leader(): PeerId | undefined {
+    return this.#client.leader
+  }
+  get isOnline(): boolean {
+    return this.leader !== undefined
+  }
+  get rulesVersion(): number {
+    return this.#client.rulesVersion
+  }
+
+  execute(command: unknown, options?: CallOptions): Promise<{ index: Index; reply: unknown }> {
+    return this.#client.execute(command, options)
+  }
+
+  executeMany(commands: readonly unknown[], options?: CallOptions): Promise<{ index: Index; replies: readonly unknown[] }> {
+    return this.#client.executeMany(commands, options)
+  }
+
+  async query(query: unknown, options?: CallOptions & { consistency?: 'strong' }): Promise<{ result: unknown; index: Index }> {
+    check.oneOf('the consistency of a query with copy: false', options?.consistency, ['strong'], { default: 'strong' })
+    const question = this.#host.encodeQuery(query)
+    if (question.length > MAX_MESSAGE_BYTES)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `the query has ${question.length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; split it`,
+      )
+    const [index, result] = (await this.#client.ask(question, options)) as [Index, Uint8Array]
+    return { result: this.#host.results.decode(result), index }
+  }
+
+  status(): GroupStatus {
+    return { ...this.#client.status(), rulesVersion: this.rulesVersion }
+  }
+
+  events(options?: WaitOptions): AsyncIterable<GroupEvent> {
+    return this.#client.events(options)
+  }
+
+  close(): Promise<void> {
+    return this.#client.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}
+
+showAs(RemoteGroupHandle, (group) => ({ id: group.id, leader: group.leader, ...group.status() }))
