@@ -9,11 +9,11 @@ import { assertSameOptions, DATABASE, joinOptionsOf } from './database/options.t
 import { standaloneWarner } from './database/standalone-warning.ts'
 import { checkName, type DefinitionParts, replicaOptionsOf } from './definition.ts'
 import { GroupLog, type JoinedGroup } from './host/group-log.ts'
-import { Host } from './host/host.ts'
+import { CollectionRuntime } from './host/runtime.ts'
 import type { CollectionLog } from './host/log.ts'
 import { MemoryBudget, type MemoryLimits } from './host/memory-budget.ts'
 import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from './host/open-handles.ts'
-import { replicaLoggerOf } from './host/replica.ts'
+import { replicaLoggerOf } from './host/local-copy.ts'
 import { COLLECTION_KINDS } from './kinds/index.ts'
 import type { KindMachine } from './machine/types.ts'
 import type { CollectionDescription, Collections, DatabaseDescription } from './types/collections.ts'
@@ -51,7 +51,7 @@ interface Standalone {
   readonly definition: Definition<unknown, unknown>
   readonly parts: DefinitionParts
   readonly machine: KindMachine<unknown>
-  readonly host: Host<unknown>
+  readonly host: CollectionRuntime<unknown>
   handles: number
 }
 
@@ -185,7 +185,7 @@ class NodeCollections extends OpenHandles {
     const { kind, options } = parts
     const { metricName, hasGate = false, driver } = COLLECTION_KINDS[kind]
     const log = new GroupLog(group, endpoint.clock)
-    const host = new Host({ ...definition, kind, metricName, options, machine, endpoint, log, memory: this.#memory, hasGate })
+    const host = new CollectionRuntime({ ...definition, kind, metricName, options, machine, endpoint, log, memory: this.#memory, hasGate })
     driver?.(host.root)
     const open: Standalone = { definition, parts, machine, host, handles: 0 }
     this.#standalone.set(group.id, open)

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { bytesOfKeyText, keyText } from '../src/logic/keys/key-text.ts'
 import { priorityText } from '../src/logic/keys/order.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../src/kinds/machines.ts'
-import { id, Replica } from './machines/kit.ts'
+import { id, TestCopy } from './machines/kit.ts'
 import { Stamped } from './machines/stamped.ts'
 
 const page = readFileSync(new URL('../../../docs/protocol/collections.md', import.meta.url), 'utf8')
@@ -13,8 +13,8 @@ const dense = page.replaceAll(' ', '')
 const hex = (bytes: Uint8Array | string): string => Buffer.from(bytes as string, 'latin1').toString('hex')
 
 test('the protocol page shows the bytes of commands, keys and priorities', () => {
-  const map = new Replica(mapMachine({ id }))
-  const queue = new Replica(priorityQueueMachine({ id }))
+  const map = new TestCopy(mapMachine({ id }))
+  const queue = new TestCopy(priorityQueueMachine({ id }))
   expect(dense).toContain(`3812.5)${hex(map.encode('insert', 'ETH', 3812.5))}`)
   expect(dense).toContain(`undefined,1)${hex(map.encode('compareExchange', 'ETH', undefined, 1))}`)
   expect(dense).toContain(`toInclusive})${hex(queue.encode('removeRange', { from: 1, toInclusive: true }))}`)

@@ -1,6 +1,6 @@
 import { cbor } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { MachineHost } from '../src/driver/machine-host.ts'
+import { GuardedMachine } from '../src/driver/guarded-machine.ts'
 import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'
@@ -53,7 +53,7 @@ it('the entries of a received frame share one copy of it, and keep nothing else'
 })
 
 it('a reply that a session remembers keeps one buffer of its own size', () => {
-  const host = new MachineHost({ name: 'echo', apply: (command) => ({ command }), query: () => 0, snapshot: () => 0, install: () => {} })
+  const host = new GuardedMachine({ name: 'echo', apply: (command) => ({ command }), query: () => 0, snapshot: () => 0, install: () => {} })
   expect(fillsItsBuffer(host.encodeReply(host.apply(cbor().encode('hello'), {} as never)))).toBe(true)
 })
 

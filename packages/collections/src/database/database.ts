@@ -4,7 +4,7 @@ import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { checkName, type DefinitionParts, partsOf, storeIdOf } from '../definition.ts'
 import { ofWrite } from '../host/handle.ts'
 import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from '../host/open-handles.ts'
-import { isOnMember, type Replica } from '../host/replica.ts'
+import { isOnMember, type LocalCopy } from '../host/local-copy.ts'
 import { LeaseKeeper } from '../host/time/lease-keeper.ts'
 import { limitHistoryAge } from '../kinds/map/driver/history-age.ts'
 import type { CollectionDescription, DatabaseDescription } from '../types/collections.ts'
@@ -12,13 +12,13 @@ import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../
 import type { Definition } from '../types/definition.ts'
 import type { CollectionGroup, CollectionOptions, Version, Write } from '../types/index.ts'
 import { DatabaseFeeds } from './feed/source.ts'
-import { type DatabaseEnvironment, type DatabaseHost, hostDatabase } from './host.ts'
+import { type DatabaseEnvironment, type DatabaseRuntime, hostDatabase } from './runtime.ts'
 import { addressText, type CollectionAddress, identityOf, listCollections, type Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
 import { addressOfDefinition, checkNameInDatabase } from './options.ts'
 import { DatabaseProcedures } from './procedures.ts'
 import { answerQuestion } from './questions.ts'
-import { SlotReplicas } from './slot-replicas.ts'
+import { SlotCopies } from './slot-copies.ts'
 import { DatabaseTransactions } from './transaction.ts'
 
 /** Timeout of the lease behind `holdDatabase`, ms. If the restoring process dies, the database continues after this time. */
@@ -100,19 +100,19 @@ export function storedCollection(database: Database, name: string, version: numb
 
 interface DatabaseInit extends DatabaseEnvironment {
   /** Called each time that a handle is opened. */
-  onOpened?(slot: Slot, replica: Replica<unknown>): void
+  onOpened?(slot: Slot, replica: LocalCopy<unknown>): void
   onClosed?(): void
 }
 
 export class NodeDatabase extends OpenHandles implements Database {
   readonly name: string
   readonly #options: DatabaseOptions
-  readonly #host: DatabaseHost
+  readonly #host: DatabaseRuntime
   readonly #init: DatabaseInit
   /** The options that decide who may see the data. */
   readonly #guards: CollectionOptions
-  readonly #replica: Replica<DatabaseState>
-  readonly #slotReplicas: SlotReplicas
+  readonly #replica: LocalCopy<DatabaseState>
+  readonly #slotReplicas: SlotCopies
   readonly #transactions: DatabaseTransactions
   readonly #procedures: DatabaseProcedures
   readonly #closeTasks = new CloseTasks(this.endpoint)
@@ -126,7 +126,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     this.#guards = { ...(secret !== undefined && { secret }), ...(requireTicket !== undefined && { requireTicket }) }
     const host = (this.#host = hostDatabase(name, this.#guards, init))
     this.#replica = host.root
-    this.#slotReplicas = new SlotReplicas(host, this.#guards)
+    this.#slotReplicas = new SlotCopies(host, this.#guards)
     this.#transactions = new DatabaseTransactions(host)
     limitHistoryAge(host.root, host.root.machine.state.history)
     this.#procedures = new DatabaseProcedures(this, host)
@@ -135,7 +135,7 @@ export class NodeDatabase extends OpenHandles implements Database {
     void new DatabaseFeeds(host, host.root)
   }
 
-  get host(): DatabaseHost {
+  get host(): DatabaseRuntime {
     return this.#host
   }
   get procedures(): DatabaseProcedures {

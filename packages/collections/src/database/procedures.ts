@@ -4,7 +4,7 @@ import type { CallOptions, LineageId } from '@mosaik/raft'
 import type { ProcedureHandler, ProcedureRouter } from '@mosaik/raft/internal'
 import { retryTransient } from '../host/log.ts'
 import type { Database } from '../types/database.ts'
-import type { DatabaseHost } from './host.ts'
+import type { DatabaseRuntime } from './runtime.ts'
 
 type Starter = Parameters<typeof defineProcedure<CanonicalValue, CanonicalValue | undefined>>[1]
 /** A reply, with the version that the state of its node had. */
@@ -54,7 +54,7 @@ export class DatabaseProcedures {
   /** The procedures that were given this database. They may come from another copy of this package, and have a wrapper of the database. */
   readonly bound: Map<string, (node: Parameters<Starter>[1]) => ReturnType<Starter>> = new Map()
   readonly #db: Database
-  readonly #host: DatabaseHost
+  readonly #host: DatabaseRuntime
   readonly #routes = new Map<string, ReturnType<ProcedureRouter>>()
   /** On a replica, the handlers that all callers share. */
   readonly #served = new Map<string, ProcedureHandler>()
@@ -62,7 +62,7 @@ export class DatabaseProcedures {
   /** The version of the last reply that has not waited for the copies. */
   #ahead: readonly [lineage: LineageId | null, index: number] | undefined
 
-  constructor(db: Database, host: DatabaseHost) {
+  constructor(db: Database, host: DatabaseRuntime) {
     const { group } = host.log
     this.#db = db
     this.#host = host

@@ -3,9 +3,9 @@ import { scalarOptions } from '@mosaik/core/internal'
 import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
 import { NO_BYTES } from '../logic/structures/key-tree.ts'
 import type { CollectionDescription } from '../types/collections.ts'
-import type { DatabaseHost } from './host.ts'
+import type { DatabaseRuntime } from './runtime.ts'
 import { databaseSource } from './machine/snapshot.ts'
-import type { SlotReplicas } from './slot-replicas.ts'
+import type { SlotCopies } from './slot-copies.ts'
 
 const OPTIONS = ['version', 'capacity', 'retention', 'attempts', 'backoff'] as const
 
@@ -25,7 +25,7 @@ export interface OpenedCollection extends Pick<CollectionDescription, 'name' | '
 export type MemberQuestion = Selection | { readonly opened: string | null }
 
 /** Responds to a node that is not a member. */
-export async function answerQuestion(host: DatabaseHost, replicas: SlotReplicas, bytes: Uint8Array): Promise<SnapshotSource> {
+export async function answerQuestion(host: DatabaseRuntime, replicas: SlotCopies, bytes: Uint8Array): Promise<SnapshotSource> {
   const question = decodeCanonical(bytes) as MemberQuestion
   if ('opened' in question) return sourceOf([[NO_BYTES, canonical(listOpened(replicas, question.opened) as unknown as CanonicalValue)]])
   const { name, keys } = question
@@ -34,7 +34,7 @@ export async function answerQuestion(host: DatabaseHost, replicas: SlotReplicas,
   return databaseSource(state, slots, ({ machine }) => (keys === 'none' ? sourceOf([]) : machine.source()))
 }
 
-function listOpened(replicas: SlotReplicas, only: string | null): OpenedCollection[] {
+function listOpened(replicas: SlotCopies, only: string | null): OpenedCollection[] {
   const slots = replicas.opened().filter(({ name }) => only === null || name === only)
   return slots.map((slot) => {
     const given: CollectionDescription['options'] = replicas.of(slot)?.parts?.options ?? {}

@@ -1,7 +1,7 @@
 import { Alarm } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
 import { groupKeyOf, storeIdOf } from '../definition.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 import { machineName } from '../machine/machine.ts'
 import type { DatabaseOptions } from '../types/database.ts'
 import type { CollectionAddress, Slot } from './machine/slots.ts'
@@ -16,7 +16,7 @@ type Opened = CollectionAddress & { readonly publicName: string }
 /** Returns a function that warns once for each collection of a database that also exists as a standalone one. */
 export function standaloneWarner(
   groups: Groups,
-  database: Replica<unknown>,
+  database: LocalCopy<unknown>,
   { secret, consensus, sync, requireTicket }: DatabaseOptions,
 ): (slot: Slot, publicName: string) => void {
   if (groups.traceOf === undefined) return () => {}

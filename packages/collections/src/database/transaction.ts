@@ -3,14 +3,14 @@ import { callSite, check, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import { HandlerJob, type JobAttempt, reportedResult } from '../kinds/work-queue/driver/attempt.ts'
 import { GrantedLock } from '../kinds/locks/requests.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 import type { Attempt, Drafts, TransactionPart } from '../transactions/transaction-attempt.ts'
 import { TRANSACTION, Transactions } from '../transactions/transactions.ts'
 import { attachInput, CollectionHandle } from '../host/handle.ts'
 import { attemptEnded } from '../kinds/work-queue/machine/commands.ts'
 import type { Transaction } from '../types/database.ts'
 import type { Write } from '../types/index.ts'
-import type { DatabaseHost } from './host.ts'
+import type { DatabaseRuntime } from './runtime.ts'
 import type { Slot } from './machine/slots.ts'
 
 interface Commit {
@@ -20,10 +20,10 @@ interface Commit {
 
 /** Runs the transactions of one database on this node. */
 export class DatabaseTransactions {
-  readonly #database: Replica<unknown>
+  readonly #database: LocalCopy<unknown>
   readonly #runner: Transactions
 
-  constructor({ root }: DatabaseHost) {
+  constructor({ root }: DatabaseRuntime) {
     this.#database = root
     this.#runner = new Transactions(root, 'database')
   }
@@ -115,9 +115,9 @@ export class DatabaseTransactions {
   }
 
   /** Returns `replica` if it is in this database. Otherwise it throws an error that begins with `need`. */
-  #own(replica: Replica<unknown> | undefined, need: string): Replica<unknown> {
+  #own(replica: LocalCopy<unknown> | undefined, need: string): LocalCopy<unknown> {
     if (replica?.host === this.#database.host) return replica
-    const other = replica?.slot && (replica.host as DatabaseHost).root
+    const other = replica?.slot && (replica.host as DatabaseRuntime).root
     if (other?.ended !== undefined)
       throw new MosaikError('ERR_CLOSED', `${need} of an open database, but that of ${replica?.name} was closed; open the collection again`)
     const place = other === undefined ? 'is a standalone collection' : `is in another database (${other.name})`

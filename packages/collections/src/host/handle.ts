@@ -21,7 +21,7 @@ import type { CollectionCommand } from '../machine/types.ts'
 import type { Drafts } from '../transactions/transaction-attempt.ts'
 import type { Change, Collection, CollectionConditions, CollectionGroup, Committed, Lagged, Version, Write } from '../types/index.ts'
 import type { Execution } from './log.ts'
-import type { Replica } from './replica.ts'
+import type { LocalCopy } from './local-copy.ts'
 import { LeaseKeeper } from './time/lease-keeper.ts'
 
 /** Matches the names of write methods, both of Mosaik's collections and of JavaScript's own. */
@@ -76,7 +76,7 @@ export interface HandleContext<State> {
   readonly id: StoreId
   /** The collection's name, for error messages. */
   readonly name: string
-  readonly replica: Replica<State>
+  readonly replica: LocalCopy<State>
   readonly isWriter: boolean
   /** The option `copy`. */
   readonly hasCopy: boolean
@@ -142,7 +142,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   /** Returns the replica of a handle. Throws if the handle has closed. Undefined for anything but a handle. */
-  static replicaOf(handle: unknown): Replica<unknown> | undefined {
+  static replicaOf(handle: unknown): LocalCopy<unknown> | undefined {
     if (!(handle instanceof CollectionHandle)) return undefined
     handle.#assertOpen()
     return handle.#context.replica
@@ -256,7 +256,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     return (this.#leases = new LeaseKeeper(this.replica, this.#context.leaseTimeout, (id) => this.needsLease(id)))
   }
 
-  protected get replica(): Replica<State> {
+  protected get replica(): LocalCopy<State> {
     return this.#context.replica
   }
 
@@ -379,7 +379,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     return explained(wait, signal, () => `waited for ${what}; ${log.missing ?? `the leader ${log.leader} is known`}`)
   }
 
-  #conditions(replica: Replica<State>): CollectionConditions {
+  #conditions(replica: LocalCopy<State>): CollectionConditions {
     return {
       online: (wait) => this.until('the collection to be current', () => replica.isOnline, wait),
       offline: (wait) => this.until('the collection to be offline', () => !replica.isOnline, wait),

@@ -3,7 +3,7 @@ import { abortable, Alarm, check } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { CollectionCommand } from '../machine/types.ts'
 import type { Execution } from './log.ts'
-import type { Replica } from './replica.ts'
+import type { LocalCopy } from './local-copy.ts'
 
 /** Number and size of held writes at which all of them are sent. */
 const MAX_WRITES = 32_768
@@ -12,7 +12,7 @@ const TIMEOUT = { default: '15s' } as const
 
 /** Writes of one replica that wait before they are sent. They keep their order, and wait for at most half of their timeout. */
 export class HeldWrites {
-  readonly #replica: Replica<unknown>
+  readonly #replica: LocalCopy<unknown>
   readonly #alarm: Alarm
   readonly #until: () => number
   #sends: (() => void)[] = []
@@ -21,7 +21,7 @@ export class HeldWrites {
   #deadline = Infinity
 
   /** `until` returns the monotonic time up to which the writes should wait. It is called again whenever the replica changes. */
-  constructor(replica: Replica<unknown>, until: () => number) {
+  constructor(replica: LocalCopy<unknown>, until: () => number) {
     this.#replica = replica
     this.#until = until
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#review())
@@ -32,7 +32,7 @@ export class HeldWrites {
     return this.#sends.length === 0
   }
 
-  /** Like `Replica.submit`, but sends the command only when the held writes are released. */
+  /** Like `LocalCopy.submit`, but sends the command only when the held writes are released. */
   add(command: CollectionCommand, options: CallOptions | undefined): Execution {
     const codec = this.#replica.machine.codecs?.command as Codec<CollectionCommand>
     const encoded = codec.encode(command) // the caller may change its objects after the call

@@ -23,7 +23,7 @@ export interface LocalPart {
   readonly dropped: Error | undefined
   /** Throws `ERR_OFFLINE` while the copy has not arrived, and `ERR_FULL` if it was dropped. */
   assertCopy(): void
-  /** See `Replica.arrival`. */
+  /** See `LocalCopy.arrival`. */
   arrival(): () => boolean
   /** Whether the state is current for this key. */
   holds(key: string): boolean

@@ -71,7 +71,7 @@ export interface MemoryLimits {
   readonly heap: number
 }
 
-/** The part of `Host` that the budget uses. */
+/** The part of `CollectionRuntime` that the budget uses. */
 interface Holder {
   readonly root: { readonly publicName: string; readonly machine: CollectionMachine<unknown> }
   readonly log: CollectionLog

@@ -17,7 +17,7 @@ interface SeriesNames {
 }
 
 /** The metrics of one replica. */
-export class ReplicaMetrics {
+export class CopyMetrics {
   readonly #given: Metrics
   readonly #metrics: MetricsScope
   /** On a client, the series that describe the data, and so exist only while it has a copy. */

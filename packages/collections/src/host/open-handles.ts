@@ -3,7 +3,7 @@ import { allPending, check, createClosing, optionNames, type OptionNames, warnUn
 import { type DefinitionParts, ownPartsOf } from '../definition.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'
 import type { KindMachine } from '../machine/types.ts'
-import { replicaLoggerOf } from './replica.ts'
+import { replicaLoggerOf } from './local-copy.ts'
 import { CollectionHandle, type HandleContext, WORK_LOOP_CLOSE_MS } from './handle.ts'
 import type { CollectionDescription, Collections, OpenOptions } from '../types/collections.ts'
 import type { Definition } from '../types/definition.ts'

@@ -1,6 +1,6 @@
 import type { Duration } from '@mosaik/core'
 import type { HandleContext } from '../host/handle.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 import type { CollectionCommand, KindMachine, MachineOptions } from '../machine/types.ts'
 import type { CollectionOptions } from '../types/collection.ts'
 import type { CollectionDetails } from '../types/details.ts'
@@ -49,7 +49,7 @@ export interface Kind<State = unknown, Settings = unknown> {
    * Starts the background work of a replica that does not depend on its handles, such as its metrics. That work must end when
    * `replica.signal` aborts.
    */
-  driver?(replica: Replica<State>): void
+  driver?(replica: LocalCopy<State>): void
   /** Describes the state for operators, with lists of at most `limit` items. */
   details?(state: State, limit: number): CollectionDetails
 
@@ -63,5 +63,5 @@ export interface Kind<State = unknown, Settings = unknown> {
    * Starts the work that every member does for a collection of a database, even if the collection has no replica on that member.
    * `root` is the database's replica.
    */
-  withoutReplica?(root: Replica<unknown>, state: State, submit: (command: CollectionCommand) => Promise<unknown>): void
+  withoutReplica?(root: LocalCopy<unknown>, state: State, submit: (command: CollectionCommand) => Promise<unknown>): void
 }

@@ -3,7 +3,7 @@ import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand } from '../machine/types.ts'
 import type { Execution } from '../host/log.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 import { KeyQueues } from './key-queues.ts'
 import { StarvationGuard } from './starvation-guard.ts'
 import { FairQueues } from './fair-queues.ts'
@@ -16,9 +16,9 @@ export class Contention<K, V> {
   readonly fairQueues: FairQueues = new FairQueues()
   /** Marks the commits that retry a transaction after a conflict, by the identity of their options. */
   readonly retries: WeakSet<CallOptions> = new WeakSet()
-  readonly #replica: Replica<MapEntries<K, V>>
+  readonly #replica: LocalCopy<MapEntries<K, V>>
 
-  constructor(replica: Replica<MapEntries<K, V>>) {
+  constructor(replica: LocalCopy<MapEntries<K, V>>) {
     this.#replica = replica
     this.conflicts = replica.metrics.counter('map.conflicts')
     this.starvationGuard = new StarvationGuard(replica)

@@ -8,7 +8,7 @@ import { type EntryEnding, type MapEntries, incremented } from '../kinds/map/mac
 import type { CollectionCommand } from '../machine/types.ts'
 import type { Write } from '../types/index.ts'
 import type { FollowedKeys } from './followed-keys.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 import type { Contention } from './contention.ts'
 import type { Place } from './key-queues.ts'
 
@@ -51,7 +51,7 @@ export type Turn = readonly [node: string, patience: number]
 
 /** What one run of a transaction's body has read from a Map's replica, and wants to write. Keys are results of `keyText`. */
 export class MapDraft<K, V> {
-  readonly replica: Replica<MapEntries<K, V>>
+  readonly replica: LocalCopy<MapEntries<K, V>>
   readonly contention: Contention<K, V>
   /** The replica's `mismatch` when the body ran. It is set if the database has another kind under the Map's name. */
   readonly mismatch: Error | undefined
@@ -73,7 +73,7 @@ export class MapDraft<K, V> {
     has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#stored(text) !== undefined,
   }
 
-  constructor(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>, followed?: FollowedKeys, uncommitted?: Uncommitted) {
+  constructor(replica: LocalCopy<MapEntries<K, V>>, contention: Contention<K, V>, followed?: FollowedKeys, uncommitted?: Uncommitted) {
     this.#uncommitted = uncommitted?.replica === replica ? uncommitted : undefined
     this.#followed = followed
     this.replica = replica

@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 import type { LocalPart } from '../host/log.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 
 /** Maximum number of keys that one run of a body fetches, one after the other. */
 const MAX_KEYS = 64
@@ -15,7 +15,7 @@ export class FollowedKeys {
   /** For each key, the last run that has used it, and the function that stops following it. */
   readonly #uses = new Map<LocalPart, Map<string, { run: number; release(): void }>>()
   /** The keys for which the last run of the body was stopped. */
-  #lacking: { readonly replica: Replica<unknown>; readonly key: string }[] = []
+  #lacking: { readonly replica: LocalCopy<unknown>; readonly key: string }[] = []
   #run = 0
   #strays = 0
   /** Number of keys that the last run has read. */
@@ -43,7 +43,7 @@ export class FollowedKeys {
   }
 
   /** Throws unless the replica's state is current for this key. */
-  need(replica: Replica<unknown>, key: string): void {
+  need(replica: LocalCopy<unknown>, key: string): void {
     const { part } = replica
     if (part === undefined || part.hasCopy) return
     const isFirst = this.follow(part, key)

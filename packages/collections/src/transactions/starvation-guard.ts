@@ -7,7 +7,7 @@ import { BATCHER, type MapMethod } from '../kinds/map/machine/commands.ts'
 import type { CollectionCommand } from '../machine/types.ts'
 import { HeldWrites } from '../host/held-writes.ts'
 import type { Execution } from '../host/log.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 
 /** Maximum time for which a write waits for a transaction, ms. */
 const MAX_HOLD_MS = 2_000
@@ -28,14 +28,14 @@ interface Claim {
  * fail, so a stream of them would otherwise starve it. Like `FairQueues`, this is only advice, which is read from the log.
  */
 export class StarvationGuard<K, V> {
-  readonly #replica: Replica<MapEntries<K, V>>
+  readonly #replica: LocalCopy<MapEntries<K, V>>
   readonly #held: HeldWrites
   readonly #claims = new Set<Claim>()
   /** The claims for which the held writes wait, and the monotonic time at which they began to. */
   #awaited: readonly Claim[] = []
   #since = 0
 
-  constructor(replica: Replica<MapEntries<K, V>>) {
+  constructor(replica: LocalCopy<MapEntries<K, V>>) {
     this.#replica = replica
     this.#held = new HeldWrites(replica, () => Math.min(this.#since + MAX_HOLD_MS, Math.max(...this.#awaited.map(({ until }) => until))))
   }

@@ -6,7 +6,7 @@ import type { Write } from '../types/index.ts'
 import type { Contention } from './contention.ts'
 import { MapDraft, type Turn, type Uncommitted } from './draft.ts'
 import type { FollowedKeys } from './followed-keys.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 
 const MAX_MAPS = 512
 /**
@@ -17,17 +17,17 @@ const MAX_AGE_MS = 50
 
 /** One command of a transaction. */
 export interface TransactionPart {
-  readonly replica: Replica<unknown>
+  readonly replica: LocalCopy<unknown>
   readonly command: CollectionCommand
 }
 
 /** Collects what the body of a transaction does. The methods throw once the body has returned. */
 export interface Drafts {
-  ofMap<K, V>(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
+  ofMap<K, V>(replica: LocalCopy<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
   /** Adds a command of another kind than a Map. With `isFirst`, it precedes the others. Throws `ERR_INVALID_DATUM`. */
-  add(replica: Replica<unknown>, command: CollectionCommand, isFirst?: boolean): void
+  add(replica: LocalCopy<unknown>, command: CollectionCommand, isFirst?: boolean): void
   /** Makes a client follow a key until the transaction ends. */
-  follow(replica: Replica<unknown>, key: string): void
+  follow(replica: LocalCopy<unknown>, key: string): void
 }
 
 /** One run of a transaction's body against this node's replicas. It changes nothing. */
@@ -100,7 +100,7 @@ export class Attempt<R> implements Drafts {
     return this.#outcome.result
   }
 
-  ofMap<K, V>(replica: Replica<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
+  ofMap<K, V>(replica: LocalCopy<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V> {
     this.#assertRunning()
     const maps = this.maps as unknown as MapDraft<K, V>[]
     let draft = maps.findLast((each) => each.replica === replica)
@@ -112,7 +112,7 @@ export class Attempt<R> implements Drafts {
     return draft
   }
 
-  add(replica: Replica<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
+  add(replica: LocalCopy<unknown>, command: CollectionCommand, isFirst: boolean = false): void {
     this.#assertRunning()
     // Encode the command now, because the body may modify its arguments later.
     const part = {
@@ -123,7 +123,7 @@ export class Attempt<R> implements Drafts {
     else this.#parts.push(part)
   }
 
-  follow({ part }: Replica<unknown>, key: string): void {
+  follow({ part }: LocalCopy<unknown>, key: string): void {
     if (part !== undefined) this.#followed?.follow(part, key)
   }
 

@@ -16,7 +16,7 @@ import type { MapDraft, Uncommitted } from './draft.ts'
 import type { Place } from './key-queues.ts'
 import type { Delay } from './fair-queues.ts'
 import { FollowedKeys } from './followed-keys.ts'
-import type { Replica } from '../host/replica.ts'
+import type { LocalCopy } from '../host/local-copy.ts'
 import { Attempt, type Drafts, type TransactionPart } from './transaction-attempt.ts'
 
 /** Maximum number of unfinished transactions on one replica. Further ones are refused. */
@@ -57,13 +57,13 @@ export interface TransactionCall<R> {
 export class Transactions {
   /** Whether a body is running. */
   isInBody = false
-  readonly #replica: Replica<unknown>
+  readonly #replica: LocalCopy<unknown>
   readonly #title: string
   readonly #node: string
   #patience = MIN_PATIENCE_MS
   #pending = 0
 
-  constructor(replica: Replica<unknown>, noun: 'collection' | 'database') {
+  constructor(replica: LocalCopy<unknown>, noun: 'collection' | 'database') {
     this.#replica = replica
     this.#title = `the ${noun} ${replica.name}`
     this.#node = replica.peer.slice(-NODE_CHARACTERS)

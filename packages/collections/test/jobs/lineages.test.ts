@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import type { OpenOptions } from '../../src/index.ts'
 import { workQueueMachine } from '../../src/kinds/work-queue/machine/machine.ts'
-import { id, Replica } from '../machines/kit.ts'
+import { id, TestCopy } from '../machines/kit.ts'
 import { fail, idsOf, Manual, type Queue, QueueWorld } from './kit.ts'
 
 /** Gives a queue one job in each state, and a schedule. Returns the handler that runs the active job. */
@@ -126,7 +126,7 @@ describe('a queue', () => {
 
   it('is restored from the items of a snapshot, in place of what it had', async () => {
     await using world = new QueueWorld('restore')
-    const saved = new Replica(workQueueMachine({ id }))
+    const saved = new TestCopy(workQueueMachine({ id }))
     const [lease, retention] = ['0'.repeat(16), [9, 999, 999_999]]
     const spec = (data: string, key?: string): unknown => ({ data, key, priority: 0, attempts: 3, backoff: undefined })
     for (const name of ['completed', 'failed']) saved.write('add', name, spec(name), 0, 9, retention)

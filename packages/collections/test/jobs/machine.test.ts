@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { workQueueMachine } from '../../src/kinds/work-queue/machine/machine.ts'
 import type { WorkQueueState } from '../../src/kinds/work-queue/machine/state.ts'
-import { hexOf, id, Replica } from '../machines/kit.ts'
+import { hexOf, id, TestCopy } from '../machines/kit.ts'
 import { Stamped } from '../machines/stamped.ts'
 
 type State = WorkQueueState<unknown, unknown>
@@ -94,7 +94,7 @@ describe('the machine of a WorkQueue', () => {
   it('agrees with a simple model, and with a member that installs a snapshot before each command', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
-        const [replica, twin, model] = [new Replica(create()), new Replica(create()), new Model()]
+        const [replica, twin, model] = [new TestCopy(create()), new TestCopy(create()), new Model()]
         replica.write('~open', LEASE, 'peer', 6_000)
         for (const each of steps) {
           const [method, ...args] = commandOf(model, replica.state, each) as [string]
@@ -105,7 +105,7 @@ describe('the machine of a WorkQueue', () => {
             `${id} ${state} ${attempt}`
           expect(Array.from(replica.state.snapshot().values(), shown).join()).toBe(model.jobs.map(shown).join())
           // The last but one section holds the log index of the last change, which differs between these two.
-          const items = (member: Replica<State>): string => hexOf(member.items().filter(([key]) => key[0] !== 0x83)).join()
+          const items = (member: TestCopy<State>): string => hexOf(member.items().filter(([key]) => key[0] !== 0x83)).join()
           expect(items(twin)).toBe(items(replica))
         }
       }),
@@ -114,7 +114,7 @@ describe('the machine of a WorkQueue', () => {
   })
 
   it('refuses malformed commands without changing anything', () => {
-    const replica = new Replica(create())
+    const replica = new TestCopy(create())
     const good = ['data', 0, null, 3, null]
     for (const command of [
       ['add', '', good, 0, 9, null],
@@ -132,7 +132,7 @@ describe('the machine of a WorkQueue', () => {
   })
 
   it('spreads a large cut of the retention over several commands', () => {
-    const replica = new Replica(create())
+    const replica = new TestCopy(create())
     replica.write('~open', LEASE, 'peer', 6_000)
     replica.write('work', LEASE, LEASE, 5_000)
     const ids = Array.from({ length: 5_000 }, (_, i) => `job${i}`)

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CollectionMachine } from '../../src/kinds/machines.ts'
-import { hexOf, id, Replica } from './kit.ts'
+import { hexOf, id, TestCopy } from './kit.ts'
 
 const machines: Readonly<Record<string, () => CollectionMachine<unknown>>> = {
   map: () => mapMachine({ id }),
@@ -65,7 +65,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
    * snapshot. The outcome must not depend on the schemas.
    */
   function deliver(bytes: Uint8Array): void {
-    const [replica, strict] = [new Replica(create()), new Replica((STRICT[kind] as () => CollectionMachine<unknown>)())]
+    const [replica, strict] = [new TestCopy(create()), new TestCopy((STRICT[kind] as () => CollectionMachine<unknown>)())]
     const first = replica.encode(...(FIRST[kind] as [string]))
     for (const each of [replica, strict]) each.deliver(first)
     const [before, told] = [hexOf(replica.items()), replica.writes.length]
@@ -77,7 +77,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
       expect(replica.writes).toHaveLength(told)
       return
     }
-    const other = new Replica(create())
+    const other = new TestCopy(create())
     other.install(replica.items())
     expect(hexOf(other.items())).toEqual(hexOf(replica.items()))
     expect(other.dropped).toBe(0)
@@ -89,7 +89,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
   })
 
   test('a command with one byte changed is refused, or is another valid command', () => {
-    const bytes = new Replica(create()).encode(...(FIRST[kind] as [string]))
+    const bytes = new TestCopy(create()).encode(...(FIRST[kind] as [string]))
     for (let i = 0; i < bytes.length; i++) {
       for (const change of [1, 0x20, 0x80, 0xff]) deliver(bytes.with(i, (bytes[i] as number) ^ change))
       deliver(bytes.slice(0, i))
@@ -97,7 +97,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
   })
 
   test('malformed snapshot items are left out and counted, and the rest are kept', () => {
-    const replica = new Replica(create())
+    const replica = new TestCopy(create())
     const junk = [[0xff], [0x7a, 1], [0x6e], [0x63, 0xff]].map((key) => [Uint8Array.from(key), Uint8Array.of(0xff)] as const)
     replica.install(junk)
     expect(replica.dropped).toBe(junk.length)
@@ -112,14 +112,14 @@ describe.each(Object.keys(machines))('%s', (kind) => {
     '%s is no value, and nothing is sent',
     (value) => {
       const { method, args } = { method: FIRST[kind]?.[0] as string, args: FIRST[kind]?.slice(1) as unknown[] }
-      const replica = new Replica(create())
+      const replica = new TestCopy(create())
       expect(() => replica.encode(method, ...args.with(-1, value))).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM' }) as Error)
     },
   )
 })
 
 test('the error for a value that cannot be stored names its argument and path', () => {
-  const map = new Replica(mapMachine({ id }))
+  const map = new TestCopy(mapMachine({ id }))
   const refused = (message: string): Error => expect.objectContaining({ code: 'ERR_INVALID_DATUM', message }) as Error
   expect(() => map.encode('insert', 'a', { total: Promise.resolve(1) })).toThrow(refused('cannot be stored: value.total is a Promise'))
   expect(() => map.encode('insert', 'a')).toThrow(refused('cannot be stored: value is undefined'))
@@ -133,7 +133,7 @@ test('keys and values may be objects of a class or of another realm', () => {
     readonly y = undefined
   }
   const foreign = runInNewContext('({ x: 1 })') as object
-  const [map, vec] = [new Replica(mapMachine({ id })), new Replica(vecMachine({ id }))]
+  const [map, vec] = [new TestCopy(mapMachine({ id })), new TestCopy(vecMachine({ id }))]
   map.write('insert', new Point(), foreign)
   for (const key of [new Point(), foreign, { x: 1 }]) expect(map.state.get(key)).toStrictEqual({ x: 1 })
   expect(map.write('compareExchange', foreign, new Point(), 5)).toBe(true)
@@ -143,11 +143,11 @@ test('keys and values may be objects of a class or of another realm', () => {
 
 test('NaN can be a value, but not a key, an element or a priority', () => {
   const refused = expect.objectContaining({ code: 'ERR_INVALID_DATUM' }) as Error
-  expect(() => new Replica(mapMachine({ id })).encode('insert', NaN, 1)).toThrow(refused)
-  expect(() => new Replica(setMachine({ id })).encode('extend', [1, NaN])).toThrow(refused)
-  expect(() => new Replica(priorityQueueMachine({ id })).encode('insert', NaN, 'a', 1)).toThrow(refused)
-  expect(() => new Replica(priorityQueueMachine({ id })).encode('removeRange', { from: NaN })).toThrow(refused)
-  const cell = new Replica(cellMachine({ id }))
+  expect(() => new TestCopy(mapMachine({ id })).encode('insert', NaN, 1)).toThrow(refused)
+  expect(() => new TestCopy(setMachine({ id })).encode('extend', [1, NaN])).toThrow(refused)
+  expect(() => new TestCopy(priorityQueueMachine({ id })).encode('insert', NaN, 'a', 1)).toThrow(refused)
+  expect(() => new TestCopy(priorityQueueMachine({ id })).encode('removeRange', { from: NaN })).toThrow(refused)
+  const cell = new TestCopy(cellMachine({ id }))
   cell.write('write', NaN)
   expect(cell.write('compareExchange', NaN, 1)).toBe(true)
 })
@@ -161,7 +161,7 @@ describe('schemas', () => {
   const types = { key: z.string().max(3), value: z.object({ n: z.number() }) }
 
   test('a value that does not fit is refused before it is sent, and the error carries it', () => {
-    const replica = new Replica(mapMachine<string, { n: number }>({ id }, types))
+    const replica = new TestCopy(mapMachine<string, { n: number }>({ id }, types))
     expect(() => replica.encode('insert', 'a', { n: '1' })).toThrow(
       expect.objectContaining({ code: 'ERR_INVALID_DATUM', datum: { n: '1' } }) as Error,
     )
@@ -176,13 +176,13 @@ describe('schemas', () => {
   })
 
   test('the output of the schema is sent', () => {
-    const replica = new Replica(mapMachine({ id }, { value: z.object({ n: z.number(), m: z.number().default(7) }) }))
+    const replica = new TestCopy(mapMachine({ id }, { value: z.object({ n: z.number(), m: z.number().default(7) }) }))
     replica.write('insert', 'a', { n: 1, more: true })
     expect(replica.state.get('a')).toEqual({ n: 1, m: 7 })
   })
 
   test('a refusal does not depend on the schema, and a batch is atomic', () => {
-    const [loose, strict] = [new Replica(mapMachine({ id })), new Replica(mapMachine<string, { n: number }>({ id }, types))]
+    const [loose, strict] = [new TestCopy(mapMachine({ id })), new TestCopy(mapMachine<string, { n: number }>({ id }, types))]
     for (const replica of [loose, strict]) replica.deliver(loose.encode('insert', 'a', { n: 1 }))
     const bytes = canonical(['extend', [['b', { n: 2 }], [NaN, { n: 3 }]]]) // prettier-ignore
     expect(strict.deliver(bytes)).toEqual({ refused: expect.stringContaining('NaN') as string })
@@ -192,14 +192,14 @@ describe('schemas', () => {
   })
 
   test('a value with extra fields is stored unchanged, as on every other member', () => {
-    const [loose, strict] = [new Replica(mapMachine({ id })), new Replica(mapMachine({ id }, types))]
+    const [loose, strict] = [new TestCopy(mapMachine({ id })), new TestCopy(mapMachine({ id }, types))]
     const bytes = loose.encode('insert', 'a', { n: 1, more: true })
     for (const replica of [loose, strict]) replica.deliver(bytes)
     expect(hexOf(strict.items())).toEqual(hexOf(loose.items()))
   })
 
   test('an asynchronous schema is a programming error', () => {
-    const replica = new Replica(
+    const replica = new TestCopy(
       setMachine(
         { id },
         z.string().refine(async () => true),
@@ -228,30 +228,30 @@ describe('custom codecs', () => {
   const is = (x: number, y: number): Point => new Point(x, y)
 
   test('their values are keys, values, elements and priorities', () => {
-    const map = new Replica(mapMachine({ id }, { key: points, value: points }))
+    const map = new TestCopy(mapMachine({ id }, { key: points, value: points }))
     map.write('insert', is(1, 2), is(3, 4))
     expect(map.write('insert', is(1, 2), is(5, 6))).toEqual(is(3, 4))
     expect(map.state.get(is(1, 2))).toBeInstanceOf(Point)
     expect([...map.state]).toEqual([[is(1, 2), is(5, 6)]])
     expect(map.write('compareExchange', is(1, 2), is(5, 6), is(7, 8))).toBe(true)
-    const other = new Replica(mapMachine({ id }, { key: points, value: points }))
+    const other = new TestCopy(mapMachine({ id }, { key: points, value: points }))
     other.install(map.items())
     expect([...other.state]).toEqual([[is(1, 2), is(7, 8)]])
 
-    const vec = new Replica(vecMachine({ id }, points))
+    const vec = new TestCopy(vecMachine({ id }, points))
     vec.write('extend', [is(1, 1), is(2, 2)])
     expect([vec.state.indexOf(is(2, 2)), vec.state.indexOf({} as Point)]).toEqual([1, -1])
 
     const text: Codec<string> = { encode: (each) => Buffer.from(each), decode: (bytes) => Buffer.from(bytes).toString() }
-    const queue = new Replica(priorityQueueMachine({ id }, { priority: text, key: points, value: points }))
+    const queue = new TestCopy(priorityQueueMachine({ id }, { priority: text, key: points, value: points }))
     queue.write('extend', [['b', is(1, 1), is(1, 1)], ['a', is(2, 2), is(2, 2)]]) // prettier-ignore
     expect(queue.write('popMin')).toEqual(['a', is(2, 2), is(2, 2)])
   })
 
   test('a value that they reject is refused by the writer and by every member', () => {
-    const map = new Replica(mapMachine({ id }, { value: points }))
+    const map = new TestCopy(mapMachine({ id }, { value: points }))
     expect(() => map.encode('insert', 'a', null)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM', datum: null }) as Error)
-    const loose = new Replica(mapMachine({ id }))
+    const loose = new TestCopy(mapMachine({ id }))
     for (const value of [1, new Uint8Array(1), new Uint8Array(3)]) {
       expect(map.deliver(loose.encode('insert', 'a', value))).toHaveProperty('refused')
     }
@@ -261,7 +261,7 @@ describe('custom codecs', () => {
   test('the writer detects a codec that encodes one value in several ways', () => {
     let calls = 0
     const careless: Codec<number> = { encode: (n) => Uint8Array.of(n, calls++), decode: ([n]) => n as number }
-    const set = new Replica(setMachine({ id }, careless))
+    const set = new TestCopy(setMachine({ id }, careless))
     expect(() => set.encode('insert', 1)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM' }) as Error)
   })
 })

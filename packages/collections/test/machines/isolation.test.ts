@@ -2,7 +2,7 @@ import type { Codec } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CellState, CollectionMachine, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
-import { hexOf, id, Replica, textOf } from './kit.ts'
+import { hexOf, id, TestCopy, textOf } from './kit.ts'
 
 /** Returns a value with every kind of container. */
 const sample = (): unknown => ({
@@ -97,7 +97,7 @@ describe.each<[string, Codec<never> | undefined, () => unknown]>([
 ])('a reader may modify the values that it gets: %s', (_, type, value) => {
   test.each(Object.keys(casesOf(type, value())))('of a %s', (kind) => {
     const { create, write, reads } = casesOf(type, value())[kind] as Case
-    const replica = new Replica(create())
+    const replica = new TestCopy(create())
     replica.write(...write)
     const items = hexOf(replica.items())
     for (const [name, read] of Object.entries(reads)) {
@@ -111,7 +111,7 @@ describe.each<[string, Codec<never> | undefined, () => unknown]>([
   test('each reader of a change gets its own copy', () => {
     const machine = mapMachine({ id }, { value: type })
     const told: (() => unknown)[] = []
-    const replica = new Replica(machine)
+    const replica = new TestCopy(machine)
     machine.observe({ applied: (write) => void told.push(write), replaced: () => {} })
     replica.write('insert', 'a', value())
     replica.write('insert', 'a', value())
@@ -128,7 +128,7 @@ describe.each<[string, Codec<never> | undefined, () => unknown]>([
 })
 
 test('a member that has changed what it read compares as the others do', () => {
-  const [one, other] = [new Replica(mapMachine<string, { balance: number }>({ id })), new Replica(mapMachine({ id }))]
+  const [one, other] = [new TestCopy(mapMachine<string, { balance: number }>({ id })), new TestCopy(mapMachine({ id }))]
   const account = (): { balance: number } => one.state.get('ann') as { balance: number }
   const deliver = (...write: [string, ...unknown[]]): unknown[] => [one, other].map((replica) => replica.deliver(one.encode(...write)))
   deliver('insert', 'ann', { balance: 100 })
@@ -147,7 +147,7 @@ test('a schema that modifies its input changes no state', () => {
       validate: (value: unknown) => ({ value: Object.assign(value as { limit?: number }, { limit: 7 }) }),
     },
   }
-  const [loose, strict] = [new Replica(mapMachine({ id })), new Replica(mapMachine({ id }, { value: defaults }))]
+  const [loose, strict] = [new TestCopy(mapMachine({ id })), new TestCopy(mapMachine({ id }, { value: defaults }))]
   for (const replica of [loose, strict]) replica.deliver(loose.encode('insert', 'a', { n: 1 }))
   expect(hexOf(strict.items())).toEqual(hexOf(loose.items()))
 })

@@ -6,7 +6,7 @@ import type { AppliedWrite, CollectionMachine, CollectionCommand, WriteOutcome, 
 export const id = uniqueId('machines')
 
 /** Drives a machine through its codecs, as a member does. */
-export class Replica<State> {
+export class TestCopy<State> {
   readonly machine: CollectionMachine<State>
   readonly writes: AppliedWrite[] = []
   resets = 0
@@ -80,7 +80,7 @@ export function textOf(value: unknown): string {
 
 /** Wraps a machine that leaves values encoded, so that its commands and replies are those that a program sees. */
 export function revealing<State>(machine: CollectionMachine<State>): CollectionMachine<State> {
-  const { command, reply } = new Replica(machine).codecs
+  const { command, reply } = new TestCopy(machine).codecs
   return {
     ...machine,
     query: () => null,

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CollectionMachine } from '../../src/kinds/machines.ts'
-import { hexOf, id, Replica } from './kit.ts'
+import { hexOf, id, TestCopy } from './kit.ts'
 
 /** A machine without and with types, some writes, and the misfits that they cause, in the order of their reports. */
 interface Case {
@@ -84,7 +84,7 @@ const cases: Readonly<Record<string, Case>> = {
 
 test.each(Object.keys(cases))('a %s has the same state and replies with a schema that rejects its values, and reports them', (kind) => {
   const { loose, strict, writes, told, items } = cases[kind] as Case
-  const [writer, other] = [new Replica(loose()), new Replica(strict())]
+  const [writer, other] = [new TestCopy(loose()), new TestCopy(strict())]
   for (const [method, ...args] of writes) {
     const bytes = writer.encode(method, ...args)
     expect(other.deliver(bytes)).toEqual(writer.deliver(bytes))
@@ -95,7 +95,7 @@ test.each(Object.keys(cases))('a %s has the same state and replies with a schema
   expect(other.misfits.every(({ reason }) => reason.includes('schema'))).toBe(true)
   expect(writer.misfits).toEqual([])
 
-  const late = new Replica(strict())
+  const late = new TestCopy(strict())
   late.install(writer.items())
   expect(hexOf(late.items())).toEqual(hexOf(writer.items()))
   expect([late.dropped, late.resets]).toEqual([0, 1])
@@ -108,21 +108,21 @@ test('a schema that throws or is asynchronous counts as a misfit', () => {
     throw new Error('broken')
   })
   for (const schema of [asynchronous, throwing]) {
-    const [writer, other] = [new Replica(mapMachine({ id })), new Replica(mapMachine({ id }, { value: schema }))]
+    const [writer, other] = [new TestCopy(mapMachine({ id })), new TestCopy(mapMachine({ id }, { value: schema }))]
     expect(other.deliver(writer.encode('insert', 'a', 1))).toEqual({ result: undefined })
     expect([other.state.get('a'), other.misfits.length]).toEqual([1, 1])
   }
 })
 
 test('a refused command is not checked against the schema', () => {
-  const writer = new Replica(mapMachine({ id }))
-  const strict = new Replica(mapMachine({ id }, { key: z.string(), value: z.string() }))
+  const writer = new TestCopy(mapMachine({ id }))
+  const strict = new TestCopy(mapMachine({ id }, { key: z.string(), value: z.string() }))
   expect(strict.deliver(writer.encode('insert', 'a', 1).slice(0, -1))).toHaveProperty('refused')
   expect(strict.misfits).toEqual([])
 })
 
 test('a schema that does not take its own output reports no misfit for it', () => {
-  const replica = new Replica(mapMachine({ id }, { value: z.string().transform((each) => each.length) }))
+  const replica = new TestCopy(mapMachine({ id }, { value: z.string().transform((each) => each.length) }))
   replica.write('insert', 'a', 'text')
   expect([replica.state.get('a'), replica.misfits]).toEqual([4, []])
 })
@@ -135,13 +135,13 @@ test('the error of a codec never enters a reply', () => {
       throw new Error(`call ${calls++}`)
     },
   }
-  const replica = new Replica(setMachine({ id }, codec))
-  const bytes = new Replica(setMachine({ id })).encode('insert', Uint8Array.of(1))
+  const replica = new TestCopy(setMachine({ id }, codec))
+  const bytes = new TestCopy(setMachine({ id })).encode('insert', Uint8Array.of(1))
   expect(replica.deliver(bytes)).toEqual(replica.deliver(bytes))
 })
 
 test('a value of the greatest depth fits in every reply, and a deeper one is refused on both sides', () => {
-  const queue = new Replica(priorityQueueMachine({ id }))
+  const queue = new TestCopy(priorityQueueMachine({ id }))
   let deep: CanonicalValue = 1
   for (let depth = 0; depth < 30; depth++) {
     queue.write('insert', 1, 'a', deep)

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest'
 import { cellMachine, mapMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CollectionMachine } from '../../src/kinds/machines.ts'
-import { id, Replica } from './kit.ts'
+import { id, TestCopy } from './kit.ts'
 
-const filled = <State>(machine: CollectionMachine<State>, method: string, values: readonly unknown[]): Replica<State> => {
-  const replica = new Replica(machine)
+const filled = <State>(machine: CollectionMachine<State>, method: string, values: readonly unknown[]): TestCopy<State> => {
+  const replica = new TestCopy(machine)
   replica.write(method, values)
   return replica
 }
-const map = (): Replica<ReadonlyMap<string, number>> => filled(mapMachine<string, number>({ id }), 'extend', [['a', 1], ['b', 2], ['c', 3]]) // prettier-ignore
-const set = (): Replica<ReadonlySet<string>> => filled(setMachine<string>({ id }), 'extend', ['a', 'b', 'c'])
-const vec = (): Replica<Iterable<string>> => filled(vecMachine<string>({ id }), 'extend', ['a', 'b', 'c'])
-const queue = (): Replica<Iterable<readonly [number, string, number]>> => filled(priorityQueueMachine<number, string, number>({ id }), 'extend', [[1, 'a', 1], [2, 'b', 2], [3, 'c', 3]]) // prettier-ignore
+const map = (): TestCopy<ReadonlyMap<string, number>> => filled(mapMachine<string, number>({ id }), 'extend', [['a', 1], ['b', 2], ['c', 3]]) // prettier-ignore
+const set = (): TestCopy<ReadonlySet<string>> => filled(setMachine<string>({ id }), 'extend', ['a', 'b', 'c'])
+const vec = (): TestCopy<Iterable<string>> => filled(vecMachine<string>({ id }), 'extend', ['a', 'b', 'c'])
+const queue = (): TestCopy<Iterable<readonly [number, string, number]>> => filled(priorityQueueMachine<number, string, number>({ id }), 'extend', [[1, 'a', 1], [2, 'b', 2], [3, 'c', 3]]) // prettier-ignore
 
-test.each<[string, () => Replica<unknown>, (state: never) => Iterable<unknown>]>([
+test.each<[string, () => TestCopy<unknown>, (state: never) => Iterable<unknown>]>([
   ['entries of a map', map, (state: ReadonlyMap<string, number>) => state.entries()],
   ['keys of a map', map, (state: ReadonlyMap<string, number>) => state.keys()],
   ['values of a map', map, (state: ReadonlyMap<string, number>) => state.values()],
@@ -37,7 +37,7 @@ test.each<[string, () => Replica<unknown>, (state: never) => Iterable<unknown>]>
 
 test('an observer is called after the state has changed, and not after it is removed', () => {
   const machine = mapMachine<string, number>({ id })
-  const replica = new Replica(machine)
+  const replica = new TestCopy(machine)
   const seen: unknown[] = []
   machine.observe({
     applied: (write, { index }) => seen.push([write().method, write().result, index, machine.state.get('a')]),
@@ -66,7 +66,7 @@ test.each<[string, () => CollectionMachine<unknown>, readonly [string, ...unknow
   ['cell', () => cellMachine({ id }), ['write', 1], (state: { get(): unknown }) => state.get()],
   ['queue', () => priorityQueueMachine({ id }), ['insert', 1, 1, 1], (state: { readonly size: number }) => state.size],
 ])('the new state of a %s is installed before its observer is called', (_, create, write, read) => {
-  const source = new Replica(create())
+  const source = new TestCopy(create())
   source.write(...write)
   const machine = create()
   const seen: unknown[] = []
@@ -79,7 +79,7 @@ test.each<[string, () => CollectionMachine<unknown>, readonly [string, ...unknow
 
 test('a write is reported with its arguments by name', () => {
   const told = (machine: CollectionMachine<unknown>, method: string, ...args: readonly unknown[]): unknown => {
-    const replica = new Replica(machine)
+    const replica = new TestCopy(machine)
     replica.write(method, ...args)
     return replica.writes[0]
   }

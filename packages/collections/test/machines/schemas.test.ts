@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CollectionMachine } from '../../src/kinds/machines.ts'
-import { hexOf, id, Replica } from './kit.ts'
+import { hexOf, id, TestCopy } from './kit.ts'
 
 type Type = z.ZodType | undefined
 
 /** Members of one group. Each applies every command. The last has no schema, and so compares values as released members do. */
 function group<State>(create: (type: Type) => CollectionMachine<State>, before: Type, after: Type) {
-  const members = [before, after, undefined].map((type) => new Replica(create(type)))
+  const members = [before, after, undefined].map((type) => new TestCopy(create(type)))
   const deliver = (bytes: Uint8Array): unknown[] => {
     const outcomes = members.map((member) => member.deliver(bytes))
     expect(new Set(members.map((member) => hexOf(member.items()).join())).size).toBe(1)
@@ -168,7 +168,7 @@ test('inserting a key that a read returned replaces its entry', () => {
 })
 
 test('an input that equals the output of another is a key of its own', () => {
-  const set = new Replica(setMachine({ id }, z.number().transform((n) => n * 2))) // prettier-ignore
+  const set = new TestCopy(setMachine({ id }, z.number().transform((n) => n * 2))) // prettier-ignore
   for (const n of [1, 2]) set.write('insert', n)
   expect([...set.state]).toEqual([2, 4])
 })
@@ -191,7 +191,7 @@ test('an expected value that neither fits nor can come from a read is rejected, 
 })
 
 test('a priority that a read returned bounds a range', () => {
-  const queue = new Replica(priorityQueueMachine({ id }, { priority: z.string().transform(Number) }))
+  const queue = new TestCopy(priorityQueueMachine({ id }, { priority: z.string().transform(Number) }))
   queue.write('extend', [['9', 'a', 1], ['10', 'b', 1]]) // prettier-ignore
   expect([queue.write('removeRange', { to: queue.state.max()?.[0] }), queue.state.min()]).toEqual([1, [10, 'b', 1]])
 })
@@ -203,7 +203,7 @@ test('an input is accepted as expected', () => {
 })
 
 test('Buffers are read as copies, also as keys', () => {
-  const map = new Replica(mapMachine({ id }, { key: z.instanceof(Buffer), value: z.instanceof(Buffer) }))
+  const map = new TestCopy(mapMachine({ id }, { key: z.instanceof(Buffer), value: z.instanceof(Buffer) }))
   map.write('insert', Buffer.of(1), Buffer.of(2))
   for (const entry of map.state) for (const bytes of entry) bytes.fill(0)
   expect([[...map.state], map.misfits]).toStrictEqual([[[Buffer.of(1), Buffer.of(2)]], []])

@@ -2,14 +2,14 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { setMachine } from '../../src/kinds/machines.ts'
 import type { SetState } from '../../src/kinds/machines.ts'
-import { id, Replica, textOf } from './kit.ts'
+import { id, TestCopy, textOf } from './kit.ts'
 
 // Each call creates a new object, so elements are equal only by value.
 const element = fc.constantFrom<(() => unknown)[]>(() => 1, () => 1n, () => 'a', () => ({ a: 1 }), () => [1, { b: 2 }], () => new Uint8Array([1]), () => new Date(5), () => null) // prettier-ignore
 const elements = fc.array(element, { maxLength: 8 }).map((makers) => makers.map((make) => make()))
 const texts = (values: Iterable<unknown>): Set<string> => new Set(Array.from(values, textOf))
 const setOf = (values: readonly unknown[]): SetState<unknown> => {
-  const replica = new Replica(setMachine({ id }))
+  const replica = new TestCopy(setMachine({ id }))
   replica.write('extend', values)
   return replica.state
 }

@@ -1,7 +1,7 @@
 import type { ApplyContext, Coverage, PreparedMerge, Steps } from '@mosaik/raft'
 import type { Displaced } from '../../src/index.ts'
 import type { CollectionMachine } from '../../src/kinds/machines.ts'
-import { hexOf, Replica } from './kit.ts'
+import { hexOf, TestCopy } from './kit.ts'
 
 /** A coverage without a size limit. Stamps are written as `session:number`. */
 export class SetCoverage implements Coverage {
@@ -37,7 +37,7 @@ export function finish<Result>(steps: Steps<Result>): Result {
 
 /** A machine with stamps and a coverage, as a member has them. */
 export class Stamped<State = unknown> {
-  readonly replica: Replica<State>
+  readonly replica: TestCopy<State>
   readonly machine: CollectionMachine<State>
   coverage: SetCoverage = new SetCoverage()
   /** The report of the last snapshot or merge. */
@@ -48,7 +48,7 @@ export class Stamped<State = unknown> {
   constructor(create: () => CollectionMachine<State>) {
     this.#create = create
     this.machine = create()
-    this.replica = new Replica(this.machine)
+    this.replica = new TestCopy(this.machine)
     this.machine.observe({
       replaced: (dropped, displaced = []) => void (this.report = { dropped, displaced: displaced.map((copy) => copy()) }),
       misfit: (part) => void this.misfits.push(part),

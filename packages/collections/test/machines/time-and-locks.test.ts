@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest'
 import { keyText } from '../../src/logic/keys/key-text.ts'
 import type { LocksState } from '../../src/kinds/locks/state.ts'
 import { locksMachine } from '../../src/kinds/locks/machine.ts'
-import { hexOf, id, Replica } from './kit.ts'
+import { hexOf, id, TestCopy } from './kit.ts'
 
 const PEER = peerIdOf(secretKey('holder'))
 const LEASES = ['a', 'b', 'c'].map((digit) => digit.repeat(16))
 const [A, B] = LEASES as [string, string]
 
-function opened(): Replica<LocksState> {
-  const replica = new Replica(locksMachine({ id }))
+function opened(): TestCopy<LocksState> {
+  const replica = new TestCopy(locksMachine({ id }))
   for (const lease of LEASES) replica.write('~open', lease, PEER, 6_000)
   replica.write('~gate', 1, 'lineage', true, 0)
   return replica

@@ -7,7 +7,7 @@ import { EntryLog } from '../../src/kinds/topic/logic/entry-log.ts'
 import type { CollectionCommand } from '../../src/kinds/machines.ts'
 import { topicMachine } from '../../src/kinds/topic/machine.ts'
 import type { TopicState } from '../../src/kinds/topic/state.ts'
-import { hexOf, id, Replica, revealing } from './kit.ts'
+import { hexOf, id, TestCopy, revealing } from './kit.ts'
 import { SetCoverage, Stamped } from './stamped.ts'
 
 const ALL = [Infinity, Infinity, Infinity]
@@ -61,8 +61,8 @@ it('EntryLog and its clones agree with an array', () => {
 })
 
 describe('cursors', () => {
-  function claimed(): Replica<TopicState<unknown>> {
-    const [topic, copy] = [new Replica(create()), new Replica(create())]
+  function claimed(): TestCopy<TopicState<unknown>> {
+    const [topic, copy] = [new TestCopy(create()), new TestCopy(create())]
     for (const lease of [A, B]) topic.write('~open', lease, 'peer', 1_000)
     expect(topic.write('claim', 'c', A, 0, 2)).toBe(true)
     copy.install(topic.items())
@@ -91,8 +91,8 @@ describe('cursors', () => {
 })
 
 describe('a snapshot', () => {
-  function filled(): Replica<TopicState<unknown>> {
-    const topic = new Replica(create())
+  function filled(): TestCopy<TopicState<unknown>> {
+    const topic = new TestCopy(create())
     for (const value of ['w', 'x', 'y', 'z']) topic.write('append', value, value === 'y' ? 'id' : null, [3, 99, Infinity])
     topic.write('seek', 'c', 2)
     return topic
@@ -109,13 +109,13 @@ describe('a snapshot', () => {
   })
 
   it('leaves out a malformed entry and those before it, and keeps the positions', () => {
-    const [items, copy] = [filled().items(), new Replica(create())]
+    const [items, copy] = [filled().items(), new TestCopy(create())]
     copy.install(items.with(1, [items[1]![0], Uint8Array.of(0xff)]))
     expect([copy.state.log.start, [...copy.state.snapshot()], copy.dropped]).toEqual([3, ['z'], 2])
   })
 
   it.each([1, 2, 9])('is restored in batches of %d, in place of other entries and cursors', (size) => {
-    const [items, copy] = [filled().items(), new Replica(create())]
+    const [items, copy] = [filled().items(), new TestCopy(create())]
     for (let i = 0; i < 9; i++) copy.write('append', i, 'id', ALL)
     copy.write('seek', 'other', 2)
     for (let i = 0; i < items.length; i += size) copy.write('restore', items.slice(i, i + size), i === 0)

@@ -4,7 +4,7 @@ import { sized } from '../../../../tools/test/time.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CellState, CollectionMachine, PriorityQueueState, SetState, VecState } from '../../src/kinds/machines.ts'
 import { checkMap, checkQueue, checkSet, checkSingle, checkVec, KEYS, shown } from './checks.ts'
-import { hexOf, id, Replica, textOf } from './kit.ts'
+import { hexOf, id, TestCopy, textOf } from './kit.ts'
 import { cellTwin, mapTwin, onceTwin, queueTwin, setTwin, vecTwin } from './twins.ts'
 import type { Twin } from './twins.ts'
 
@@ -33,14 +33,14 @@ const name = fc.constantFrom('a', 'b', 'ab', '', 'ü', '\0', 'a\0', 'x1', 'x2', 
 /** Runs the steps on a twin, on a machine, and on further machines that install its snapshots along the way. */
 function play<State>({ machine, twin, check }: Subject<State>, steps: readonly Step[]): void {
   const expected = twin()
-  let live = new Replica(machine())
-  let spare = new Replica(machine())
-  const replayed = new Replica(machine())
+  let live = new TestCopy(machine())
+  let spare = new TestCopy(machine())
+  const replayed = new TestCopy(machine())
   const views: { readonly read: () => string; readonly before: string }[] = []
   for (const step of steps) {
     if ('install' in step) {
       const taken = interrupted(live, spare, step.together)
-      const next = step.install === 'fresh' ? new Replica(machine()) : spare
+      const next = step.install === 'fresh' ? new TestCopy(machine()) : spare
       next.install(taken, step.together)
       expect(hexOf(next.items())).toEqual(hexOf(live.items()))
       expect(next.resets).toBeGreaterThan(0)
@@ -65,7 +65,7 @@ function play<State>({ machine, twin, check }: Subject<State>, steps: readonly S
  * Returns a state's snapshot items, reading the second part by key from another machine that has just installed the
  * state.
  */
-function interrupted<State>(live: Replica<State>, other: Replica<State>, after: number): ReturnType<Replica<State>['items']> {
+function interrupted<State>(live: TestCopy<State>, other: TestCopy<State>, after: number): ReturnType<TestCopy<State>['items']> {
   const all = live.items()
   const last = all[after - 1]?.[0]
   if (last === undefined) return all

@@ -1,6 +1,6 @@
 import { type GroupId, MAX_MESSAGE_BYTES, MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
 import { check, showAs } from '@mosaik/core/internal'
-import type { MachineHost } from '../driver/machine-host.ts'
+import type { GuardedMachine } from '../driver/guarded-machine.ts'
 import type { FeedSink } from '../link/feed.ts'
 import type { Index } from '../logic/types.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, RemoteGroup } from '../types.ts'
@@ -24,9 +24,9 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
   readonly id: GroupId
   readonly when: GroupConditions
   readonly #client: GroupClient
-  readonly #host: MachineHost
+  readonly #host: GuardedMachine
 
-  constructor(client: GroupClient, host: MachineHost) {
+  constructor(client: GroupClient, host: GuardedMachine) {
     this.id = client.id
     this.when = client.when
     this.#client = client

@@ -20,7 +20,7 @@ import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '..
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
-import { failedSource, keptSizeOf, type MachineHost, singleItem } from './machine-host.ts'
+import { failedSource, keptSizeOf, type GuardedMachine, singleItem } from './guarded-machine.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
@@ -74,7 +74,7 @@ export class Applier {
   readonly #listener: ApplyListener
   readonly #sessions = new ClientSessions()
   /** The machine's state before the first command, kept for `reset`. */
-  readonly #genesis: ReturnType<MachineHost['lossySource']>
+  readonly #genesis: ReturnType<GuardedMachine['lossySource']>
   /** Set while the state comes from a `reset` that has lost content. No snapshot of it may replace the log. */
   #loss: Error | undefined
   #level = 0
@@ -340,7 +340,7 @@ const MAX_REPLIES = 1 << 20
 
 const repliesShape = listOf(bytes, MAX_REPLIES)
 
-type Replies = Pick<MachineHost, 'encodeReply' | 'decodeReply'>
+type Replies = Pick<GuardedMachine, 'encodeReply' | 'decodeReply'>
 
 /**
  * Presents the client sessions as key-value items for a snapshot. Each session yields these items, in order:

@@ -15,7 +15,7 @@ import type { LogStore } from '../storage/types.ts'
 import type { GroupTransition } from '../types.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 import type { LogWriter } from './log-writer.ts'
-import type { MachineHost } from './machine-host.ts'
+import type { GuardedMachine } from './guarded-machine.ts'
 import type { Runner } from './runner.ts'
 import type { GroupMetrics } from './status/metrics.ts'
 import type { MemberView } from './status/view.ts'
@@ -72,7 +72,7 @@ export interface MemberEnvironment {
   /** Opens `store`, unless the group would start empty beside its earlier data. */
   readonly openStore: LogStore['open']
   readonly volumes: Volumes
-  readonly host: MachineHost
+  readonly host: GuardedMachine
   readonly metrics: GroupMetrics
   /**
    * A promise that resolves when this node's earlier membership in the same group has shut down. Undefined unless the

@@ -1,6 +1,6 @@
 import { check } from '@mosaik/core/internal'
 import type { SuiteRunner } from '@mosaik/core/testing'
-import { isKeyed } from '../driver/machine-host.ts'
+import { isKeyed } from '../driver/guarded-machine.ts'
 import type { SimMachine } from './sim-group/types.ts'
 import { applyCases } from './state-machine/apply-cases.ts'
 import { History, type StateMachineBuilder, type StateMachineCase, type StateMachineSuiteOptions } from './state-machine/harness.ts'

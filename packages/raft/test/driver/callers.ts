@@ -2,7 +2,7 @@ import { type Clock, type GroupId, MosaikError, type NetworkId, type Prng, seede
 import { Applier } from '../../src/driver/applier.ts'
 import type { CallMethod, CallOutcome } from '../../src/driver/calls/call.ts'
 import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
-import { MachineHost } from '../../src/driver/machine-host.ts'
+import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import { lastIndexOf } from '../../src/logic/entry.ts'
 import type { Proposal } from '../../src/logic/messages.ts'
@@ -32,7 +32,7 @@ class Caller {
   readonly view = { lineage: 'first', role: { value: 'follower' } }
   readonly calls: PendingProposals
   readonly applier: Applier
-  readonly #host = new MachineHost(this.journal)
+  readonly #host = new GuardedMachine(this.journal)
 
   constructor(cluster: Callers, node: Node) {
     const clock = { monotonic: () => cluster.now } as Clock

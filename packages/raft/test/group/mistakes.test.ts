@@ -4,7 +4,7 @@ import { format } from 'node:util'
 import { queryObjects } from 'node:v8'
 import { cbor } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { MachineHost } from '../../src/driver/machine-host.ts'
+import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
 import { groupKey } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
 
@@ -186,7 +186,7 @@ it.each([
   () => new Map([['a', 1]]).entries(),
   () => new Map([['a', nested(1, 62)]]),
 ])('a complete snapshot keeps its bytes: %s', (snapshot) => {
-  const [[, bytes]] = new MachineHost({ ...ledger()(), snapshot }).source().items()
+  const [[, bytes]] = new GuardedMachine({ ...ledger()(), snapshot }).source().items()
   expect(bytes).toEqual(cbor({ compatible: true }).encode(snapshot()))
 })
 
@@ -194,7 +194,7 @@ it.each([
   ['reply.due is a Hidden', { due: new Hidden(1) }],
   ['apply() has returned a promise', Promise.resolve(1)],
 ])('a call fails if %s, and its session keeps the earlier bytes', (text, reply) => {
-  const host = new MachineHost({ ...ledger()(), apply: () => reply })
+  const host = new GuardedMachine({ ...ledger()(), apply: () => reply })
   const kept = host.apply(cbor().encode(1), {})
   expect(() => host.openReply(kept)).toThrow(text)
   expect(host.encodeReply(kept)).toEqual(cbor({ compatible: true }).encode(reply))

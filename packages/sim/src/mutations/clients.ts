@@ -152,7 +152,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'change-has-the-lineage-before-a-recovery',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: 'this.log.client?.feedLineage ?? ',
     replacement: '',
     world: 'collections',

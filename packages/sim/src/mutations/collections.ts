@@ -4,7 +4,7 @@ import type { Fault } from './mutation.ts'
 export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'ineffective-write-not-reported',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: "this.#changes.publish(() => ({ type: 'write',",
     replacement: "if (write().result === false) return\n    this.#changes.publish(() => ({ type: 'write',",
     invariant: 'changes-tell-all',
@@ -172,7 +172,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'version-is-commit-index',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: 'Math.min(applied, ',
     replacement: 'Math.min(this.log.committed, ',
     invariant: 'same-version-same-state',
@@ -180,7 +180,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'reset-not-reported',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: "this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))",
     replacement: '',
     invariant: 'changes-tell-all',
@@ -188,7 +188,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'change-has-previous-version',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: 'const lineage = this.log.client?.feedLineage ?? this.log.lineage ?? NO_LINEAGE\n',
     replacement: 'const lineage = this.log.client?.feedLineage ?? this.log.lineage ?? NO_LINEAGE\n    index = this.version.index\n',
     invariant: 'changes-tell-all',
@@ -196,7 +196,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'backlog-of-one-change',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: 'backlog: CHANGES_BACKLOG',
     replacement: 'backlog: 1',
     invariant: 'changes-tell-all',
@@ -212,7 +212,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'write-returns-previous-version',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: '?? NO_LINEAGE, index }',
     replacement: '?? NO_LINEAGE, index: index - 1 }',
     invariant: 'own-writes-are-readable',
@@ -254,7 +254,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'online-before-caught-up',
-    file: 'collections/src/host/replica.ts',
+    file: 'collections/src/host/local-copy.ts',
     find: 'this.log.isCaughtUp && this.log.isOnline',
     replacement: 'this.log.isOnline',
     invariant: 'online-is-current',

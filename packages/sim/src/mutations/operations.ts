@@ -5,7 +5,7 @@ import type { SourceEdit, Fault } from './mutation.ts'
  * commands, as plain groups do.
  */
 const REPLAY: SourceEdit = {
-  file: 'raft/src/driver/machine-host.ts',
+  file: 'raft/src/driver/guarded-machine.ts',
   find: 'this.merging = mergingOf(machine)',
   replacement: 'this.merging = undefined',
 }

@@ -30,7 +30,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'limit-is-checked-only-at-the-call',
-    file: 'collections/src/host/host.ts',
+    file: 'collections/src/host/runtime.ts',
     find: 'checksSends = () => memory.isFull(log)',
     replacement: 'checksSends = () => false',
     invariant: 'memory-is-bounded',

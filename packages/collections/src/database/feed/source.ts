@@ -1,11 +1,11 @@
 import type { CanonicalValue, PeerId } from '@mosaik/core'
 import { Alarm, canonicalPooled } from '@mosaik/core/internal'
 import type { FeedClient, FeedSource, FeedSubscription } from '@mosaik/raft/internal'
-import type { MemberReplica } from '../../host/replica.ts'
+import type { MemberCopy } from '../../host/local-copy.ts'
 import { listenToNotes, sendNote } from '../../host/time/time-notes.ts'
 import type { LeaseRecord } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand } from '../../machine/types.ts'
-import type { DatabaseHost } from '../host.ts'
+import type { DatabaseRuntime } from '../runtime.ts'
 import type { DatabaseMachine } from '../machine/machine.ts'
 import type { Slot } from '../machine/slots.ts'
 import type { DatabaseState, StateTap } from '../machine/state.ts'
@@ -20,10 +20,10 @@ const NOTE_BYTES = 16 * 1024
 
 /** Serves the feeds of one database on a replica. It costs a write nothing while the database has no client. */
 export class DatabaseFeeds implements FeedSource, StateTap, Feeds {
-  readonly host: DatabaseHost
+  readonly host: DatabaseRuntime
   readonly recent: RecentRecords = new RecentRecords()
   readonly transfers: Map<object, number> = new Map()
-  readonly #replica: MemberReplica<DatabaseState>
+  readonly #replica: MemberCopy<DatabaseState>
   readonly #state: DatabaseState
   readonly #alarm: Alarm
   readonly #subscriptions = new Map<ClientSubscription, PeerId>()
@@ -35,7 +35,7 @@ export class DatabaseFeeds implements FeedSource, StateTap, Feeds {
   /** The position of the last command before the state was replaced. Its index says nothing about the present state. */
   #formerContext: unknown
 
-  constructor(host: DatabaseHost, replica: MemberReplica<DatabaseState>) {
+  constructor(host: DatabaseRuntime, replica: MemberCopy<DatabaseState>) {
     this.host = host
     this.#replica = replica
     this.#state = replica.machine.state

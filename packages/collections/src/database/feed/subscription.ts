@@ -5,7 +5,7 @@ import type { FeedClient, FeedSubscription } from '@mosaik/raft/internal'
 import { COLLECTION_KINDS } from '../../kinds/index.ts'
 import { concatItems } from '../../machine/packed-items.ts'
 import type { LeaseRecord } from '../../machine/time/timekeeper.ts'
-import type { DatabaseHost } from '../host.ts'
+import type { DatabaseRuntime } from '../runtime.ts'
 import { listCollections, type Slot } from '../machine/slots.ts'
 import type { DatabaseState } from '../machine/state.ts'
 import type { Recorded, RecentRecords } from './recent-records.ts'
@@ -18,7 +18,7 @@ const TRANSFERS = { max: 2, idleMs: 100 }
 
 /** What a subscription needs from `DatabaseFeeds`. The methods that start something return the function that ends it. */
 export interface Feeds {
-  readonly host: DatabaseHost
+  readonly host: DatabaseRuntime
   readonly recent: RecentRecords
   readonly isSettled: boolean
   /** For each running transfer of a large snapshot, the monotonic time of its last part. */

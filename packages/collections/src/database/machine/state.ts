@@ -40,7 +40,7 @@ export class DatabaseState implements SharedState {
   readonly active: SharedState['active'] = createFifo()
   readonly slots: SlotTable = new SlotTable(this)
   readonly agenda: Agenda = new Agenda(this.time)
-  /** The slots that may have changed since `SlotReplicas` last woke their replicas. */
+  /** The slots that may have changed since `SlotCopies` last woke their replicas. */
   readonly touched: Set<Slot> = new Set()
   /** The slots that a snapshot or merge has changed. Their `changedAt` is `Infinity` until the next command shows the log index. */
   readonly awaitingIndex: Set<Slot> = new Set()

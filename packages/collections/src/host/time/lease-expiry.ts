@@ -3,8 +3,8 @@ import { type Gauge, mapWatch, type PeerId } from '@mosaik/core'
 import type { Bond, LineageId } from '@mosaik/raft'
 import { MAX_LEASES, type Timekeeper } from '../../machine/time/timekeeper.ts'
 import { wallTime } from './lease-keeper.ts'
-import type { MemberReplica } from '../replica.ts'
-import type { LeaseDuties, OverdueLease } from '../replica-host.ts'
+import type { MemberCopy } from '../local-copy.ts'
+import type { LeaseDuties, OverdueLease } from '../copy-runtime.ts'
 import { type LeaseReport, otherElectors, sendNote, type TimeNote } from './time-notes.ts'
 
 /** Time that a new leader leaves for renewals before it ends a lease, ms. */
@@ -21,7 +21,7 @@ const RETRY_MS = 1_000
  * A member that joins or catches up applies renewals late, so it adopts the earlier deadlines of the other members.
  */
 export class LeaseExpiry {
-  readonly #replica: MemberReplica<unknown>
+  readonly #replica: MemberCopy<unknown>
   readonly #time: Timekeeper
   readonly #alarm: Alarm
   /** For each lease, the monotonic time at which it is overdue, unless it gets more than `renewals` renewals. */
@@ -42,7 +42,7 @@ export class LeaseExpiry {
   /** Monotonic time at which this member last lost a leader. */
   #leaderLostAt: number
 
-  constructor(replica: MemberReplica<unknown>, time: Timekeeper) {
+  constructor(replica: MemberCopy<unknown>, time: Timekeeper) {
     this.#replica = replica
     this.#time = time
     this.#leaderLostAt = replica.clock.monotonic()

@@ -2,8 +2,8 @@ import { type Clock, MosaikError } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { MAX_LEASES } from '../../machine/time/timekeeper.ts'
 import { isTransient } from '../log.ts'
-import { addListener, type Replica, NO_TIMEOUT_MS } from '../replica.ts'
-import type { RenewalBatch } from '../replica-host.ts'
+import { addListener, type LocalCopy, NO_TIMEOUT_MS } from '../local-copy.ts'
+import type { RenewalBatch } from '../copy-runtime.ts'
 
 // Points in a lease's life, as fractions of its timeout. They count from when the last confirmed renewal was sent.
 /** The next renewal is sent. */
@@ -46,12 +46,12 @@ export interface Lease {
 /** Opens, renews and revokes the lease of one handle. */
 export class LeaseKeeper {
   readonly timeout: number
-  readonly #replica: Replica<unknown>
+  readonly #replica: LocalCopy<unknown>
   readonly #isNeeded: (id: string) => boolean
   #lease: KeptLease | undefined
   #closed: Error | undefined
 
-  constructor(replica: Replica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
+  constructor(replica: LocalCopy<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
     this.#replica = replica
     this.timeout = timeout
     this.#isNeeded = isNeeded
@@ -85,7 +85,7 @@ interface Moment {
 
 class KeptLease implements Lease {
   readonly id: string
-  readonly #replica: Replica<unknown>
+  readonly #replica: LocalCopy<unknown>
   readonly #timeout: number
   readonly #isNeeded: (id: string) => boolean
   readonly #renewalBatch: RenewalBatch
@@ -103,7 +103,7 @@ class KeptLease implements Lease {
   #stalledMs = 0
   readonly #interruptions = new Set<() => void>()
 
-  constructor(replica: Replica<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
+  constructor(replica: LocalCopy<unknown>, timeout: number, isNeeded: (id: string) => boolean) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.#replica = replica
     this.#timeout = timeout

@@ -2,15 +2,15 @@ import { Alarm } from '@mosaik/core/internal'
 import type { LocksState } from '../../kinds/locks/state.ts'
 import { advanceGate, type GateEvent, type GateFacts, type GateState, initialGateState } from '../logic/gate.ts'
 import { wallTime } from './lease-keeper.ts'
-import type { MemberReplica } from '../replica.ts'
+import type { MemberCopy } from '../local-copy.ts'
 import { listenToNotes, sendNote } from './time-notes.ts'
 
 const DECIDE_TIMEOUT_MS = 1_000
 
-type GateReplica = MemberReplica<Pick<LocksState, 'gate'>>
+type GateCopy = MemberCopy<Pick<LocksState, 'gate'>>
 
 /** Runs the gate of standalone Locks, or of all Locks of a database, as `logic/gate.ts` decides. */
-export function driveGate(replica: GateReplica): void {
+export function driveGate(replica: GateCopy): void {
   const { clock, group } = replica
   let state: Readonly<GateState> = initialGateState(clock.monotonic())
   const alarm = new Alarm(clock, replica.signal, () => advance({ type: 'alarm' }))
@@ -28,7 +28,7 @@ export function driveGate(replica: GateReplica): void {
   listenToNotes(replica, (_, note) => note.type === 'gate-was-open' && advance(note))
 }
 
-function factsOf({ clock, group, machine, isOnline, isLeading }: GateReplica): GateFacts {
+function factsOf({ clock, group, machine, isOnline, isLeading }: GateCopy): GateFacts {
   return {
     now: clock.monotonic(),
     isOnline,

@@ -14,7 +14,7 @@ import {
 } from '../logic/ticks.ts'
 import type { Tick, TickFacts, TickState, TickStep } from '../logic/ticks.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
-import type { MemberReplica } from '../replica.ts'
+import type { MemberCopy } from '../local-copy.ts'
 import { listenToNotes } from './time-notes.ts'
 import { WallClocks } from './wall-clocks.ts'
 
@@ -27,7 +27,7 @@ const UNCOUNTED =
  * Only the leader sends ticks.
  */
 export class TickDriver {
-  readonly #replica: MemberReplica<unknown>
+  readonly #replica: MemberCopy<unknown>
   readonly #time: TimeView
   readonly #alarm: Alarm
   readonly #clocks: WallClocks
@@ -38,7 +38,7 @@ export class TickDriver {
   /** The promise that `timersStarted` has returned to the writes that are waiting now. */
   #writes: PromiseWithResolvers<void> | undefined
 
-  constructor(replica: MemberReplica<unknown>, keeper: Timekeeper, time: TimeView = keeper) {
+  constructor(replica: MemberCopy<unknown>, keeper: Timekeeper, time: TimeView = keeper) {
     const { clock, group, signal } = replica
     this.#replica = replica
     this.#time = time

@@ -1,6 +1,6 @@
 import { canonical, decodeCanonical, MosaikError, type PeerId } from '@mosaik/core'
 import { MAX_LEASES } from '../../machine/time/timekeeper.ts'
-import type { MemberReplica } from '../replica.ts'
+import type { MemberCopy } from '../local-copy.ts'
 
 /** A lease's id, its number of renewals, and the ms until the sender would end it. */
 export type LeaseReport = readonly [id: string, renewals: number, left: number]
@@ -18,13 +18,13 @@ export type TimeNote =
   | { readonly type: 'gate-was-open'; readonly lineage: string; readonly term: number }
   | { readonly type: 'copies'; readonly identities: readonly string[] }
 
-export function sendNote({ group }: MemberReplica<unknown>, peers: readonly PeerId[], note: TimeNote): void {
+export function sendNote({ group }: MemberCopy<unknown>, peers: readonly PeerId[], note: TimeNote): void {
   const bytes = canonical(note)
   for (const peer of peers) group.leadership.send(peer, bytes)
 }
 
 /** Calls `listener` with each note of a known type, after the earlier listeners. */
-export function listenToNotes({ group: { leadership } }: MemberReplica<unknown>, listener: (peer: PeerId, note: TimeNote) => void): void {
+export function listenToNotes({ group: { leadership } }: MemberCopy<unknown>, listener: (peer: PeerId, note: TimeNote) => void): void {
   const earlier = leadership.onNote
   leadership.onNote = (peer, bytes) => {
     earlier?.(peer, bytes)
@@ -34,7 +34,7 @@ export function listenToNotes({ group: { leadership } }: MemberReplica<unknown>,
 }
 
 /** Returns the other members that vote or may get a vote. */
-export function otherElectors({ group, peer }: MemberReplica<unknown>): PeerId[] {
+export function otherElectors({ group, peer }: MemberCopy<unknown>): PeerId[] {
   return group.members.value.flatMap(({ peerId, standing }) => (peerId === peer || standing === 'observer' ? [] : [peerId]))
 }
 

@@ -1,7 +1,7 @@
 import { mapWatch, type PeerId } from '@mosaik/core'
 import type { ClockReadings } from '../logic/ticks.ts'
 import { wallTime } from './lease-keeper.ts'
-import type { MemberReplica } from '../replica.ts'
+import type { MemberCopy } from '../local-copy.ts'
 import { otherElectors, sendNote, type TimeNote } from './time-notes.ts'
 
 /** Time after which a reading of another member's clock is discarded, ms. */
@@ -18,13 +18,13 @@ interface Reading {
 
 /** Asks the other members for their wall times, and responds to their requests. */
 export class WallClocks implements ClockReadings {
-  readonly #replica: MemberReplica<unknown>
+  readonly #replica: MemberCopy<unknown>
   readonly #readings = new Map<PeerId, Reading>()
   #others: readonly PeerId[] = []
   #aloneSince = -Infinity
   askedAt: number = -Infinity
 
-  constructor(replica: MemberReplica<unknown>) {
+  constructor(replica: MemberCopy<unknown>) {
     this.#replica = replica
     mapWatch(replica.group.members, () => otherElectors(replica)).listen((others) => {
       if (this.#others.length > 0) this.#aloneSince = replica.clock.monotonic()

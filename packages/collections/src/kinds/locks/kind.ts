@@ -1,4 +1,4 @@
-import type { Replica } from '../../host/replica.ts'
+import type { LocalCopy } from '../../host/local-copy.ts'
 import { MAX_LOCK_LEASE_MS } from '../../host/logic/gate.ts'
 import type { CollectionDetails } from '../../types/details.ts'
 import type { Kind } from '../kind.ts'
@@ -21,7 +21,7 @@ export const LOCKS: Kind<LocksState> = {
   details: lockDetails,
 }
 
-function reportCounts(replica: Replica<LocksState>): void {
+function reportCounts(replica: LocalCopy<LocksState>): void {
   const [held, waiting] = [replica.metrics.dataGauge('locks.held'), replica.metrics.dataGauge('locks.waiting')]
   replica.listen(() => {
     const { table } = replica.machine.state

@@ -6,7 +6,7 @@ import { type AcquireResult, MAX_LOCK_REQUESTS } from './machine.ts'
 import type { HeldLock, LockHolder } from './types.ts'
 import { type Lease, type LeaseKeeper, wallTime } from '../../host/time/lease-keeper.ts'
 import { MAX_LOCK_LEASE_MS } from '../../host/logic/gate.ts'
-import { addListener, type Replica, endsLeases } from '../../host/replica.ts'
+import { addListener, type LocalCopy, endsLeases } from '../../host/local-copy.ts'
 
 /** The default timeout of `tryAcquire`, ms. */
 const TRY_TIMEOUT_MS = 15_000
@@ -40,14 +40,14 @@ interface OwnRequest {
   readonly lease: Lease
   readonly number: number
   readonly call: Call
-  /** Set when the grant has arrived. See `Replica.arrival`. */
+  /** Set when the grant has arrived. See `LocalCopy.arrival`. */
   mayDeliver?: () => boolean
   lock?: GrantedLock
 }
 
 /** The requests of one Locks handle, from `acquire` until their release. */
 export class LockRequests {
-  readonly #replica: Replica<LocksState>
+  readonly #replica: LocalCopy<LocksState>
   readonly #leases: LeaseKeeper
   readonly #requests = new Map<number, OwnRequest>()
   /** Grants to this handle's lease that have been applied, but have not been delivered to their calls yet. */
@@ -60,7 +60,7 @@ export class LockRequests {
   #isWaitLogged = false
 
   /** Works until `closed` aborts. */
-  constructor(replica: Replica<LocksState>, leases: LeaseKeeper, closed: AbortSignal) {
+  constructor(replica: LocalCopy<LocksState>, leases: LeaseKeeper, closed: AbortSignal) {
     this.#replica = replica
     this.#leases = leases
     const onGrant = (request: LockRequest): void => void (request.lease === this.#lease?.id && this.#granted.push(request))
@@ -267,7 +267,7 @@ export class LockRequests {
 
 /** The request behind a held lock. */
 interface LockSource {
-  readonly replica: Replica<LocksState>
+  readonly replica: LocalCopy<LocksState>
   readonly lease: Lease
   readonly number: number
   release(): Promise<void>

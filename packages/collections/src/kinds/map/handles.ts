@@ -2,7 +2,7 @@ import { type CanonicalValue, type Duration, MosaikError, type WaitOptions } fro
 import { callSite, check, located, type OptionNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../../host/log.ts'
-import type { Replica } from '../../host/replica.ts'
+import type { LocalCopy } from '../../host/local-copy.ts'
 import { Contention } from '../../transactions/contention.ts'
 import { limitHistoryAge } from './driver/history-age.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
@@ -50,7 +50,7 @@ type MapDrivers<K, V> = { readonly contention: Contention<K, V>; readonly transa
 const drivers = new WeakMap<object, unknown>()
 
 /** Connects the state of a Map's replica to its metrics and drivers, and tells its history where a replaced state begins. */
-export function driveMap<K, V>(replica: Replica<MapEntries<K, V>>): void {
+export function driveMap<K, V>(replica: LocalCopy<MapEntries<K, V>>): void {
   const { state } = replica.machine
   const expired = replica.metrics.dataCounter('map.expired')
   const evicted = replica.metrics.dataCounter('map.evicted')

@@ -1,5 +1,5 @@
 import { ReaderPace, timeSlice } from '@mosaik/core/internal'
-import type { Replica } from '../../host/replica.ts'
+import type { LocalCopy } from '../../host/local-copy.ts'
 import { isWithin, type KeyInterval } from './logic/key-range.ts'
 import { BulkRemoval, ChangeQueue, EntryChange, type HistoryItem, type HistoryListener } from './logic/history.ts'
 import type { RecordTree } from './logic/record-tree.ts'
@@ -19,7 +19,7 @@ type TakenEvent<K, V> = MapEvent<K, V> | (Omit<MapEvent<K, V>, 'entries'> & { re
 type NetChange<V> = Pick<EntryChange<V>, 'text' | 'cause' | 'value' | 'previous'>
 
 export interface WatchInit<K, V> {
-  readonly replica: Replica<MapEntries<K, V>>
+  readonly replica: LocalCopy<MapEntries<K, V>>
   readonly interval: KeyInterval
   readonly since: Version | undefined
   /** Whether the reader has already received the evictions of the write after `since`. */

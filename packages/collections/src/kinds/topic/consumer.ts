@@ -7,7 +7,7 @@ import type { WorkLoop } from '../../types/retention.ts'
 import type { TopicConsumeOptions, TopicEntry } from './types.ts'
 import type { Lease } from '../../host/time/lease-keeper.ts'
 import { isOutOfRoom } from '../../host/memory-budget.ts'
-import { type Replica, isCreationRefused, NO_TIMEOUT_MS } from '../../host/replica.ts'
+import { type LocalCopy, isCreationRefused, NO_TIMEOUT_MS } from '../../host/local-copy.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
 const STORE_AFTER_MS = 250
@@ -25,7 +25,7 @@ const MAX_LAST_STORE_MS = 4_000
 export type EntryHandler<T> = (entry: TopicEntry<T> & { readonly signal: AbortSignal }) => unknown
 
 export interface ConsumerInit<T> {
-  readonly replica: Replica<TopicState<T>>
+  readonly replica: LocalCopy<TopicState<T>>
   readonly cursor: string
   readonly from: number | undefined
   readonly handler: EntryHandler<T>
@@ -77,12 +77,12 @@ class DeliveredEntry<T> implements TopicEntry<T> {
 }
 
 /** Returns the name of a cursor for logs and metrics. A topic with a secret shows only a hash of it. */
-export function publicCursorName({ name, publicName }: Replica<unknown>, cursor: string): string {
+export function publicCursorName({ name, publicName }: LocalCopy<unknown>, cursor: string): string {
   return name === publicName ? cursor : shortId(uniqueId(`${name} ${cursor}`))
 }
 
 /** Warns if a cursor, or else a `read` loop, is at a position beyond the end. The replica must be current. */
-export function warnBeyondEnd<T>(replica: Replica<TopicState<T>>, position: number, cursor?: string): void {
+export function warnBeyondEnd<T>(replica: LocalCopy<TopicState<T>>, position: number, cursor?: string): void {
   const { end } = replica.machine.state.log
   if (position <= end) return
   replica.warn(
@@ -95,7 +95,7 @@ export function warnBeyondEnd<T>(replica: Replica<TopicState<T>>, position: numb
 }
 
 /** Returns a function that says whether the program may get the entry at a position. Entries that arrive together share one wait. */
-export function entryArrivals<T>(replica: Replica<TopicState<T>>): (position: number) => boolean {
+export function entryArrivals<T>(replica: LocalCopy<TopicState<T>>): (position: number) => boolean {
   let arrived: { readonly end: number; mayDeliver(): boolean } | undefined
   return (position) => {
     const { end } = replica.machine.state.log

@@ -3,7 +3,7 @@ import { allPending, bindContext, check, optionNames, timeSlice, warnUnknownOpti
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
 import { HeldWrites } from '../../host/held-writes.ts'
 import type { Execution } from '../../host/log.ts'
-import type { Replica } from '../../host/replica.ts'
+import type { LocalCopy } from '../../host/local-copy.ts'
 import type { Drafts } from '../../transactions/transaction-attempt.ts'
 import { entryArrivals, type EntryHandler, TopicConsumer, warnBeyondEnd } from './consumer.ts'
 import type { GivenRetention } from '../../logic/retention.ts'
@@ -204,7 +204,7 @@ function checkName(option: string, value: string): string {
 }
 
 /** Lets the writers of a replica hold their appends until it has caught up. */
-export function holdEarlyWrites<T>(replica: Replica<TopicState<T>>): void {
+export function holdEarlyWrites<T>(replica: LocalCopy<TopicState<T>>): void {
   const { state } = replica.machine
   replica.listen(() => void (state.hasCaughtUp ||= replica.isOnline))
   earlyWrites.set(replica, new HeldWrites(replica, () => (state.hasCaughtUp ? -Infinity : Infinity)))

@@ -1,4 +1,4 @@
-import type { Replica } from '../../host/replica.ts'
+import type { LocalCopy } from '../../host/local-copy.ts'
 import { keyOfText } from '../../logic/keys/key-text.ts'
 import { type GivenRetention, givenRetention } from '../../logic/retention.ts'
 import { elementOf } from '../../logic/values/element.ts'
@@ -48,7 +48,7 @@ export const TOPIC: Kind<TopicState<unknown>, GivenRetention> = {
 }
 
 /** Keeps the gauge `topic.lag` of each cursor current, for as long as the replica runs. */
-function reportLags<T>(replica: Replica<TopicState<T>>): void {
+function reportLags<T>(replica: LocalCopy<TopicState<T>>): void {
   const { metrics, machine } = replica
   let gauges = new Map<string, ReturnType<typeof metrics.closableGauge>>()
   const update = metrics.lazily(() => {

@@ -10,11 +10,11 @@ const MAX_READS = 65_536
  * Settles a member's abandoned calls before its later strong reads. A read index covers only committed entries, so a read
  * could miss a call that commits a moment later.
  *
- * The *fence* is an entry without effect: the end of a session that was never opened. A member's proposals reach the log in
- * their order, and a leader refuses those of earlier terms. So once the fence is applied, each call that was abandoned
+ * The *barrier* is an entry without effect: the end of a session that was never opened. A member's proposals reach the log in
+ * their order, and a leader refuses those of earlier terms. So once the barrier is applied, each call that was abandoned
  * before it has been applied, or never will be.
  */
-class ReadFence {
+class ReadBarrier {
   /** Number of calls that were sent and then abandoned. */
   abandoned = 0
   #settled = 0
@@ -25,20 +25,20 @@ class ReadFence {
     this.#context = context
   }
 
-  /** Returns whether the first `count` abandoned calls are settled. If not, it proposes a fence, unless one is on its way. */
+  /** Returns whether the first `count` abandoned calls are settled. If not, it proposes a barrier, unless one is on its way. */
   settle(count: number): boolean {
     if (count <= this.#settled) return true
     const { env, incarnation, state } = this.#context
-    const fence = (this.#pending ??= { session: `${this.#context.newId()}.fence`, covers: this.abandoned, term: 0, retryAt: 0 })
+    const barrier = (this.#pending ??= { session: `${this.#context.newId()}.fence`, covers: this.abandoned, term: 0, retryAt: 0 })
     const now = env.clock.monotonic()
-    if (state === undefined || (fence.term === state.term && now < fence.retryAt)) return false
-    fence.term = state.term
-    fence.retryAt = now + env.settings.timing.heartbeatInterval + 2 * state.roundTrip
-    incarnation?.runner.propose([{ id: 0, again: true, data: { kind: 'session-expire', session: fence.session } }])
+    if (state === undefined || (barrier.term === state.term && now < barrier.retryAt)) return false
+    barrier.term = state.term
+    barrier.retryAt = now + env.settings.timing.heartbeatInterval + 2 * state.roundTrip
+    incarnation?.runner.propose([{ id: 0, again: true, data: { kind: 'session-expire', session: barrier.session } }])
     return false
   }
 
-  /** Called when the end of a session is applied. Returns whether that was the fence. */
+  /** Called when the end of a session is applied. Returns whether that was the barrier. */
   expired(session: string): boolean {
     if (session !== this.#pending?.session) return false
     this.#settled = this.#pending.covers
@@ -81,7 +81,7 @@ interface Batch {
  * read is retried until its deadline.
  */
 export class PendingReads {
-  readonly fence: ReadFence
+  readonly barrier: ReadBarrier
   readonly #context: DriverContext
   readonly #clock: Clock
   readonly #batches = new Map<number, Batch>()
@@ -94,7 +94,7 @@ export class PendingReads {
   #hasLeader = false
 
   constructor(context: DriverContext) {
-    this.fence = new ReadFence(context)
+    this.barrier = new ReadBarrier(context)
     this.#context = context
     this.#clock = context.env.clock
     this.#aborts = new AbortTracker(this.#clock, (read, reason) => this.#fail(read, reason))
@@ -131,7 +131,7 @@ export class PendingReads {
       if (signal !== undefined) this.#aborts.add(signal, read)
       batch.reads.push(read)
       batch.waiting++
-      batch.abandoned = this.fence.abandoned
+      batch.abandoned = this.barrier.abandoned
       if (this.#size++ === 0) this.#context.wake()
     })
   }
@@ -221,7 +221,7 @@ export class PendingReads {
   }
 
   #ask(batch: Batch): void {
-    if (this.#context.isHandingOver || !this.fence.settle(batch.abandoned)) return
+    if (this.#context.isHandingOver || !this.barrier.settle(batch.abandoned)) return
     if (this.#open === batch) this.#open = undefined
     batch.isAsked = true
     this.#context.incarnation?.runner.submit({ type: 'read', id: batch.id })

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { deriveId, type GroupId, MosaikError, shortId } from '@mosaik/core'
 import { beginsAsBackup, damagedBackup, isBytes, joinBackup, parseBackup } from '@mosaik/core/internal'
 import type { MemberEnvironment } from '../context.ts'
-import type { MachineHost } from '../machine-host.ts'
+import type { GuardedMachine } from '../guarded-machine.ts'
 import type { Index, LineageId } from '../../logic/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import { count, uniqueIdShape } from '../../wire/shape.ts'
@@ -57,7 +57,7 @@ export async function encodeGroupBackup(
 }
 
 /** Finds a group's state in the option `restore`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
-export function initialStateOf(file: Uint8Array, host: MachineHost, groupId: GroupId, name: string | undefined): InitialState {
+export function initialStateOf(file: Uint8Array, host: GuardedMachine, groupId: GroupId, name: string | undefined): InitialState {
   if (!isBytes(file)) throw refused(`restore has the type ${typeof file}; give the contents of a backup, as in await readFile(path)`)
   if (host.merging !== undefined) throw refused('restore is not for collections; use "mosaik restore"')
   const all = groupsIn(file)

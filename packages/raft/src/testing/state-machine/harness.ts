@@ -1,6 +1,6 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { type Codec, datumCodec, type Prng, seededPrng, uniqueId } from '@mosaik/core'
-import { isKeyed } from '../../driver/machine-host.ts'
+import { isKeyed } from '../../driver/guarded-machine.ts'
 import type { ApplyContext, Machine, SnapshotItem, SnapshotReceiver, StateMachine } from '../../types.ts'
 import { haveSameBytes, viewOf } from '../machine-state.ts'
 import type { SimMachine } from '../sim-group/types.ts'

@@ -9,7 +9,7 @@ import type { KeyWrite } from '../machine/arguments.ts'
 import type { MapEntries } from '../machine/entries.ts'
 import type { Committed, Version } from '../../../types/index.ts'
 import type { Lease, LeaseKeeper } from '../../../host/time/lease-keeper.ts'
-import { addListener, type Replica, endsLeases } from '../../../host/replica.ts'
+import { addListener, type LocalCopy, endsLeases } from '../../../host/local-copy.ts'
 
 /** Limits of one `reinsert` command. A single larger entry is sent alone. */
 const [BATCH_ENTRIES, BATCH_BYTES] = [1_024, 1024 * 1024]
@@ -31,7 +31,7 @@ interface Owned<V> {
 
 /** Keeps track of the entries that one handle of a Map has leased, and inserts them again after a lost lease. */
 export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
-  readonly #replica: Replica<MapEntries<K, V>>
+  readonly #replica: LocalCopy<MapEntries<K, V>>
   readonly #entries: MapEntries<K, V>
   readonly #keeper: LeaseKeeper
   readonly #closed: AbortSignal
@@ -50,7 +50,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   #replacements = 0
   #reinserting: Promise<void> | undefined
 
-  constructor(replica: Replica<MapEntries<K, V>>, keeper: LeaseKeeper, closed: AbortSignal) {
+  constructor(replica: LocalCopy<MapEntries<K, V>>, keeper: LeaseKeeper, closed: AbortSignal) {
     this.#replica = replica
     this.#entries = replica.machine.state
     this.#keeper = keeper

@@ -4,21 +4,21 @@ import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../machine/entries.ts'
 import type { MapLimiter } from '../types.ts'
 import { isTransient } from '../../../host/log.ts'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 
 /** `maxEntries` and `maxBytes` of a definition. A limit that it omits is null, and stays as another program has set it. */
 export type GivenLimits = readonly [entries: number | null, bytes: number | null]
 
 /** Sends the limits of a writer's definition ahead of its writes, unless the Map has them already. */
 export class MapLimitSender<K, V> {
-  readonly #replica: Replica<MapEntries<K, V>>
+  readonly #replica: LocalCopy<MapEntries<K, V>>
   readonly #given: GivenLimits
   #isSending = false
   #hasWarned = false
   /** Whether a write has created the Map again while the limits were being sent. */
   #mustResend = false
 
-  constructor(replica: Replica<MapEntries<K, V>>, given: GivenLimits) {
+  constructor(replica: LocalCopy<MapEntries<K, V>>, given: GivenLimits) {
     this.#replica = replica
     this.#given = given
   }

@@ -4,7 +4,7 @@ import { NO_BYTES } from '../../../logic/structures/key-tree.ts'
 import { valueDigestOf } from '../machine/arguments.ts'
 import type { MapEntries } from '../machine/entries.ts'
 import { ANNOUNCER } from '../machine/commands.ts'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 
 // A merge keeps an entry that one side has removed and the other has renewed with `expire`. Such an entry is *revived*.
 // The merge itself cannot change, because all releases must merge alike, so the members remove these entries directly
@@ -18,7 +18,7 @@ const BATCH_SIZE = 64 * 1024
 type Transact = (args: readonly unknown[]) => Promise<unknown>
 
 /** Makes this member announce and remove revived entries. `replica` is the Map's or its database's. Later calls have no effect. */
-export function undoRevivals<K, V>(replica: Replica<unknown>, state: MapEntries<K, V>, transact: Transact): void {
+export function undoRevivals<K, V>(replica: LocalCopy<unknown>, state: MapEntries<K, V>, transact: Transact): void {
   state.onRemovalsUndone ??= (texts) => afterApplying(replica, () => announceRemovals(replica, transact, texts))
   state.onAnnounced ??= (keys) => {
     const remove = (text: string): Promise<void> => replica.retry(() => removeIfRevived(state, transact, text), replica.signal)
@@ -26,7 +26,7 @@ export function undoRevivals<K, V>(replica: Replica<unknown>, state: MapEntries<
   }
 }
 
-async function announceRemovals(replica: Replica<unknown>, transact: Transact, texts: readonly string[]): Promise<void> {
+async function announceRemovals(replica: LocalCopy<unknown>, transact: Transact, texts: readonly string[]): Promise<void> {
   if (replica.log.level === 0) return // no side has used `expire`
   for (let next = 0; next < texts.length;) {
     const reads: unknown[] = []
@@ -45,7 +45,7 @@ async function removeIfRevived<K, V>(state: MapEntries<K, V>, transact: Transact
   await transact([[read], [{ text, value: undefined, ending: null }], '~', 0])
 }
 
-function afterApplying(replica: Replica<unknown>, send: () => Promise<unknown>): void {
+function afterApplying(replica: LocalCopy<unknown>, send: () => Promise<unknown>): void {
   // A member that replays its log must first see whether later log entries have already removed the revived entries.
   sleep(replica.clock, 0, { signal: replica.signal })
     .then(() => replica.until(() => replica.isOnline))

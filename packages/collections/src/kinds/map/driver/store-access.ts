@@ -1,5 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 import { findKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
 import { intervalOf } from '../logic/key-range.ts'
 import type { MapEntries } from '../machine/entries.ts'
@@ -15,7 +15,7 @@ export function ttlIn<K, V>({ key: element, tree, time }: MapEntries<K, V>, key:
   return timer && timeLeft(timer, replica.now)
 }
 
-export function storeAccess<K, V>(replica: Replica<MapEntries<K, V>>, fetch: Fetch): MapStoreAccess<K, V> {
+export function storeAccess<K, V>(replica: LocalCopy<MapEntries<K, V>>, fetch: Fetch): MapStoreAccess<K, V> {
   const textsOf = (key: K): string[] =>
     [findKeyText(replica.machine.state.key, key, { has: () => true })].filter((text) => text !== undefined)
   const entryOf = ([text, bytes, ttl]: FetchedEntry): StoreEntry<K, V> => {

@@ -1,5 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 import { storedSizeOf } from '../../../logic/values/stored.ts'
 import type { Committed } from '../../../types/index.ts'
 import type { KeyWrite } from '../machine/arguments.ts'
@@ -24,13 +24,13 @@ type Send = (args: readonly unknown[], options: CallOptions | undefined) => Prom
  * members of every release can apply. The log sends the open batch before any other call, so all calls keep their order.
  */
 export class WriteBatches<V> {
-  readonly #replica: Replica<unknown>
+  readonly #replica: LocalCopy<unknown>
   readonly #send: Send
   #open: Batch<V> | undefined
   /** Size of the mixed batches that have no outcome yet. */
   #mixedBytes = 0
 
-  constructor(replica: Replica<unknown>, send: Send) {
+  constructor(replica: LocalCopy<unknown>, send: Send) {
     this.#replica = replica
     this.#send = send
   }

@@ -39,7 +39,7 @@ const ABSENT: Side = { note: NO_NOTE, stamps: [] }
 export function mergeableMap<K, V>(entries: MapEntries<K, V>): Mergeable<Stored<V>> {
   const keyed = mergeableKeyed<Stored<V>>({
     tree: () => entries.tree,
-    draft: () => new MapDraft(entries),
+    draft: () => new MapMergeDraft(entries),
     encode: (value) => encodeElement(entries.value, value),
     decode: (text, bytes, misfit) => decodeMapEntry(entries, text, bytes, misfit),
     displaced: (text, kept, lost) => displacedOf(entries, text, kept, lost),
@@ -105,7 +105,7 @@ function isNew(side: Side, other: Side, isUnseen: (stamp: WriteId) => boolean): 
   return side.stamps.some((stamp) => isUnseen(stamp) && !other.stamps.some((held) => isSameWrite(stamp, held)))
 }
 
-class MapDraft<K, V> implements Draft<Stored<V>> {
+class MapMergeDraft<K, V> implements Draft<Stored<V>> {
   readonly tree: RecordTree<Stored<V>>
   readonly #entries: MapEntries<K, V>
   readonly #noted: Noted

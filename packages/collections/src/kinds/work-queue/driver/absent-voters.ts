@@ -3,7 +3,7 @@ import type { Bond } from '@mosaik/raft'
 import { type AbsentVoter, MAX_HOLD_MS, type Silencing } from '../logic/clearance.ts'
 import type { JobListener } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
-import { addListener, type MemberReplica } from '../../../host/replica.ts'
+import { addListener, type MemberCopy } from '../../../host/local-copy.ts'
 
 /**
  * A connection that outlasts its bond by this time belongs to a blocked process, ms. Transports notice a dead process
@@ -45,14 +45,14 @@ interface Absence {
 export class AbsentVoters {
   /** Monotonic time at which the last of them did. */
   lastAt: number = -Infinity
-  readonly #replica: MemberReplica<WorkQueueState<unknown, unknown>>
+  readonly #replica: MemberCopy<WorkQueueState<unknown, unknown>>
   readonly #absences = new Map<PeerId, Absence>()
   /** The voters and learners that have a bond with this member. A learner leaves the group's members with its bond. */
   readonly #bonded = new Set<PeerId>()
   /** By worker id. */
   readonly #starts = new Map<string, Start>()
 
-  constructor(replica: MemberReplica<WorkQueueState<unknown, unknown>>) {
+  constructor(replica: MemberCopy<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
     for (const watch of [replica.group.bonds, replica.group.members, replica.host.endpoint.connections])
       replica.follow<unknown>(watch, () => this.#observe())

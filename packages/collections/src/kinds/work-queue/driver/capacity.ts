@@ -3,7 +3,7 @@ import { FULL } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { COUNTS_KEY } from '../remote.ts'
 import type { Committed } from '../../../types/collection.ts'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 
 /** Maximum number of `add` calls of one handle that wait for room. Further ones are refused at once. */
 const MAX_WAITING = 65_536
@@ -27,14 +27,14 @@ export interface PendingAdd {
  * and only as many at a time as there is room for, so that one finished job does not make all of them write.
  */
 export class CapacityWaiters {
-  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
+  readonly #replica: LocalCopy<WorkQueueState<unknown, unknown>>
   readonly #capacity: number
   readonly #ended: AbortSignal
   /** The calls, each with the function that wakes it. A call stays listed while it sends, so that it keeps its position. */
   readonly #waiters = new Map<PendingAdd, () => void>()
   #isAdmissionDue = false
 
-  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
+  constructor(replica: LocalCopy<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
     this.#replica = replica
     this.#capacity = capacity
     replica.listen(() => this.#scheduleAdmission(), closed)

@@ -8,7 +8,7 @@ import type { JobQueue } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { Repeat } from '../types.ts'
 import type { ScheduleTimes } from '../machine/job-records.ts'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 
 type CronRepeat = Extract<Repeat, { cron: string }>
 
@@ -121,7 +121,7 @@ function nextMatch(cron: string, timeZone: string, after: number): number {
  * reads the wall clock, and because members may have different time zone data.
  */
 export class CronDriver {
-  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
+  readonly #replica: LocalCopy<WorkQueueState<unknown, unknown>>
   readonly #queue: JobQueue
   readonly #alarm: Alarm
   /** Keys of the schedules whose next time must be computed. */
@@ -132,7 +132,7 @@ export class CronDriver {
   #earliest = Infinity
   #lastNow = 0
 
-  constructor(replica: Replica<WorkQueueState<unknown, unknown>>) {
+  constructor(replica: LocalCopy<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
     this.#queue = replica.machine.state.queue
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#run())

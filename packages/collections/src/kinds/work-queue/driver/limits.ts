@@ -2,16 +2,16 @@ import { MosaikError } from '@mosaik/core'
 import type { Control } from '../logic/controls.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { wallTime } from '../../../host/time/lease-keeper.ts'
-import { type Replica, isCreationRefused } from '../../../host/replica.ts'
+import { type LocalCopy, isCreationRefused } from '../../../host/local-copy.ts'
 
 /** Stores the limits of a writer's definition when it opens. It adds them again if the queue lacks them, as after a drop. */
 export class QueueLimitSender {
-  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
+  readonly #replica: LocalCopy<WorkQueueState<unknown, unknown>>
   readonly #controls: readonly Control[]
   readonly #closed: AbortSignal
   #isSending = false
 
-  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, controls: readonly Control[], closed: AbortSignal) {
+  constructor(replica: LocalCopy<WorkQueueState<unknown, unknown>>, controls: readonly Control[], closed: AbortSignal) {
     this.#replica = replica
     this.#controls = controls
     this.#closed = closed

@@ -1,5 +1,5 @@
 import { Alarm } from '@mosaik/core/internal'
-import { addListener, isOnMember, type Replica, type MemberReplica } from '../../../host/replica.ts'
+import { addListener, isOnMember, type LocalCopy, type MemberCopy } from '../../../host/local-copy.ts'
 import { wallTime } from '../../../host/time/lease-keeper.ts'
 import { ENTRY_BYTES } from '../../../machine/machine.ts'
 import type { CollectionDetails } from '../../../types/details.ts'
@@ -19,7 +19,7 @@ const BATCH = 1_000
  * Makes the leader remove the oldest completed jobs while room is short, if the queue has the default of `retention.bytes`.
  * A completed job keeps its data, so a backlog that has drained would otherwise keep the node full for an hour.
  */
-function shedCompletedJobs(replica: MemberReplica<WorkQueueState<unknown, unknown>>): void {
+function shedCompletedJobs(replica: MemberCopy<WorkQueueState<unknown, unknown>>): void {
   const { queue } = replica.machine.state
   let isRemoving = false
   let hasWarned = false
@@ -44,7 +44,7 @@ function shedCompletedJobs(replica: MemberReplica<WorkQueueState<unknown, unknow
   replica.listen(review)
 }
 
-type QueueReplica = Replica<WorkQueueState<unknown, unknown>>
+type QueueCopy = LocalCopy<WorkQueueState<unknown, unknown>>
 
 /** Period in which the leader warns once of each schedule that skips times, ms. */
 const WARNING_GAP_MS = 60_000
@@ -54,7 +54,7 @@ const MAX_WARNINGS = 10
 const AGE_GAP_MS = 1_000
 
 /** Starts what every replica of a WorkQueue does, whichever handles it has: its metrics, and the leader's duties. */
-export function driveQueue(replica: QueueReplica): void {
+export function driveQueue(replica: QueueCopy): void {
   reportGauges(replica)
   reportFailures(replica)
   reportSkippedTimes(replica)
@@ -83,7 +83,7 @@ export function queueDetails({ counts, queue }: WorkQueueState<unknown, unknown>
   }
 }
 
-function reportGauges(replica: QueueReplica): void {
+function reportGauges(replica: QueueCopy): void {
   const { metrics, clock } = replica
   const { queue } = replica.machine.state
   const counts = JOB_STATES.map((state) => ({ state, gauge: metrics.dataGauge('jobs', { state }) }))
@@ -113,7 +113,7 @@ function reportGauges(replica: QueueReplica): void {
 }
 
 /** The leader counts the jobs that fail for good, and logs those whose worker was lost and cannot log them. */
-function reportFailures(replica: QueueReplica): void {
+function reportFailures(replica: QueueCopy): void {
   const failures = replica.metrics.counter('jobs.failures')
   const onJob: JobListener = (id, before, job) => {
     if (job?.state !== 'failed' || before?.state !== 'active' || !replica.isLeading) return
@@ -128,7 +128,7 @@ function reportFailures(replica: QueueReplica): void {
   addListener(replica.machine.state.queue.listeners, onJob, replica.signal)
 }
 
-function reportSkippedTimes(replica: QueueReplica): void {
+function reportSkippedTimes(replica: QueueCopy): void {
   const skipped = replica.metrics.counter('jobs.skipped')
   const warned = new Set<string>()
   let periodEnd = -Infinity

@@ -4,7 +4,7 @@ import type { GivenRetention } from '../../../logic/retention.ts'
 import { FULL, WORKER_LOST } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { type Lease, wallTime } from '../../../host/time/lease-keeper.ts'
-import { type Replica, isCreationRefused } from '../../../host/replica.ts'
+import { type LocalCopy, isCreationRefused } from '../../../host/local-copy.ts'
 
 /** Size at which the reports of one turn are split into several commands, in bytes. */
 const BATCH_BYTES = 256 * 1024
@@ -17,7 +17,7 @@ const LOST_BATCH = 1_024
  * Returns the arguments of the `report` commands that end attempts as the loss of their worker does, but that do not count towards
  * `Job.losses`. An attempt that is only offered is left out.
  */
-export function lossReports(replica: Replica<WorkQueueState<unknown, unknown>>, worker: string, jobs: readonly Job[]): unknown[][] {
+export function lossReports(replica: LocalCopy<WorkQueueState<unknown, unknown>>, worker: string, jobs: readonly Job[]): unknown[][] {
   const reports = jobs.flatMap(({ id, serial, isOffered }): AttemptReport[] => (isOffered ? [] : [[id, serial, 'fail', WORKER_LOST, 0]]))
   const retention = retentionAfter(null, replica.machine.state.queue.retention)
   return Array.from({ length: Math.ceil(reports.length / LOST_BATCH) }, (_, i) => {
@@ -33,7 +33,7 @@ export class Registration {
   /** The worker's id in the replicated state. */
   readonly id: string
   readonly lease: Lease
-  readonly replica: Replica<WorkQueueState<unknown, unknown>>
+  readonly replica: LocalCopy<WorkQueueState<unknown, unknown>>
   readonly #retention: GivenRetention | null
   readonly #registering: () => void
   #reports: AttemptReport[] = []
@@ -46,7 +46,12 @@ export class Registration {
   #hasWarnedOfLimit = false
   #isPaused = false
 
-  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null, registering: () => void) {
+  constructor(
+    replica: LocalCopy<WorkQueueState<unknown, unknown>>,
+    lease: Lease,
+    retention: GivenRetention | null,
+    registering: () => void,
+  ) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.lease = lease
     this.replica = replica

@@ -4,7 +4,7 @@ import { isFinished, type Job } from '../logic/job.ts'
 import type { JobListener } from '../machine/queue.ts'
 import { findJob, type WorkQueueState } from '../machine/state.ts'
 import type { KindMachine } from '../../../machine/types.ts'
-import { addListener, type Replica } from '../../../host/replica.ts'
+import { addListener, type LocalCopy } from '../../../host/local-copy.ts'
 
 interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
   readonly id: string
@@ -21,7 +21,7 @@ export interface AwaitedJobs {
 
 const awaited = new WeakMap<object, AwaitedJobs>()
 
-export function awaitedJobsOf(replica: Replica<WorkQueueState<unknown, unknown>>): AwaitedJobs {
+export function awaitedJobsOf(replica: LocalCopy<WorkQueueState<unknown, unknown>>): AwaitedJobs {
   let jobs = awaited.get(replica)
   if (jobs === undefined) awaited.set(replica, (jobs = { byHandle: new Set(), listeners: new Set() }))
   return jobs
@@ -29,7 +29,7 @@ export function awaitedJobsOf(replica: Replica<WorkQueueState<unknown, unknown>>
 
 /** The pending `result` calls of one handle. */
 export class ResultWaiters {
-  readonly #replica: Replica<WorkQueueState<unknown, unknown>>
+  readonly #replica: LocalCopy<WorkQueueState<unknown, unknown>>
   readonly #waiters = new Map<string, Set<Waiter>>()
   readonly #aborts: AbortTracker<Waiter>
   /**
@@ -44,7 +44,7 @@ export class ResultWaiters {
   #applied: number
   #isRewound = false
 
-  constructor(replica: Replica<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
+  constructor(replica: LocalCopy<WorkQueueState<unknown, unknown>>, closed: AbortSignal) {
     const { listeners } = replica.machine.state.queue
     const { scope } = replica.machine as KindMachine<unknown>
     this.#replica = replica

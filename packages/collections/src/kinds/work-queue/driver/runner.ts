@@ -6,7 +6,7 @@ import { backoffAfter } from '../logic/settings.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import type { RunningJob, WorkOptions } from '../types.ts'
 import { isOutOfRoom } from '../../../host/memory-budget.ts'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
 import type { Registration } from './registration.ts'
 import { traceRun } from './tracing.ts'
@@ -20,7 +20,7 @@ const OUTCOMES = ['completed', 'failed', 'timeout', 'postponed', 'rejected', 're
 type Outcome = (typeof OUTCOMES)[number]
 
 export interface AttemptRunnerInit {
-  readonly replica: Replica<WorkQueueState<unknown, unknown>>
+  readonly replica: LocalCopy<WorkQueueState<unknown, unknown>>
   readonly handler: (job: RunningJob<unknown>) => unknown
   readonly onFailure: WorkOptions<unknown>['onFailure']
   /** Time limit of an attempt, ms. */

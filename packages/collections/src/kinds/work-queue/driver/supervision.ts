@@ -1,11 +1,11 @@
 import { mapWatch, type PeerId } from '@mosaik/core'
 import type { Job, Worker } from '../logic/job.ts'
 import type { WorkQueueState } from '../machine/state.ts'
-import type { MemberReplica } from '../../../host/replica.ts'
-import type { LeaseDuties, OverdueLease } from '../../../host/replica-host.ts'
+import type { MemberCopy } from '../../../host/local-copy.ts'
+import type { LeaseDuties, OverdueLease } from '../../../host/copy-runtime.ts'
 import { lossReports } from './registration.ts'
 
-type QueueReplica = MemberReplica<WorkQueueState<unknown, unknown>>
+type QueueCopy = MemberCopy<WorkQueueState<unknown, unknown>>
 
 /** Longest time for which a command of the leader delays the end of a lease. */
 const PROMPTLY = { timeout: '1s' } as const
@@ -15,7 +15,7 @@ const PROMPTLY = { timeout: '1s' } as const
  * after an outage. A lost worker would otherwise get jobs until its lease ends, and each of them would lose that time and an
  * attempt. A worker that is alive registers again.
  */
-export function superviseWorkers(replica: QueueReplica): void {
+export function superviseWorkers(replica: QueueCopy): void {
   const { group, peer, host, slot } = replica
   const open = (): Worker[] => [...replica.machine.state.queue.workers.byId.values()].filter(({ places }) => places > 0)
   replica.whileLeading((signal) => {
@@ -46,7 +46,7 @@ export function superviseWorkers(replica: QueueReplica): void {
 }
 
 /** Resolves with whether the command was applied. If it was not, the end of the worker's lease has the same effect. */
-function pause(replica: QueueReplica, { id }: Worker): Promise<boolean> {
+function pause(replica: QueueCopy, { id }: Worker): Promise<boolean> {
   return replica.execute('pause', [id], PROMPTLY).then(
     () => true,
     () => false,
@@ -54,7 +54,7 @@ function pause(replica: QueueReplica, { id }: Worker): Promise<boolean> {
 }
 
 /** Whether a worker's process has neither ended nor been blocked since its last renewal, as when only its disk has failed. */
-function hasKeptRunning({ group, clock, machine }: QueueReplica, { peer, lease }: Worker, { renewedAt }: OverdueLease): boolean {
+function hasKeptRunning({ group, clock, machine }: QueueCopy, { peer, lease }: Worker, { renewedAt }: OverdueLease): boolean {
   const { silence, hasDeparted } = group.leadership.contactWith(peer)
   if (hasDeparted || renewedAt === undefined) return hasDeparted
   const overdueAfter = clock.monotonic() - renewedAt
@@ -64,7 +64,7 @@ function hasKeptRunning({ group, clock, machine }: QueueReplica, { peer, lease }
 }
 
 /** Reports the attempts of a worker as failed, which it cannot do itself. The end of its lease would count against its jobs. */
-async function endAttempts(replica: QueueReplica, worker: Worker, { renewals }: OverdueLease): Promise<void> {
+async function endAttempts(replica: QueueCopy, worker: Worker, { renewals }: OverdueLease): Promise<void> {
   const { queue } = replica.machine.state
   // Unlike `~expire`, a report has no condition. The applied `pause` shows that this member has missed no renewal.
   if (!(await pause(replica, worker)) || queue.time.leases.get(worker.lease)?.renewals !== renewals) return

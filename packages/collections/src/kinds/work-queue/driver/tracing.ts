@@ -1,10 +1,10 @@
 import { channel, type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
 import { type Job, MAX_METADATA } from '../logic/job.ts'
 import type { JobTrace } from '../types.ts'
-import type { Replica } from '../../../host/replica.ts'
+import type { LocalCopy } from '../../../host/local-copy.ts'
 import { requestOf } from './attempt.ts'
 
-type Queue = Pick<Replica<unknown>, 'publicName' | 'warn'>
+type Queue = Pick<LocalCopy<unknown>, 'publicName' | 'warn'>
 
 const addChannel = channel('mosaik.jobs.add')
 const runChannel: TracingChannel<JobTrace, JobTrace> = tracingChannel('mosaik.jobs.run')

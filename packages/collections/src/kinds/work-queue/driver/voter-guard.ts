@@ -5,7 +5,7 @@ import { type Clearance, clearanceFor } from '../logic/clearance.ts'
 import { isSuspect, type Job } from '../logic/job.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { wallTime } from '../../../host/time/lease-keeper.ts'
-import type { MemberReplica } from '../../../host/replica.ts'
+import type { MemberCopy } from '../../../host/local-copy.ts'
 import { AbsentVoters } from './absent-voters.ts'
 
 /** Interval at which the leader judges the voters while any job has lost a worker, ms. */
@@ -20,7 +20,7 @@ const WARN_AFTER = 10
  * voters are absent, since it may be the next leader. The leader writes its {@link Clearance} to the log.
  */
 export class VoterGuard {
-  readonly #replica: MemberReplica<WorkQueueState<unknown, unknown>>
+  readonly #replica: MemberCopy<WorkQueueState<unknown, unknown>>
   readonly #alarm: Alarm
   readonly #absent: AbsentVoters
   /** `JobQueue.lostWorkers`, and the monotonic time at which this member saw it change. */
@@ -29,7 +29,7 @@ export class VoterGuard {
   /** Number of checks in a row that have held a job back. */
   #holds = 0
 
-  constructor(replica: MemberReplica<WorkQueueState<unknown, unknown>>) {
+  constructor(replica: MemberCopy<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#decide())
     this.#absent = new AbsentVoters(replica)

@@ -1,7 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { GroupId, NetworkId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { MachineHost } from '../../src/driver/machine-host.ts'
+import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
 import type { ApplyContext, StateMachine } from '../../src/index.ts'
 
 const context: ApplyContext = { index: 1, offset: 0, term: 1, groupId: uniqueId('g') as GroupId, networkId: uniqueId('n') as NetworkId }
@@ -9,7 +9,7 @@ const context: ApplyContext = { index: 1, offset: 0, term: 1, groupId: uniqueId(
 class Done {}
 
 /** Hosts a machine with default codecs that replies with an instance of a class without properties. */
-function hostOf(commands: unknown[]): MachineHost {
+function hostOf(commands: unknown[]): GuardedMachine {
   const machine: StateMachine<unknown, unknown, unknown> = {
     name: 'plain',
     apply: (command) => (commands.push(command), new Done()),
@@ -17,7 +17,7 @@ function hostOf(commands: unknown[]): MachineHost {
     snapshot: () => ({ commands, at: 2n ** 40n }),
     install: () => {},
   }
-  return new MachineHost(machine)
+  return new GuardedMachine(machine)
 }
 
 test('reads commands, and writes replies and states, as members of the first release do', () => {

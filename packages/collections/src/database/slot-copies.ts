@@ -2,12 +2,12 @@ import { type Datum, type Metrics, noMetrics } from '@mosaik/core'
 import { closedError } from '@mosaik/core/internal'
 import { type DefinitionParts, storeIdOf } from '../definition.ts'
 import type { LocalPart } from '../host/log.ts'
-import { Replica } from '../host/replica.ts'
+import { LocalCopy } from '../host/local-copy.ts'
 import { SwitchedMetrics } from '../host/switched-metrics.ts'
 import { COLLECTION_KINDS } from '../kinds/index.ts'
 import { NEED } from '../kinds/kind.ts'
 import type { CollectionOptions } from '../types/index.ts'
-import type { DatabaseHost } from './host.ts'
+import type { DatabaseRuntime } from './runtime.ts'
 import type { Slot } from './machine/slots.ts'
 
 /**
@@ -20,7 +20,7 @@ const UNMEASURED: Metrics = { ...noMetrics, beforeText: () => () => {} }
 /** A slot that has a replica on this node. */
 export interface UsedSlot {
   readonly slot: Slot
-  readonly replica: Replica<unknown>
+  readonly replica: LocalCopy<unknown>
   /**
    * Metrics that can be switched on and off while the replica runs. Set on a member for a kind with duties (see
    * `Kind.hasDuties`), which is the WorkQueue. Such a replica cannot be restarted with other metrics, since its `VoterGuard` would
@@ -33,8 +33,8 @@ export interface UsedSlot {
 }
 
 /** Runs a replica for each collection of a database that has a handle on this node, or that needs one for a reason in `NEED`. */
-export class SlotReplicas {
-  readonly #host: DatabaseHost
+export class SlotCopies {
+  readonly #host: DatabaseRuntime
   readonly #options: CollectionOptions
   readonly #used = new Map<Slot, UsedSlot>()
   /**
@@ -50,7 +50,7 @@ export class SlotReplicas {
   #serial = 0
   #hasWarned = false
 
-  constructor(host: DatabaseHost, options: CollectionOptions) {
+  constructor(host: DatabaseRuntime, options: CollectionOptions) {
     const { root } = host
     this.#host = host
     this.#options = options
@@ -100,7 +100,7 @@ export class SlotReplicas {
     const queueMetrics = hasDuties === true && part === undefined ? new SwitchedMetrics(host.endpoint.metrics) : undefined
     const metrics = queueMetrics ?? (this.#admit(slot, need) ? host.endpoint.metrics : UNMEASURED)
     const id = storeIdOf(name, slot.version)
-    const replica = new Replica(host, { id, name, kind, metricName, options: this.#options, machine, slot, part, metrics })
+    const replica = new LocalCopy(host, { id, name, kind, metricName, options: this.#options, machine, slot, part, metrics })
     const used: UsedSlot = { slot, replica, queueMetrics, parts: undefined, handles: 0 }
     this.#used.set(slot, used)
     this.#byIdentity.set(slot.identity, [...(this.#byIdentity.get(slot.identity) ?? []), slot])
@@ -196,7 +196,7 @@ export class SlotReplicas {
     for (const other of others) this.#used.get(other)?.replica.wake() // the closed replica has reset their shared series
   }
 
-  #close(replica: Replica<unknown>): void {
+  #close(replica: LocalCopy<unknown>): void {
     replica.end(this.#host.root.ended ?? closedError(`the collection ${replica.name}`))
   }
 }

@@ -17,8 +17,8 @@ import type {
 import type { Change, CollectionOptions, Committed, Displaced, Lagged, Version } from '../types/collection.ts'
 import { DisplacedLog, type DisplacedSummary } from './displaced-values.ts'
 import { type CollectionLog, type Execution, type LocalPart, type MemberGroup, retryTransient } from './log.ts'
-import { ReplicaMetrics } from './metrics.ts'
-import type { ReplicaHost, ReplicaSlot } from './replica-host.ts'
+import { CopyMetrics } from './metrics.ts'
+import type { CopyRuntime, CopySlot } from './copy-runtime.ts'
 
 /** A timeout that never passes in practice, for a command that only its signal should cancel, ms. */
 export const NO_TIMEOUT_MS: number = 2 ** 40
@@ -37,7 +37,7 @@ export interface Subject<State> {
   readonly options: CollectionOptions
   readonly machine: CollectionMachine<State>
   /** Given for a collection of a database. */
-  readonly slot?: ReplicaSlot
+  readonly slot?: CopySlot
   /** Given for a collection on a client. */
   readonly part?: LocalPart | undefined
   /** Default: the endpoint's. */
@@ -45,9 +45,9 @@ export interface Subject<State> {
 }
 
 /** A replica on a member of the Raft group. Only such a replica has a leader's duties. */
-export type MemberReplica<State> = Replica<State> & { readonly group: MemberGroup }
+export type MemberCopy<State> = LocalCopy<State> & { readonly group: MemberGroup }
 
-export function isOnMember<State>(replica: Replica<State>): replica is MemberReplica<State> {
+export function isOnMember<State>(replica: LocalCopy<State>): replica is MemberCopy<State> {
   return replica.group !== undefined
 }
 
@@ -76,17 +76,17 @@ export function isCreationRefused(error: unknown): error is MosaikError {
 
 /**
  * This node's copy of a collection, shared by all its handles. It publishes the machine's changes, and sends its
- * commands through the host.
+ * commands through the runtime.
  *
- * A database has one replica for its whole state, and one for each `slot` that is in use. The replica of a slot wakes
+ * A database has one copy for its whole state, and one for each `slot` that is in use. The copy of a slot wakes
  * only when its collection or the log's status changes, so that a write does not cost time for every open collection.
  */
-export class Replica<State> {
-  readonly host: ReplicaHost
+export class LocalCopy<State> {
+  readonly host: CopyRuntime
   readonly log: CollectionLog
   readonly group: MemberGroup | undefined
   /** Undefined for a standalone collection, and for a database as a whole. */
-  readonly slot: ReplicaSlot | undefined
+  readonly slot: CopySlot | undefined
   /** Undefined if this node holds the whole state anyway, as a member does. */
   readonly part: LocalPart | undefined
   readonly machine: CollectionMachine<State>
@@ -99,7 +99,7 @@ export class Replica<State> {
   readonly clock: Clock
   readonly prng: Prng
   readonly logger: Logger
-  readonly metrics: ReplicaMetrics
+  readonly metrics: CopyMetrics
   readonly #displacedLog: DisplacedLog
   readonly #replacements = new Set<(cause: ReplacementCause) => void>()
   /** The cause of a replacement that has not been passed to the listeners of `onReplaced` yet. */
@@ -139,7 +139,7 @@ export class Replica<State> {
   #drops = 0
   #hasWarnedOfMismatch = false
 
-  constructor(host: ReplicaHost, subject: Subject<State>) {
+  constructor(host: CopyRuntime, subject: Subject<State>) {
     const { id, name, kind, metricName, options, machine, slot, metrics = host.endpoint.metrics } = subject
     const { log, endpoint } = host
     this.host = host
@@ -155,7 +155,7 @@ export class Replica<State> {
     this.prng = endpoint.prng
     this.logger = replicaLoggerOf(endpoint)
     const series = { network: endpoint.networkId, group: log.id, store: id, name: this.publicName, kind, metricName }
-    this.metrics = new ReplicaMetrics(metrics, series, log.client !== undefined)
+    this.metrics = new CopyMetrics(metrics, series, log.client !== undefined)
     this.#displacedLog = new DisplacedLog(this.logger, log.group, this.publicName, options, kind === 'database')
     this.#changes = createBroadcast({ backlog: CHANGES_BACKLOG, clock: this.clock })
     this.#measure = this.metrics.lazily(() => {
@@ -335,7 +335,7 @@ export class Replica<State> {
   }
 
   /** Adds this collection's slot to a command, so that the database can route it. A standalone collection needs none. */
-  addressed(command: CollectionCommand): CollectionCommand & { readonly to?: ReplicaSlot } {
+  addressed(command: CollectionCommand): CollectionCommand & { readonly to?: CopySlot } {
     if (this.slot === undefined) return command
     return { method: command.method, args: command.args, sent: command.sent, encoded: command.encoded, to: this.slot }
   }
@@ -456,8 +456,8 @@ export class Replica<State> {
   }
 
   /**
-   * Reports what has changed since the last call, before the listeners of `listen` run. `Host` calls it for its root replica at
-   * each wakeup of the log, and `SlotReplicas` for the replica of a slot.
+   * Reports what has changed since the last call, before the listeners of `listen` run. `CollectionRuntime` calls it for its root replica at
+   * each wakeup of the log, and `SlotCopies` for the replica of a slot.
    */
   wake(): void {
     if (this.slot === undefined) return this.#report()

@@ -1,8 +1,8 @@
 import type { Endpoint } from '@mosaik/core'
-import { Host } from '../host/host.ts'
+import { CollectionRuntime } from '../host/runtime.ts'
 import type { CollectionLog } from '../host/log.ts'
 import type { MemoryBudget } from '../host/memory-budget.ts'
-import type { HostedSlots } from '../host/replica-host.ts'
+import type { HostedSlots } from '../host/copy-runtime.ts'
 import type { CollectionOptions } from '../types/collection.ts'
 import { type DatabaseCommand, transactionParts } from './machine/commands.ts'
 import { DatabaseMachine } from './machine/machine.ts'
@@ -10,7 +10,7 @@ import type { Slot } from './machine/slots.ts'
 import type { DatabaseState } from './machine/state.ts'
 import { databaseIdOf } from './options.ts'
 
-export type DatabaseHost = Host<DatabaseState>
+export type DatabaseRuntime = CollectionRuntime<DatabaseState>
 
 /** What a database runs on. */
 export interface DatabaseEnvironment {
@@ -20,7 +20,11 @@ export interface DatabaseEnvironment {
   openLog(machine: DatabaseMachine): CollectionLog
 }
 
-export function hostDatabase(name: string, options: CollectionOptions, { endpoint, memory, openLog }: DatabaseEnvironment): DatabaseHost {
+export function hostDatabase(
+  name: string,
+  options: CollectionOptions,
+  { endpoint, memory, openLog }: DatabaseEnvironment,
+): DatabaseRuntime {
   const machine = new DatabaseMachine()
   const { state } = machine
   const slots: HostedSlots = {
@@ -34,7 +38,7 @@ export function hostDatabase(name: string, options: CollectionOptions, { endpoin
     route: routeLeases,
   }
   const subject = { id: databaseIdOf(name), name, kind: 'database', metricName: 'database', options, machine } as const
-  return new Host({ ...subject, endpoint, memory, log: openLog(machine), hasGate: true, slots })
+  return new CollectionRuntime({ ...subject, endpoint, memory, log: openLog(machine), hasGate: true, slots })
 }
 
 /** The database keeps the leases of all its collections, so their commands go to it. */

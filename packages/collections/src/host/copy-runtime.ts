@@ -32,7 +32,7 @@ export interface LeaseDuties {
 }
 
 /** A *slot* holds the state machine for one collection of a database, whether or not that collection exists. See `Slot`. */
-export interface ReplicaSlot {
+export interface CopySlot {
   readonly address: string
   readonly exists: boolean
   readonly serial: number
@@ -46,7 +46,7 @@ export interface HostedSlots {
   /** Whether a running restore has paused workers, consumers and schedules. See `holdDatabase`. */
   isHeld(): boolean
   /** Returns the refusal for a slot whose collection exists with another kind or capacity. */
-  mismatchOf(slot: ReplicaSlot): Refusal | undefined
+  mismatchOf(slot: CopySlot): Refusal | undefined
   /** Returns the state machine of each collection that exists. */
   machines(): Iterable<CollectionMachine<unknown>>
   /** Whether a command would create a collection that counts towards the memory limit. */
@@ -59,8 +59,8 @@ export interface HostedSlots {
   route(command: CollectionCommand): CollectionCommand
 }
 
-/** The part of `Host` that replicas use. */
-export interface ReplicaHost {
+/** The part of `CollectionRuntime` that a `LocalCopy` uses. */
+export interface CopyRuntime {
   readonly endpoint: Endpoint
   readonly log: CollectionLog
   readonly group: CollectionGroup

@@ -6,15 +6,15 @@ import type { LocksState } from '../kinds/locks/state.ts'
 import type { CollectionGroup } from '../types/collection.ts'
 import type { CollectionLog, Execution, MemberGroup } from './log.ts'
 import type { MemoryBudget } from './memory-budget.ts'
-import { isOnMember, type MemberReplica, Replica, type Subject } from './replica.ts'
-import type { HostedSlots, LeaseDuties, RenewalBatch, ReplicaHost } from './replica-host.ts'
+import { isOnMember, type MemberCopy, LocalCopy, type Subject } from './local-copy.ts'
+import type { HostedSlots, LeaseDuties, RenewalBatch, CopyRuntime } from './copy-runtime.ts'
 import { driveGate } from './time/lock-gate.ts'
 import { TickDriver } from './time/tick-driver.ts'
 
 /** The properties of a group whose values change. */
 const CHANGING = ['lineage', 'leader', 'isLeader', 'isOnline', 'term', 'level'] as const
 
-export interface HostInit<State> extends Subject<State> {
+export interface RuntimeInit<State> extends Subject<State> {
   readonly endpoint: Endpoint
   /** The log that feeds `machine`. */
   readonly log: CollectionLog
@@ -26,10 +26,10 @@ export interface HostInit<State> extends Subject<State> {
 }
 
 /**
- * Runs a standalone collection or a database on this node. The host owns what exists once for each log: the state
+ * Runs a standalone collection or a database on this node. It owns what exists once for each log: the state
  * machine, its share of the memory limit, and on a member the leader's ticks and lock gate.
  */
-export class Host<State> implements ReplicaHost {
+export class CollectionRuntime<State> implements CopyRuntime {
   readonly endpoint: Endpoint
   readonly log: CollectionLog
   readonly memory: MemoryBudget
@@ -37,7 +37,7 @@ export class Host<State> implements ReplicaHost {
   /** The group as programs see it. */
   readonly group: CollectionGroup
   /** The replica of the whole state machine. For a standalone collection, it is the only replica. */
-  readonly root: Replica<State>
+  readonly root: LocalCopy<State>
   /** Undefined if the state machine has no timers, or this node is not a member. */
   readonly ticks: TickDriver | undefined
   readonly leaseDuties: Map<string | undefined, LeaseDuties> = new Map()
@@ -49,7 +49,7 @@ export class Host<State> implements ReplicaHost {
   wasRead = false
   readonly #renewalBatches = new Map<number, RenewalBatch>()
 
-  constructor(init: HostInit<State>) {
+  constructor(init: RuntimeInit<State>) {
     const { log, memory, machine, slots } = init
     this.endpoint = init.endpoint
     this.log = log
@@ -58,7 +58,7 @@ export class Host<State> implements ReplicaHost {
     this.isReplaying = this.isEarly = !log.isCaughtUp
     this.group = log.client?.view ?? viewOf(log.group as MemberGroup)
     this.#followPosition()
-    const root = (this.root = new Replica(this, init))
+    const root = (this.root = new LocalCopy(this, init))
     root.listen(() => root.wake())
     root.until(() => false).catch((error: unknown) => this.#end(error as Error))
     memory.add(this)
@@ -70,7 +70,7 @@ export class Host<State> implements ReplicaHost {
       if (slots?.neverGrows(command) !== true) memory.assertRoom(this, command)
     }
     this.ticks = machine.time && new TickDriver(root, machine.time, slots?.timers)
-    if (init.hasGate) driveGate(root as MemberReplica<LocksState>)
+    if (init.hasGate) driveGate(root as MemberCopy<LocksState>)
   }
 
   get signal(): AbortSignal {

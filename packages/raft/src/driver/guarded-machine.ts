@@ -94,7 +94,7 @@ export function electionMachine(): AnyMachine {
  * - An error while applying a command stops the whole group on this node. The other members have applied that command,
  *   so this node's state would differ from theirs.
  */
-export class MachineHost {
+export class GuardedMachine {
   /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
   readonly merging: StateMerging<unknown, unknown> | undefined
   /** See `MergingStateMachine.preferredLevel`. */
