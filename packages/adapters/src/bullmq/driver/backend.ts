@@ -23,12 +23,7 @@ import { isOutage } from '../wire.ts'
 import type { QueueHost } from './host.ts'
 import { Prefetch } from './prefetch.ts'
 import { accepted, attemptFailureOf, finiteTime, jobJsonOf, keepOf, newJobOf, nextJobReply } from './translation.ts'
-
-/** The names in `queue.keys`. The first is empty. */
-const KEY_NAMES =
-  ' active wait waiting-children paused id delayed prioritized stalled-check completed failed stalled repeat limiter meta events pc marker de'.split(
-    ' ',
-  )
+import { CURSORS, KEY_NAMES, lostConnection } from './translation.ts'
 
 const HAS_MISSED = 'a QueueEvents of %s has missed removed events, so waitUntilFinished may never return; give that call a ttl'
 
@@ -37,11 +32,6 @@ function newInterruption(): AbortController {
   const controller = new AbortController()
   setMaxListeners(0, controller.signal)
   return controller
-}
-
-/** BullMQ recognizes a lost connection by this message, and then tries again without an `error` event. */
-function lostConnection(cause?: unknown): Error {
-  return new Error('Connection is closed.', { cause })
 }
 
 interface ConnectionInit {
@@ -74,12 +64,6 @@ type Finished = Promise<{ result: unknown[]; finishedOn: number }>
 const FETCH_PAUSE_MS = 1_000
 
 const DEFAULT_PAGE = 20
-const CURSORS = {
-  processed: 'nextProcessedCursor',
-  unprocessed: 'nextUnprocessedCursor',
-  ignored: 'nextIgnoredCursor',
-  failed: 'nextFailedCursor',
-} as const
 
 export class QueueBackend extends EventEmitter implements IQueueBackend {
   readonly minimumBlockTimeout = 0.001

@@ -102,3 +102,21 @@ export function attemptFailureOf({ failedReason, stacktrace }: Readonly<Record<s
   const fields = Object.entries({ failedReason, stacktrace }).filter(([, value]) => value !== undefined)
   return Object.fromEntries(fields.map(([name, value]) => [name, String(value)]))
 }
+
+/** The names in `queue.keys`. The first is empty. */
+export const KEY_NAMES: readonly string[] =
+  ' active wait waiting-children paused id delayed prioritized stalled-check completed failed stalled repeat limiter meta events pc marker de'.split(
+    ' ',
+  )
+
+export const CURSORS = {
+  processed: 'nextProcessedCursor',
+  unprocessed: 'nextUnprocessedCursor',
+  ignored: 'nextIgnoredCursor',
+  failed: 'nextFailedCursor',
+} as const
+
+/** BullMQ recognizes a lost connection by this message, and then tries again without an `error` event. */
+export function lostConnection(cause?: unknown): Error {
+  return new Error('Connection is closed.', { cause })
+}
