@@ -53,9 +53,13 @@ const inPlace: Plugin = {
  * Builds `@mosaik/libp2p` before the tests. Tests and their child processes load the bundle, as
  * users do, which is quicker than loading its thousand modules.
  */
-export async function setup({ vitest }: TestProject): Promise<void> {
+export function bundleLibp2p(): void {
   const cwd = join(root, 'packages/libp2p')
   execFileSync(process.execPath, ['node_modules/rolldown/bin/cli.mjs', '--config', 'rolldown.config.ts'], { cwd, stdio: 'pipe' })
+}
+
+export async function setup({ vitest }: TestProject): Promise<void> {
+  bundleLibp2p()
   if (vitest.projects.some(({ name }) => name === 'system')) await bundleSources()
 }
 

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { setup as bundleLibp2p } from '../../../../tools/test/bundle.ts'
+import { bundleLibp2p } from '../../../../tools/test/bundle.ts'
 import { loopbackOf } from '../../../../tools/test/transports.ts'
 import { root } from '../../../../tools/test/workspace.ts'
 import { playJobs } from './jobs.ts'
