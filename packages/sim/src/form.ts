@@ -19,6 +19,11 @@ export function usesClients(seed: string): boolean {
   return usesDatabase(seed) && Number(seed) >= FIRST_CLIENT_SEED && Number(seed) % 8 < 4
 }
 
+/** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do. */
+export function usesGroupClients(seed: string): boolean {
+  return Number(seed) >= FIRST_CLIENT_SEED && (Number(seed) - FIRST_CLIENT_SEED) % 150 < 50
+}
+
 /** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
 export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 

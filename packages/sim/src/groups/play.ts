@@ -59,7 +59,7 @@ export interface Script<Run extends MemberRun> {
   readonly disturb?: () => Promise<void>
   /** Additional goals that must hold once the group has a single leader. */
   readonly goals: readonly Goal[]
-  /** A goal for the clients of a database. It may take `CLIENTS_MS` longer than the others. */
+  /** A goal for the nodes that are clients. It may take `CLIENTS_MS` longer than the others. */
   readonly clientGoal?: Goal
   /** Returns additional statistics for the outcome. */
   readonly counts: () => SeedOutcome['counts']

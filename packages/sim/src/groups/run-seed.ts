@@ -1,6 +1,8 @@
+import { usesGroupClients } from '../form.ts'
 import type { SeedOutcome, RunOptions } from '../outcome.ts'
 import { callRegisters, registerBurstCalls, change } from './actors/client.ts'
 import { GROUP_INVARIANTS } from './invariants/index.ts'
+import { clientsServed } from './invariants/liveness.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
 import { disturbElections } from './world/elections.ts'
@@ -29,6 +31,10 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
     makeStale: (old, of, cut) => makeStaleLeader(sim, old, of, cut),
     disturb: () => disturbElections(sim),
     goals: [],
-    counts: () => ({ readings: sim.readings.length }),
+    ...(usesGroupClients(seed) && { clientGoal: clientsServed }),
+    counts: () => ({
+      readings: sim.readings.length,
+      'answers to clients': sim.calls.filter(({ run, state }) => run.isClient && state === 'done').length,
+    }),
   })
 }

@@ -3,8 +3,13 @@ import type { Mutation } from './mutation.ts'
 const [COPY, HOLDINGS] = ['collections/src/database/client/copy.ts', 'collections/src/database/client/holdings.ts']
 const [SOURCE, SUBSCRIPTION] = ['collections/src/database/feed/source.ts', 'collections/src/database/feed/subscription.ts']
 const [CLIENT, EXCERPT] = ['raft/src/client/client.ts', 'collections/src/database/client/excerpt.ts']
+const NEW_NUMBER = {
+  file: 'raft/src/client/client-calls.ts',
+  find: 'if (call.number === 0) this.#numbered.set(',
+  replacement: 'this.#numbered.delete(call.number)\n      this.#numbered.set(',
+}
 
-/** Deliberate bugs in the clients of a database, and in the replicas that serve them. They share few seeds, since CI plays each. */
+/** Deliberate bugs in clients, and in the replicas that serve them. They share few seeds, since CI plays each. */
 export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'copy-ignores-its-snapshot',
@@ -60,15 +65,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     invariant: 'watches-tell-all',
     seed: 5001,
   },
-  {
-    name: 'resent-call-gets-a-new-number',
-    file: 'raft/src/client/client-calls.ts',
-    find: 'if (call.number === 0) this.#numbered.set(',
-    replacement: 'this.#numbered.delete(call.number)\n      this.#numbered.set(',
-    world: 'map',
-    invariant: 'increments-add-up',
-    seed: 5009,
-  },
+  { name: 'resent-call-gets-a-new-number', ...NEW_NUMBER, world: 'map', invariant: 'increments-add-up', seed: 5009 },
+  { name: 'resent-command-gets-a-new-number', ...NEW_NUMBER, world: 'groups', invariant: 'exactly-once', seed: 5002 },
   {
     name: 'excerpt-ignores-changes',
     file: EXCERPT,

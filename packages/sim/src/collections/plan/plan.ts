@@ -1,8 +1,8 @@
-import { createDraw, type Draw } from '../../draw.ts'
+import type { Draw } from '../../draw.ts'
 import { usesClients } from '../../form.ts'
-import { drawMembership, drawMembersPlan } from '../../groups/plan/members.ts'
+import { drawMembership, drawMembersPlan, withClients } from '../../groups/plan/members.ts'
 import type { PlanLimits } from '../../groups/plan/members.ts'
-import { FAULTS, type MemberNodePlan } from '../../groups/plan/types.ts'
+import { FAULTS } from '../../groups/plan/types.ts'
 import { KINDS } from './types.ts'
 import type { CollectionPlan, CollectionsPlan, KindName } from './types.ts'
 
@@ -21,36 +21,7 @@ const SHAPE = {
 
 export function drawCollectionsPlan(seed: string, limits: PlanLimits = {}): CollectionsPlan {
   const plan = drawMembersPlan('collections', seed, SHAPE, limits)
-  if (!usesClients(seed)) return plan
-  const draw = createDraw(`collections ${seed} clients`)
-  const whole = { ...plan, nodes: [...plan.nodes, ...drawClients(draw, plan.nodes.length)] }
-  return draw.under('forks').chance(1 / 3) ? forking(whole) : whole
-}
-
-/** Changes a plan so that both sides of a partition continue, and later merge. Few other plans reach a merge. */
-function forking(plan: CollectionsPlan): CollectionsPlan {
-  return {
-    ...plan,
-    storage: 'memory',
-    nodes: plan.nodes.map((node) => ({ ...node, durable: false })),
-    groups: plan.groups.map((group) => ({ ...group, minMembers: 1, recoveryTimeout: 800 })),
-    faults: ['partition', 'split', ...plan.faults.slice(0, 1)],
-    faultEveryMs: 1_200,
-    safetyMs: 6_000,
-  }
-}
-
-function drawClients(draw: Draw, firstIndex: number): MemberNodePlan[] {
-  return [true, false, ...(draw.chance(0.3) ? [true] : [])].map((wantsCopies, i) => ({
-    index: firstIndex + i,
-    label: `c${i}`,
-    skewMs: draw.int(-2_000, 2_000),
-    clockRate: draw.pick([1, 1, draw.float(0.95, 1.05)]),
-    durable: false,
-    preference: 'observer',
-    joinAtMs: draw.chance(0.7) ? 0 : draw.int(0, 2_500),
-    client: { wantsCopies },
-  }))
+  return usesClients(seed) ? withClients('collections', plan) : plan
 }
 
 function drawCollection(draw: Draw, kind: KindName, index: number): CollectionPlan {

@@ -10,15 +10,15 @@ import type { RegisterChange, RegisterReply } from './register.ts'
 
 export async function callRegisters(sim: GroupsSim, client: number, run: RegisterRun, draw: Draw): Promise<void> {
   const what = draw.float(0, 1)
-  if (what < 0.25) return read(sim, run, { draw, isStrong: draw.chance(0.75), key: draw.int(0, run.plan.keys - 1) })
-  const kind = what < 0.8 ? 'execute' : what < 0.9 ? 'batch' : 'feed'
+  if (what < 0.25) return read(sim, run, { draw, isStrong: run.isClient || draw.chance(0.75), key: draw.int(0, run.plan.keys - 1) })
+  const kind = what < 0.8 ? 'execute' : what < 0.9 || run.isClient ? 'batch' : 'feed'
   await change(sim, { client, run, kind, changes: drawChanges(sim, run, draw, kind), limits: drawLimits(sim, draw) })
 }
 
 export function registerBurstCalls(sim: GroupsSim): BurstCalls<RegisterRun> {
   return {
     write: (client, run, draw, limits) => {
-      const kind = draw.chance(0.75) ? 'execute' : draw.pick(['feed', 'feed', 'batch'] as const)
+      const kind = draw.chance(0.75) ? 'execute' : run.isClient ? 'batch' : draw.pick(['feed', 'feed', 'batch'] as const)
       const changes = drawChanges(sim, run, draw, kind)
       const extra = limits.flaw === 'unencodable' ? UNENCODABLE : limits.padding && 'x'.repeat(limits.padding)
       if (extra !== undefined) Object.assign(draw.pick(changes), { extra })
@@ -126,7 +126,8 @@ export async function read(
   const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
   const work = checkIsolation(sim, run, query, what, limits).then(
     ({ result: seen, index }) => {
-      const reading = { run, key, isStrong, calledAt, endedAt: sim.moment(), index, seen, lineage: seen.lineage, member: run.memberId }
+      const member = run.isClient ? `client of ${seen.lineage}` : run.memberId
+      const reading = { run, key, isStrong, calledAt, endedAt: sim.moment(), index, seen, lineage: seen.lineage, member }
       sim.readings.push(reading)
       sim.notify((probe) => probe.onRead?.(reading))
       if (isStrong) sim.notify((probe) => probe.onStrongRead?.(reading))

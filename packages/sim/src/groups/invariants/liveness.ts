@@ -42,6 +42,16 @@ export const oneLineage: Goal = {
     }),
 }
 
+export const clientsServed: Goal = {
+  name: 'clients-are-served',
+  rule: 'a client finds a replica in the lineage that continues (docs/reference/groups.md, clients)',
+  missing: (sim) => {
+    const isServed = ({ group, plan }: MemberRun): boolean => group.isOnline && group.lineage === sim.runsOf(plan.index)[0]?.lineage
+    const run = sim.runs.find((each) => each.isClient && each.isOpen && !isServed(each))
+    return run && `${run.name} waits: ${run.group.status().missing}`
+  },
+}
+
 export const sameEverywhere: Goal = {
   name: 'everyone-catches-up',
   rule: 'every member applies everything that is committed (docs/consistency.md, promise 1)',

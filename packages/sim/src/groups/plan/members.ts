@@ -89,3 +89,36 @@ function drawNodes(
     }
   })
 }
+
+/** Adds two or three nodes that are clients to a plan of the simulation called `name`. */
+export function withClients<Plan extends MembersPlan>(name: string, plan: Plan): Plan {
+  const draw = createDraw(`${name} ${plan.seed} clients`)
+  const whole = { ...plan, nodes: [...plan.nodes, ...drawClients(draw, plan.nodes.length)] }
+  return draw.under('forks').chance(1 / 3) ? forking(whole) : whole
+}
+
+/** Changes a plan so that both sides of a partition continue, and later merge. Few other plans reach a merge. */
+function forking<Plan extends MembersPlan>(plan: Plan): Plan {
+  return {
+    ...plan,
+    storage: 'memory',
+    nodes: plan.nodes.map((node) => ({ ...node, durable: false })),
+    groups: plan.groups.map((group) => ({ ...group, minMembers: 1, recoveryTimeout: 800 })),
+    faults: ['partition', 'split', ...plan.faults.slice(0, 1)],
+    faultEveryMs: 1_200,
+    safetyMs: 6_000,
+  }
+}
+
+function drawClients(draw: Draw, firstIndex: number): MemberNodePlan[] {
+  return [true, false, ...(draw.chance(0.3) ? [true] : [])].map((wantsCopies, i) => ({
+    index: firstIndex + i,
+    label: `c${i}`,
+    skewMs: draw.int(-2_000, 2_000),
+    clockRate: draw.pick([1, 1, draw.float(0.95, 1.05)]),
+    durable: false,
+    preference: 'observer',
+    joinAtMs: draw.chance(0.7) ? 0 : draw.int(0, 2_500),
+    client: { wantsCopies },
+  }))
+}

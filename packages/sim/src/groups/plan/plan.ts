@@ -1,5 +1,6 @@
 import type { Draw } from '../../draw.ts'
-import { drawMembership, drawMembersPlan } from './members.ts'
+import { usesGroupClients } from '../../form.ts'
+import { drawMembership, drawMembersPlan, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
 import { FAULTS } from './types.ts'
 import type { GroupPlan, GroupsPlan } from './types.ts'
@@ -14,7 +15,8 @@ const SHAPE = {
 }
 
 export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPlan {
-  return drawMembersPlan('groups', seed, SHAPE, limits)
+  const plan = drawMembersPlan('groups', seed, SHAPE, limits)
+  return usesGroupClients(seed) ? withClients('groups', plan) : plan
 }
 
 function drawGroup(draw: Draw, index: number): GroupPlan {

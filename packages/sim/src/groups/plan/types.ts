@@ -43,7 +43,7 @@ export interface MemberNodePlan {
   readonly preference: 'normal' | 'observer' | { readonly reluctant: number }
   /** When the node first starts, in ms from the start of the run. */
   readonly joinAtMs: number
-  /** Set if the node is a client of the databases, and not a member. Like an observer, it never leads. */
+  /** Set if the node is a client, and not a member. Like an observer, it never leads. Only a database gives it copies. */
   readonly client?: { readonly wantsCopies: boolean }
 }
 

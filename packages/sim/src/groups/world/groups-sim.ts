@@ -9,7 +9,7 @@ import {
 } from '../actors/register.ts'
 import type { GroupPlan, GroupsPlan } from '../plan/types.ts'
 import { consensusOf } from './consensus.ts'
-import { diskLog, followGroup } from './lifecycle.ts'
+import { diskLog, followGroup, groupEventText } from './lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
 /** The callbacks through which an invariant observes members that run the simulation's register state machine. */
@@ -86,7 +86,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
 
   #join(groups: Groups, proc: MemberProcess, plan: GroupPlan): void {
     const run = new RegisterRun(this, proc, plan, diskLog(this, proc, plan.index))
-    run.group = groups.join({
+    const options = {
       key: groupKey(`registers ${plan.index}`),
       machine: run.machine,
       consensus: consensusOf(plan),
@@ -94,8 +94,19 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
       preference: proc.machine.plan.preference,
       retention: { entries: plan.retention },
       resubmit: plan.resubmit,
-    })
+    }
     this.runs.push(run)
+    if (run.isClient) return void this.#followClient(run, groups.join({ ...options, copy: false }))
+    run.group = groups.join(options)
     followGroup(this, run)
+  }
+
+  /** Gives a client's handle what the actors and faults use of a member's. */
+  async #followClient(run: RegisterRun, client: Pick<RegisterRun['group'], 'events'>): Promise<void> {
+    run.group = Object.assign(client as RegisterRun['group'], { transferLeadership: async () => {} })
+    for await (const event of client.events()) {
+      this.log(`${run.name}: ${groupEventText(this, event)}`)
+      if (event.type === 'lineage') Object.assign(client, { lineage: event.lineage })
+    }
   }
 }

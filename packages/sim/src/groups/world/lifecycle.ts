@@ -37,7 +37,7 @@ export function followGroup(sim: MembersSim, run: MemberRun): void {
   const work = async (): Promise<void> => {
     for await (const event of events) {
       if (!run.isOpen && run.proc.state !== 'leaving') return
-      sim.log(`${run.name}: ${inWords(sim, event)}`)
+      sim.log(`${run.name}: ${groupEventText(sim, event)}`)
       if (event.type === 'superseded') sim.seen.superseded += 1
       if (event.type === 'failed') void repair(sim, run.proc)
       sim.notify((probe) => probe.onEvent?.(run, event))
@@ -50,7 +50,7 @@ export function followGroup(sim: MembersSim, run: MemberRun): void {
   void commits()
 }
 
-function inWords(sim: MembersSim, event: GroupEvent): string {
+export function groupEventText(sim: MembersSim, event: GroupEvent): string {
   switch (event.type) {
     case 'leader':
       return `${sim.nameOf(event.leader)} leads in term ${event.term}`
