@@ -45,7 +45,7 @@ import type { Catalog, DhtOptions, Discovery, DiscoveryEvent, DiscoveryOptions, 
 import { createEndpoint } from '@mosaik/libp2p'
 import type { EndpointOptions } from '@mosaik/libp2p'
 import { createNetwork } from '@mosaik/node'
-import type { Network, NetworkOptions } from '@mosaik/node'
+import type { Group, JoinOptions, Network, NetworkOptions, StateMachine } from '@mosaik/node'
 import { createStreams, defineStream } from '@mosaik/streams'
 import type {
   BackoffOptions,
@@ -310,4 +310,21 @@ export async function mistakes(
   network.discovery.me.tags.add(uniqueId('x'))
   // @ts-expect-error a validator answers at once
   network.streams.produce(Trades, { requireTicket: { ...opaque, validate: async () => 'never' } })
+}
+
+export async function groupClient(
+  { groups }: Network,
+  options: JoinOptions & { machine: StateMachine<Trade, 'last', Promise<Trade>, number, Trade[]> },
+): Promise<number> {
+  const member: Group<Trade, 'last', Promise<Trade>, number> = groups.join(options)
+  const client = groups.join({ ...options, copy: false })
+  const ofMembers = ['feed', 'feedMany', 'backup', 'upgrade', 'recover', 'transferLeadership', 'isLeader', 'position', 'bonds'] as const
+  void (ofMembers satisfies readonly Exclude<keyof typeof member, keyof typeof client>[])
+  // @ts-expect-error a client never leads
+  await client.when.isLeader()
+  // @ts-expect-error a client has no state to read
+  await client.query('last', { consistency: 'weak' })
+  // @ts-expect-error the commands are trades
+  await client.execute('last')
+  return (await client.execute((await client.query('last')).result)).reply
 }

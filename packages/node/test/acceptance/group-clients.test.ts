@@ -1,7 +1,7 @@
-import { createMetrics, groupKey } from '@mosaik/node'
+import { createMetrics, createTicket, groupKey } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { codeOf, stage } from './support.ts'
+import { codeOf, PASS, passes, passFor, stage } from './support.ts'
 
 const key = groupKey('orders')
 const QUERIES = {
@@ -109,3 +109,57 @@ it('a client without a replica is not ready, and its metrics say so', () =>
     await node.ready()
     expect(online()).toBe('1')
   }))
+
+it('a check is final, although the next replica has a stricter schema and refuses the resent command', () =>
+  stage(6, async (scene) => {
+    let isStrict = false
+    const command = z.string().refine(() => !isStrict)
+    const { nodes, groups, node, client, replica } = await service(scene, {}, { codecs: { command } })
+    await client.execute('first')
+    const [former, others] = [replica(), nodes.filter((each) => each !== replica())]
+    await groups[0].transferLeadership(others[0].local.id)
+    await scene.pass(1_000)
+    const heal = scene.world.partition(former, others)
+    const code = codeOf(client.execute('doubtful'))
+    await scene.pass(100)
+    isStrict = true
+    scene.world.partition(former, node)
+    expect(await code).toBe('ERR_UNKNOWN')
+    expect((await client.query('all')).result).toEqual(['first'])
+    isStrict = false
+    heal()
+    await scene.pass(20_000)
+    expect((await client.query('all')).result).toEqual(['first'])
+  }))
+
+it('a client is served only while it has a valid ticket', () =>
+  stage(7, async (scene) => {
+    const [member, node] = await scene.nodes(2, { logger: false })
+    const admit = ({ discovery, local }, until) => discovery.addTicket(createTicket(PASS, passFor(local.id, until)))
+    admit(member, 'never')
+    member.groups.join({ key, machine: ledger(), requireTicket: passes })
+    const client = node.groups.join({ key, machine: unused, copy: false, requireTicket: passes })
+    const refusal = { code: 'ERR_OFFLINE', message: expect.stringMatching(/no replica serves.*ticket/) }
+    await expect(client.execute('early')).rejects.toMatchObject(refusal)
+    admit(node, Math.floor(node.discovery.endpoint.clock.now()) + 10_000)
+    expect((await client.execute('admitted')).reply).toBe(1)
+    await client.when.offline()
+    await expect(client.query('all')).rejects.toMatchObject(refusal)
+  }))
+
+it('a script receives about as many bytes beside a state of 100 MB as beside an empty one', async () => {
+  const received = []
+  for (const megabytes of [0, 100]) {
+    const play = async (scene) => {
+      const group = (await scene.node({ logger: false })).groups.join({ key, machine: ledger() })
+      await group.when.online()
+      for (let i = 0; i < megabytes; i++) await group.execute('x'.repeat(1e6))
+      const script = await scene.node({ label: 'script' })
+      expect((await script.groups.join({ key, machine: unused, copy: false }).execute('a')).reply).toBe(megabytes + 1)
+      await script.close()
+      received.push(scene.world.trace.lines().reduce((sum, line) => sum + Number(/→ script (\d+)/.exec(line)?.[1] ?? 0), 0))
+    }
+    await stage(8, play, { traceLines: 100_000 })
+  }
+  expect(received[1] / received[0]).toBeLessThanOrEqual(1.5)
+})

@@ -1,4 +1,4 @@
-import { expect, it, onTestFailed } from 'vitest'
+import { expect, it, onTestFailed, vi } from 'vitest'
 import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Service } from './service.ts'
 
@@ -37,4 +37,25 @@ it('three disks and four pods lose no value in 3 → 6 → 3, a drain of all dis
   await service.expectAll((pod) => pod.call('insert', 'cart', 'salt'), true)
   await service.start(DISKS)
   await service.expectHealth()
+})
+
+it('a group applies each command of five clients once, through a kill of its leader and a rolling restart', { timeout }, async () => {
+  await using service = new Service()
+  onTestFailed(() => void process.stderr.write(service.log))
+  const clients = [...PODS, 'pod-4']
+  const ask = (names, command) => Promise.all(names.map((name) => service.running.get(name).call(command)))
+  const start = async (names) => {
+    await service.start(names, 'ledger.ts')
+    await service.expectAll(async (each) => (await each.call('status')).isReady, true)
+    const before = await ask(clients, 'status')
+    await vi.waitUntil(async () => (await ask(clients, 'status')).every(({ written }, i) => written > before[i].written), timeout)
+  }
+  await start([...DISKS, ...clients])
+  const leader = await vi.waitUntil(async () => DISKS[(await ask(DISKS, 'status')).findIndex(({ isLeader }) => isLeader)], timeout)
+  for (const [i, name] of [leader, ...DISKS].entries()) {
+    await service.stop([name], i === 0 ? 'SIGKILL' : 'SIGTERM')
+    await start([name])
+  }
+  const written = (await ask(clients, 'finish')).flat().sort(([a], [b]) => a - b)
+  for (const lines of await ask([...DISKS, 'pod-0'], 'lines')) expect(lines.map((line, i) => [i + 1, line])).toEqual(written)
 })

@@ -24,10 +24,10 @@ export class Service implements AsyncDisposable {
   #turn = 0
   readonly #load = setInterval(() => void this.#writeInTurn(), WRITE_EVERY_MS)
 
-  async start(names: readonly string[]): Promise<void> {
+  async start(names: readonly string[], program?: string): Promise<void> {
     const started = names.map((name) => {
       const dataDir = name.startsWith('disk') && join(this.#directory.path, name)
-      const replica = startReplica({ dataDir, isFast: sized(true, false) }, (text) => (this.log += `${name}: ${text}`))
+      const replica = startReplica({ dataDir, isFast: sized(true, false) }, (text) => (this.log += `${name}: ${text}`), program)
       this.running.set(name, replica)
       return replica.started
     })
@@ -118,9 +118,9 @@ interface ReplicaProcess {
   stop(signal: NodeJS.Signals): Promise<unknown>
 }
 
-/** Starts a process of `replica.ts`. `onLog` receives its error output. */
-function startReplica(options: ReplicaArguments, onLog: (text: string) => void): ReplicaProcess {
-  const child = fork(join(import.meta.dirname, 'replica.ts'), [JSON.stringify(options)], {
+/** Starts a process of `program`. `onLog` receives its error output. */
+function startReplica(options: ReplicaArguments, onLog: (text: string) => void, program = 'replica.ts'): ReplicaProcess {
+  const child = fork(join(import.meta.dirname, program), [JSON.stringify(options)], {
     execArgv: ['--conditions=@mosaik/source'],
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })

@@ -130,8 +130,9 @@ export class ClientCalls {
     else if (outcome[0] === 'reply' || outcome[0] === 'refused') {
       const call = this.#numbered.get(outcome[2])
       this.#inFlightBytes -= this.#inFlight.get(outcome[2]) ?? 0
-      this.#inFlight.delete(outcome[2])
+      const isUnknown = this.#inFlight.delete(outcome[2]) && outcome[0] === 'refused' && outcome[3][0] === 'ERR_UNKNOWN'
       this.abandoned.decided(outcome[2])
+      if (isUnknown && this.#lane !== URGENT_LANE) this.abandoned.add(outcome[2], false) // a former replica may still propose its copy
       if (call !== undefined) call.sent = false // it has an outcome, so its rejection abandons nothing
       if (call !== undefined && outcome[0] === 'refused')
         this.#reject(call, new MosaikError(outcome[3][0] as `ERR_${string}`, outcome[3][1], { commands: call.commands }))

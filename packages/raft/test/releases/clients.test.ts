@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { Journal } from '../group/world.ts'
 import { current, MixedGroup, previous } from './mixed.ts'
 
 /** A place that only reads runs a client, and the others run replicas without an application. */
@@ -55,4 +56,32 @@ it('clients of both releases work while their replicas are upgraded and rolled b
   await world.run(work())
   expect([await write, rows.get('doubtful')]).toEqual(['aborted', checked])
   expect(clients.flatMap(({ warnings }) => warnings)).toEqual([])
+})
+
+it("a group's client waits for a current member, and members of the previous release apply its batches and fences", async () => {
+  await using mixed = new MixedGroup('group clients', 'disk', (program, groups, storage, isClient) => ({
+    group: groups.join({
+      key: program.groupKey('lines'),
+      machine: new Journal(),
+      ...(isClient ? { copy: false } : { storage, replicas: 3 }),
+    }),
+  }))
+  const { world } = mixed
+  const members = [await mixed.add(previous), await mixed.add(previous), await mixed.add(previous)]
+  await mixed.settled(members)
+  const { run, endpoint, warnings } = await mixed.add(current, true)
+  const batch = run.group.executeMany(['a', 'b'], { timeout: '1m' })
+  await world.run(11_000)
+  expect(warnings).toEqual([expect.stringContaining('needs members of release 0.9')])
+  await world.run(mixed.replace(members[0], current, 'closed'))
+  expect((await world.run(batch)).replies).toEqual([1, 2])
+  const leader = await mixed.settled(members)
+  const index = leader.group.committed.value + 1 // of the fence, which follows a write that is lost with its link
+  expect(leader.program).toBe(previous)
+
+  const heal = world.partition(endpoint)
+  await expect(world.run(run.group.execute('lost', { timeout: 100 }))).rejects.toMatchObject({ code: 'ERR_UNKNOWN' })
+  world.breakConnection(endpoint, members[0].endpoint)
+  heal()
+  for (const { group } of mixed.runs.toReversed()) expect(await world.run(group.query('all'))).toEqual({ result: ['a', 'b'], index })
 })
