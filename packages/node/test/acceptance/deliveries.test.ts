@@ -159,9 +159,8 @@ describe('a waiting producer', () => {
     }))
 })
 
-it('a subscription on the previous protocol is resumed while its producer closes', () =>
+it('a subscription is resumed while its producer closes', () =>
   withProducer('wait', async ({ world, source, sink, producer, sleep, read, send }) => {
-    source.discovery.endpoint.unhandle('/mosaik/streams/1.1')
     const consumer = await read(1_000)
     await send(50)
     world.clock.after(5_000, () => world.breakConnection(source, sink))

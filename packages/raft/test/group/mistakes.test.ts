@@ -1,7 +1,6 @@
 /** Takes the usual mistakes in a state machine through a snapshot, a restart of all members and a corrected release. */
 import { createHash } from 'node:crypto'
 import { format } from 'node:util'
-import { queryObjects } from 'node:v8'
 import { cbor } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
@@ -254,18 +253,6 @@ it('a backup hashes its file in small steps', async ({ onTestFinished }) => {
   }
   expect((await cluster.run(group.backup())).length).toBeGreaterThan(4_000_000)
   expect(most).toBeLessThan(600_000)
-})
-
-it('a restored group releases its file', async () => {
-  class Backup extends Uint8Array {}
-  await using cluster = await simGroup({ machine: ledger(), seed: 1, members: 1 })
-  const { group, groups } = await cluster.settled()
-  await cluster.run(group.execute('a'))
-  const restore = (file) => groups.join({ key: groupKey('new'), machine: ledger()(), restore: new Backup(file) })
-  const restored = restore(await cluster.run(group.backup()))
-  await cluster.pass('10s')
-  expect(queryObjects(Backup)).toBe(0)
-  expect((await cluster.run(restored.query(null))).result).toEqual(['a'])
 })
 
 it('a member warns when a merge discards its commands', async () => {
