@@ -15,7 +15,7 @@ const HANDLES: ReadonlySet<string> = new Set([
   'FunctionDef', 'FunctionDescription', 'FunctionReport', 'Functions', 'Group', 'GroupDescription', 'GroupKey', 'GroupTransition', 'Groups',
   'History', 'MapReader', 'MapTransaction', 'MapWriter', 'Network', 'NodeReport', 'OptionNames', 'PeerEntry', 'PeerView', 'SimDisk',
   'SimMember', 'StreamDef', 'StreamDescription', 'StreamingFunctionDef', 'Streams', 'TicketCache', 'TopicWriter', 'TransactionMap',
-  'WorkQueueWriter',
+  'WorkQueueWriter', 'Database',
 ]) // prettier-ignore
 
 /** What programs do with values of a type. A written type must not narrow, and a read type must not widen. */
