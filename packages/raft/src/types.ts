@@ -477,7 +477,7 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
 }
 
 /**
- * A client's handle on a group. A client is no member: it holds no state, calls no method of its machine, and sends its calls
+ * A client's handle on a group. A client is not a member: it holds no state, calls no method of its machine, and sends its calls
  * to one member, its replica. Calls have the promises and errors of a {@link Group}'s.
  */
 export interface RemoteGroup<Command, Query, Result, Reply>

@@ -39,7 +39,7 @@ async function service(scene, options = {}, more = {}) {
   return { nodes, groups, node, client, replica: () => nodes.find((each) => each.groups.describe()[0].clients !== undefined) }
 }
 
-it('a client calls a group with settings of its own, and is no member', () =>
+it('a client calls a group with settings of its own, and is not a member', () =>
   stage(1, async (scene) => {
     const { groups, client } = await service(scene, { consensus: 'fast', sync: { fetchBatchSize: 10 } }, { rulesVersion: 2 })
     const [one, many] = await Promise.all([client.execute('a'), client.executeMany(['b', 'c'])])
