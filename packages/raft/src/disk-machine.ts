@@ -1,0 +1,57 @@
+import type { Machine, SnapshotItem, SnapshotReceiver } from './types.ts'
+
+/**
+ * A machine that keeps its state on disk. Its changes are provisional until `checkpoint`, as in one open transaction.
+ * After a restart, Mosaik replays the commands since the last checkpoint. Its group needs `replicas` and a data directory.
+ *
+ * - If a method throws an error whose `code`, or that of a `cause`, reports disk trouble (such as `ENOSPC` or `EIO`), the
+ *   member calls `close`, and later starts again with `recover`. Any other error fails the group on this node.
+ * - If `apply` returns an `Error`, the command's call rejects with its message and `ERR_HANDLER_FAILED`.
+ */
+export interface DiskStateMachine<Command, Query, Result, Reply = void> extends Machine<Command, Query, Result, Reply> {
+  /** Size of the machine's files in bytes, for reports and the warnings about disk space. Reading it must be cheap. */
+  readonly bytes?: number
+  /**
+   * Opens the machine at its last checkpoint, and returns that checkpoint's note. Without a checkpoint, it starts from
+   * the initial state and returns undefined. `directory` exists, and belongs to this machine until `close`.
+   */
+  recover(directory: string): Uint8Array | undefined
+  /** Makes the state and `note` durable, in one atomic step. The *note* is Mosaik's own part of the state, of a few kB. */
+  checkpoint(note: Uint8Array): void
+  /**
+   * Returns a hash of the changes that `apply` and `applyRules` have made since the last checkpoint. Members compare
+   * these digests. Without this method, they cannot notice that their states differ.
+   */
+  digest?(): Uint8Array
+  /** Changes the state to a version of the rules. An upgrade calls it once for each version that it passes, in order. */
+  applyRules?(rulesVersion: number): void
+  /** Opens a view of the checkpoint that is the last one at this call. Only transfers and backups open views. */
+  source(): CheckpointView | Promise<CheckpointView>
+  /**
+   * Returns a receiver for the items of another member's view, and discards any earlier receiver. Its `commit` is
+   * provisional too, so the last checkpoint must survive it. A commit without items gives the initial state.
+   */
+  receiver(): SnapshotReceiver
+  /**
+   * Checks a backup for the option `restore`, and throws if it is unusable. A backup is a file with the values of a view's
+   * items, one after the other. The machine may not be open yet. Without this method, the group has no backups.
+   */
+  openBackup?(path: string): CheckpointBackup
+  /** Discards the changes since the last checkpoint, and closes the files. All views have been closed or are still opening. */
+  close?(): void | Promise<void>
+}
+
+/** The items of one checkpoint. Later commands and checkpoints do not change them. They may differ between members. */
+export interface CheckpointView {
+  /** Returns the items in ascending bytewise order of their keys, without those below `from`. */
+  items(from?: Uint8Array): Iterable<SnapshotItem>
+  close(): void
+}
+
+/** A backup from which a {@link DiskStateMachine} can start. It holds no open file. */
+export interface CheckpointBackup {
+  /** The note of the saved checkpoint. Undefined for a file that another program has written. */
+  readonly note: Uint8Array | undefined
+  /** Copies the backup beside the open machine's state, as a receiver would. */
+  load(signal: AbortSignal): Promise<Pick<SnapshotReceiver, 'commit'>>
+}
