@@ -179,7 +179,10 @@ export type { InspectOptions, NodeReport } from '@mosaik/inspect'
 export { fileLog, groupKey, groupKeyFrom, memoryLog, randomGroupKey } from '@mosaik/raft'
 export type {
   ApplyContext,
+  CheckpointBackup,
+  CheckpointView,
   ConsensusOptions,
+  DiskStateMachine,
   Group,
   GroupEvent,
   GroupKey,

@@ -1,4 +1,4 @@
-import type { Machine, SnapshotItem, SnapshotReceiver } from './types.ts'
+import type { Machine, SnapshotItem, SnapshotReceiver } from './machine.ts'
 
 /**
  * A machine that keeps its state on disk. Its changes are provisional until `checkpoint`, as in one open transaction.
@@ -54,4 +54,8 @@ export interface CheckpointBackup {
   readonly note: Uint8Array | undefined
   /** Copies the backup beside the open machine's state, as a receiver would. */
   load(signal: AbortSignal): Promise<Pick<SnapshotReceiver, 'commit'>>
+}
+
+export function isOnDisk(machine: unknown): machine is DiskStateMachine<unknown, unknown, unknown, unknown> {
+  return ['checkpoint', 'recover', 'source', 'receiver'].every((name) => typeof Reflect.get(Object(machine) as object, name) === 'function')
 }

@@ -43,6 +43,7 @@ export type {
   CutTail, EndedLog, LogEntry, LogStore, LogWrite, NewSnapshot, NextHistory, Opened, OpenOptions, SnapshotMark,
   StoreSpace,
 } from './storage/types.ts' // prettier-ignore
+export type { CheckpointBackup, CheckpointView, DiskStateMachine } from './disk-machine.ts'
 export type {
   ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions, RemoteGroup, ReplicaOptions,
   KeyedStateMachine, Machine, Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine, UnreadyGroup,

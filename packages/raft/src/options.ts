@@ -1,6 +1,7 @@
 import type { TicketValidator } from '@mosaik/core'
 import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { HeartbeatTiming } from './bond/types.ts'
+import { isOnDisk } from './disk-machine.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { LEVEL_OF_RELEASE, MAX_LEVEL, RELEASES } from './logic/level.ts'
 import { DEFAULT_LIMITS, type Limits, type Timing } from './logic/options.ts'
@@ -81,12 +82,28 @@ export const RESUBMIT_BYTES: number = 64 * 1024 * 1024
 const MAX_FETCH_BATCH = 1_000_000
 const MIN_SYNC_TIME = '10ms'
 const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapshotRequestTimeout: 15_000, fetchTimeout: 5_000 }
+/** The transfer of a checkpoint starts over if either end gives up, so both wait longer. */
+const CHECKPOINT_SYNC: SyncSettings = { ...SYNC, snapshotTtl: 30_000, snapshotRequestTimeout: 30_000 }
+/** Checkpoints are cheap, so they are frequent. Transfers are not, so the log behind a checkpoint is long. */
+const CHECKPOINT_LIMITS: Limits = {
+  ...DEFAULT_LIMITS,
+  hasCheckpoints: true,
+  snapshotEntries: 2_048,
+  snapshotBytes: 4 * 1024 * 1024,
+  tailEntries: 131_072,
+  tailBytes: 64 * 1024 * 1024,
+}
 
 /**
  * Validates the options of `join` and applies defaults. `durable` is whether this node's store is durable. Throws
  * `ERR_INVALID_OPTION`.
  */
-export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: Sizing, maxLevel: number = MAX_LEVEL): GroupSettings {
+export function groupSettings(
+  options: JoinOptions & { machine?: unknown },
+  durable: boolean,
+  ofNode?: Sizing,
+  maxLevel: number = MAX_LEVEL,
+): GroupSettings {
   const given: ConsensusOptions = options.consensus === 'fast' ? { preset: 'fast' } : check.options('consensus', options.consensus)
   const base = given.preset === 'fast' ? FAST : NORMAL
   const ms = (name: keyof ConsensusOptions & keyof Defaults, min: number): number =>
@@ -114,6 +131,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     queryTimeout: ms('queryTimeout', 1),
   }
   const sizing = sizingOf(options, ofNode)
+  const hasCheckpoints = isOnDisk(options.machine)
   const preference = resolvePreference(options.preference)
   const mayVote = durable || check.oneOf('consensus.voters', given.voters, VOTERS, { default: 'any' }) === 'any'
   return {
@@ -122,7 +140,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     timingInId: options.timingInId ?? true,
     forwardTimeout: ms('forwardTimeout', 1),
     inFlightUntil: options.inFlightUntil ?? 'appended',
-    sync: syncSettings(options.sync),
+    sync: syncSettings(options.sync, hasCheckpoints ? CHECKPOINT_SYNC : SYNC),
     maxVoters: maxVotersOf(given, sizing.replicas),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
     ...sizing,
@@ -130,7 +148,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,
-    limits: limitsFor(options.retention),
+    limits: limitsFor(options.retention, hasCheckpoints ? CHECKPOINT_LIMITS : DEFAULT_LIMITS),
     resubmitBytes: check.integer('retention.resubmitBytes', options.retention?.resubmitBytes, { min: 0, default: undefined }),
   }
 }
@@ -139,15 +157,15 @@ export function maxVotersOf({ maxVoters }: ConsensusOptions, replicas = 0): numb
   return check.integer('consensus.maxVoters', maxVoters, { min: 1, max: 255, default: Math.max(MAX_VOTERS, replicas) })
 }
 
-function syncSettings(options: SyncOptions | undefined): SyncSettings {
+function syncSettings(options: SyncOptions | undefined, defaults: SyncSettings): SyncSettings {
   const given = check.options('sync', options)
   const ms = (name: 'snapshotTtl' | 'snapshotRequestTimeout' | 'fetchTimeout'): number =>
-    check.duration(`sync.${name}`, given[name] as number | undefined, { min: MIN_SYNC_TIME, default: SYNC[name] })
+    check.duration(`sync.${name}`, given[name] as number | undefined, { min: MIN_SYNC_TIME, default: defaults[name] })
   return {
     fetchBatchSize: check.integer('sync.fetchBatchSize', given.fetchBatchSize, {
       min: 1,
       max: MAX_FETCH_BATCH,
-      default: SYNC.fetchBatchSize,
+      default: defaults.fetchBatchSize,
     }),
     snapshotTtl: ms('snapshotTtl'),
     snapshotRequestTimeout: ms('snapshotRequestTimeout'),
@@ -155,12 +173,19 @@ function syncSettings(options: SyncOptions | undefined): SyncSettings {
   }
 }
 
-/** Returns the log limits for `retention`. A snapshot is due when the log reaches twice the retained size. */
-function limitsFor(retention: JoinOptions['retention']): Limits {
+/** Returns the log limits for `retention`. A snapshot is due when the log reaches twice the retained size, and a checkpoint much earlier. */
+function limitsFor(retention: JoinOptions['retention'], defaults: Limits): Limits {
   const { entries, bytes } = check.options('retention', retention)
-  const tailEntries = check.integer('retention.entries', entries, { min: 1, max: MAX_RETENTION, default: DEFAULT_LIMITS.tailEntries })
-  const tailBytes = check.integer('retention.bytes', bytes, { min: 1, default: DEFAULT_LIMITS.tailBytes })
-  return { ...DEFAULT_LIMITS, tailEntries, tailBytes, snapshotEntries: 2 * tailEntries, snapshotBytes: 2 * tailBytes }
+  const tailEntries = check.integer('retention.entries', entries, { min: 1, max: MAX_RETENTION, default: defaults.tailEntries })
+  const tailBytes = check.integer('retention.bytes', bytes, { min: 1, default: defaults.tailBytes })
+  const due = (tail: number, most: number): number => (defaults.hasCheckpoints === true ? Math.min(tail, most) : 2 * tail)
+  return {
+    ...defaults,
+    tailEntries,
+    tailBytes,
+    snapshotEntries: due(tailEntries, defaults.snapshotEntries),
+    snapshotBytes: due(tailBytes, defaults.snapshotBytes),
+  }
 }
 
 export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {

@@ -23,6 +23,8 @@ export interface ReadStateOptions extends WaitOptions {
   stale?: boolean
   /** @internal Copies the response of `GroupLeadership.onQuestion` instead of the state. */
   question?: Uint8Array
+  /** @internal Takes the backup of a machine on disk. The copy then has no items, and counts bytes. */
+  save?: (file: AsyncIterable<Uint8Array>) => Promise<void>
   /** Called with the number of items received so far and the total number of items. */
   onProgress?: (received: number, count: number) => void
 }
@@ -42,6 +44,7 @@ const READ = optionNames<ReadStateOptions>('readGroupState', {
   key: true,
   stale: true,
   question: true,
+  save: true,
   onProgress: true,
   signal: true,
 })
@@ -56,7 +59,7 @@ const READ = optionNames<ReadStateOptions>('readGroupState', {
 export async function readGroupState(endpoint: Endpoint, options: ReadStateOptions): Promise<GroupStateCopy> {
   const { signal } = check.options('options', options)
   warnUnknownOptions(endpoint.logger, READ, options)
-  const { member, group, key, stale, question, onProgress } = options
+  const { member, group, key, stale, save, question = save && Uint8Array.of(0), onProgress } = options
   check.peerId('member', member)
   checkGroupId(group)
   const instruction = { group, action: stale === true ? 'read-stale' : 'read', to: undefined } as const
@@ -72,14 +75,23 @@ export async function readGroupState(endpoint: Endpoint, options: ReadStateOptio
     if (question !== undefined) link.send(question)
     const head = decodeStateHead(await receive())
     const pieces: Uint8Array[] = []
-    for (let received = 0; received < head.count;) {
+    let received = 0
+    async function* file(): AsyncGenerator<Uint8Array> {
+      for (let piece = await receive(); piece.length > 0; piece = await receive()) {
+        received += piece.length
+        onProgress?.(received, Math.max(received, head.count))
+        yield Buffer.from(piece)
+      }
+    }
+    if (save !== undefined) await save(file())
+    for (const count = save === undefined ? head.count : 0; received < count;) {
       const { complete, bytes } = decodePiece(await receive())
       pieces.push(bytes)
       received = complete
       onProgress?.(received, head.count)
     }
     await link.close(CloseReasons.Success)
-    return { ...head, items: Buffer.concat(pieces) }
+    return { ...head, count: received, items: Buffer.concat(pieces) }
   } catch (error) {
     const { ended } = link
     link.abort(CloseReasons.Cancelled)

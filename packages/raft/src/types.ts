@@ -1,5 +1,6 @@
-import type { Datum, Duration, Endpoint, GroupId, NetworkId, PeerId, TicketValidator, WaitOptions, Watch } from '@mosaik/core'
+import type { Duration, Endpoint, GroupId, PeerId, TicketValidator, WaitOptions, Watch } from '@mosaik/core'
 import type { Bond } from './bond/types.ts'
+import type { DiskStateMachine } from './disk-machine.ts'
 import type { ConsensusOptions, GroupIdParts, SyncOptions } from './group-id.ts'
 import type { GroupKey } from './group-key.ts'
 import type { Standing } from './logic/effects.ts'
@@ -7,139 +8,11 @@ import type { LEVEL_OF_RELEASE } from './logic/level.ts'
 import type { Preference } from './logic/options.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
 import type { GroupLeadership } from './leadership.ts'
+import type { KeyedStateMachine, StateMachine } from './machine.ts'
 import type { LogStore } from './storage/types.ts'
 
 export type { Bond } from './bond/types.ts'
-
-/**
- * The position of a command in its group's log. It is the same on every member, and `(index, offset)` identifies the
- * command.
- */
-export interface ApplyContext {
-  readonly index: Index
-  /** Position of the command within its batch, from 0. A batch is one log entry. */
-  readonly offset: number
-  readonly term: Term
-  readonly groupId: GroupId
-  readonly networkId: NetworkId
-  /** The version of the rules by which to apply the command. Absent, which means 0, until the group's first `upgrade`. */
-  readonly rulesVersion?: number
-}
-
-/**
- * The state machine that a group replicates. Every member applies the same commands in the same order, so `apply` must
- * depend only on the state and its arguments: no clock, no randomness, no other I/O. If `apply` throws, the group fails
- * on this node (`ERR_GROUP_FAILED`). To refuse a command, return a reply that says so. Only `query` may be async.
- */
-export interface Machine<Command, Query, Result, Reply = void> {
-  /**
-   * The machine's name. Name and `version` are part of the group's id, so nodes with different machines never join the
-   * same group.
-   */
-  readonly name: string
-  /** The machine's version. Another version is another group, which starts empty. To keep the data, raise `rulesVersion`. */
-  readonly version?: number
-  /**
-   * The newest version of the rules that `apply` implements. Default 0. Raise it with every change that would make old
-   * and new members reach different states or replies, and keep the earlier rules: `apply` must follow
-   * `context.rulesVersion`, which rises only through `Group.upgrade`.
-   */
-  readonly rulesVersion?: number
-  /** Codecs or schemas for the machine's values. Each defaults to CBOR without validation. */
-  readonly codecs?: {
-    readonly command?: Datum<Command>
-    readonly query?: Datum<Query>
-    readonly result?: Datum<Result>
-    readonly reply?: Datum<Reply>
-  }
-  apply(command: Command, context: ApplyContext): Reply
-  /**
-   * Returns the result of a query. Must not change the state. The result is not copied: if it is a mutable part of the
-   * state, later commands change it, and a caller that changes it corrupts this member.
-   */
-  query(query: Query): Result
-}
-
-/**
- * A machine whose snapshot is a single value. Encoding that value blocks the event loop, so use this only for small
- * states.
- */
-export interface StateMachine<Command, Query, Result, Reply = void, Snapshot = unknown> extends Machine<Command, Query, Result, Reply> {
-  readonly codecs?: Machine<Command, Query, Result, Reply>['codecs'] & { readonly snapshot?: Datum<Snapshot> }
-  /** Returns the whole state. The returned value must not change when later commands change the state. */
-  snapshot(): Snapshot
-  /** Replaces the whole state. */
-  install(snapshot: Snapshot): void
-}
-
-/**
- * A machine whose state consists of any number of keyed items. Snapshots are read and installed a few thousand items at
- * a time, so they do not block the event loop. Hold the state in a persistent (immutable) data structure, so that
- * taking a view of it is cheap.
- *
- * ```ts
- * const source = (): SnapshotSource => {
- *   const now = tree // immutable: commands to come make another one
- *   return { count: now.size, items: (from) => now.entriesFrom(from) }
- * }
- * const receiver = (): SnapshotReceiver => {
- *   let aside = emptyTree
- *   return {
- *     add: (items) => void (aside = aside.withAll(items)),
- *     commit: () => void (tree = aside),
- *   }
- * }
- * ```
- */
-export interface KeyedStateMachine<Command, Query, Result, Reply = void> extends Machine<Command, Query, Result, Reply> {
-  /**
-   * Returns a view of the current state, from which a snapshot is made. The view must stay the same when later commands
-   * change the state. This method is called every few thousand commands.
-   */
-  source(): SnapshotSource
-  /**
-   * Returns a receiver that builds a new state from snapshot items. The current state stays in use until the receiver
-   * commits.
-   */
-  receiver(): SnapshotReceiver
-}
-
-/** One item of a state. Every member must encode an item to the same bytes, and keys are unique within a state. */
-export type SnapshotItem = readonly [key: Uint8Array, value: Uint8Array]
-
-/** An immutable view of a state's items. */
-export interface SnapshotSource {
-  readonly count: number
-  /**
-   * Returns the items in ascending bytewise order of their keys. Items with a key below `from` are skipped; by default
-   * none are. The implementation should find its starting point without scanning earlier items.
-   */
-  items(from?: Uint8Array): Iterable<SnapshotItem>
-  /**
-   * Optional faster form of `items(from)`, which avoids an allocation per item by writing the items into a buffer.
-   *
-   * It writes items to the start of `target`: as many as fit, and at most `maxItems`. Each item consists of key length
-   * (u32, big-endian), value length (u32, big-endian), key and value. `target` may have a `byteOffset` other than 0.
-   *
-   * Returns the number of bytes written (`length`), and the key of the first item that was left out, if any (`next`).
-   */
-  packItems?(from: Uint8Array, target: Uint8Array, maxItems: number): { readonly length: number; readonly next: Uint8Array | undefined }
-}
-
-/** Builds a state from its items, which arrive in the order of their keys. */
-export interface SnapshotReceiver {
-  /**
-   * Adds the next items. The receiver may keep their bytes without copying them. The items of one call share a buffer,
-   * so keeping one of them keeps that whole buffer in memory.
-   */
-  add(items: readonly SnapshotItem[]): void
-  /**
-   * Replaces the machine's state with the added items. If this is never called, the receiver is discarded and the state
-   * is unchanged.
-   */
-  commit(): void
-}
-
+export type * from './machine.ts'
 export type { Preference, Standing }
 
 export interface JoinOptions extends ReplicaOptions {
@@ -154,9 +27,9 @@ export interface JoinOptions extends ReplicaOptions {
    * The contents of a file from `Group.backup` or `mosaik backup`. If the group does not exist yet, it starts with that
    * state and its `rulesVersion`. The saved group may have had another key, validators and settings. A group that exists
    * keeps its state. `join` throws `ERR_INVALID_DATUM` for a damaged file, and `ERR_INVALID_OPTION` for that of another
-   * machine or of later rules. Not part of the group's id.
+   * machine or of later rules. A machine on disk takes `{ from: path }` instead. Not part of the group's id.
    */
-  restore?: Uint8Array | undefined
+  restore?: Uint8Array | { readonly from: string } | undefined
   /** How willing this member is to vote and lead. Default `normal`. */
   preference?: Preference
   /** Members must hold valid tickets for all of these validators. Part of the group's id. */
@@ -165,7 +38,7 @@ export interface JoinOptions extends ReplicaOptions {
   /**
    * How much of the log to keep before the latest snapshot, so that a member that was briefly away can catch up from
    * the log. `entries` limits the number of entries (default 4 096, up to 2²⁴), and `bytes` limits their size (default
-   * 8 MiB).
+   * 8 MiB). For a machine on disk, the defaults are 131 072 and 64 MiB.
    *
    * A snapshot is taken when the log grows to twice the limit, or later if the state is large. This option is not part
    * of the group's id.
@@ -291,6 +164,10 @@ export interface GroupDescription extends GroupStatus {
    */
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
   readonly store: LogStore
+  /** Size of the files of a machine on disk, in bytes. */
+  readonly stateBytes?: number | undefined
+  /** The bytes that this member has received of a checkpoint, and an estimate of its size. */
+  readonly transfer?: { readonly received: number; readonly total: number } | undefined
   /** @internal The clients that this member serves: the entries applied since the last frame to each, and the bytes that wait on its link. */
   readonly clients?: readonly { readonly peerId: PeerId; readonly lag: number; readonly queuedBytes: number }[]
 }
@@ -377,6 +254,7 @@ export interface CallOptions extends WaitOptions {
  * - `ERR_TOO_LARGE`: the commands exceed 16 MiB. `error.commands` has them.
  * - `ERR_INVALID_DATUM`: a command cannot be encoded, or it was applied and its reply cannot be.
  * - `ERR_FULL`: nothing was sent, because the machine gives no complete snapshot, and the log has reached its limit.
+ * - `ERR_HANDLER_FAILED`: a machine on disk has refused the command. `error.cause` has the `name` and `code` of its error.
  * - `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED` or `ERR_STORAGE`.
  */
 export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
@@ -425,6 +303,11 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * `index` is the last entry that the result reflects.
    */
   query(query: Query, options?: CallOptions & { consistency?: 'strong' | 'weak' }): Promise<{ result: Result; index: Index }>
+  /**
+   * Writes the state of a machine on disk to the file `to`, which is replaced in one step at the end. The call waits for
+   * a checkpoint with every command that was acknowledged before it. It also rejects with `ERR_STORAGE`.
+   */
+  backup(options: CallOptions & { to: string }): Promise<{ index: Index; bytes: number }>
   /**
    * Returns the contents of a backup file, from which a new group can start (`JoinOptions.restore`). It holds the state
    * at one index, with every command that was acknowledged before this call, and is not encrypted. The group keeps
@@ -534,7 +417,10 @@ export interface Groups extends AsyncDisposable {
    * The handle reports all later errors.
    */
   join<Command, Query, Result, Reply>(
-    options: JoinOptions & { machine: KeyedStateMachine<Command, Query, Result, Reply>; copy?: true },
+    options: JoinOptions & {
+      machine: KeyedStateMachine<Command, Query, Result, Reply> | DiskStateMachine<Command, Query, Result, Reply>
+      copy?: true
+    },
   ): Group<Command, Query, Result, Reply>
   join<Command, Query, Result, Reply, Snapshot>(
     options: JoinOptions & { machine: StateMachine<Command, Query, Result, Reply, Snapshot>; copy?: true },
@@ -542,7 +428,10 @@ export interface Groups extends AsyncDisposable {
   /** With `copy: false`, makes this node a client of the group. Only the options in the group's id, and `name`, then have an effect. */
   join<Command, Query, Result, Reply, Snapshot>(
     options: JoinOptions & {
-      machine: KeyedStateMachine<Command, Query, Result, Reply> | StateMachine<Command, Query, Result, Reply, Snapshot>
+      machine:
+        | KeyedStateMachine<Command, Query, Result, Reply>
+        | DiskStateMachine<Command, Query, Result, Reply>
+        | StateMachine<Command, Query, Result, Reply, Snapshot>
       copy: boolean
     },
   ): RemoteGroup<Command, Query, Result, Reply>

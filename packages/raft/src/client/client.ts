@@ -206,7 +206,8 @@ export class GroupClient {
   }
 
   #method<T>(resultOf: (index: Index, replies: readonly unknown[]) => T): CallMethod<T> {
-    const open = (reply: unknown): unknown => this.#init.host.openReply(this.#init.host.decodeReply(reply as Uint8Array | string))
+    const open = (reply: unknown, offset: number, { length }: readonly unknown[]): unknown =>
+      this.#init.host.openReply(this.#init.host.decodeReply(reply as Uint8Array | string), offset, length)
     return {
       kind: 'execute',
       resultOf: ({ index, replies }) => resultOf(index, replies.map(open)),

@@ -120,7 +120,10 @@ export class Applier {
       this.#level = Math.max(this.#level, data.level)
       listener.upgraded?.()
     } else if (data.kind === 'rules') {
-      this.#setRules(Math.max(this.#rulesVersion, this.#env.host.checkRules(data.version)))
+      const { host } = this.#env
+      const version = Math.max(this.#rulesVersion, host.checkRules(data.version))
+      for (let next = this.#rulesVersion + 1; host.disk !== undefined && next <= version; next++) host.disk.applyRules(next)
+      this.#setRules(version)
     }
     return undefined
   }
@@ -243,14 +246,16 @@ export class Applier {
 
   /** Resets the state to what it was before the first command. */
   reset(): void {
-    const machine = this.#env.host.receiver()
+    const { host } = this.#env
+    if (host.disk !== undefined) return this.startFrom(host.disk.receiver(), 0)
+    const machine = host.receiver()
     machine.add([...this.#genesis.source.items()])
     this.startFrom(machine, 0)
     this.#loss = this.#genesis.loss
   }
 
   /** Replaces the state with what `machine` has received, without client sessions. */
-  startFrom(machine: SnapshotReceiver, rulesVersion: number): void {
+  startFrom(machine: Pick<SnapshotReceiver, 'commit'>, rulesVersion: number): void {
     machine.commit()
     this.#loss = undefined
     this.#level = 0

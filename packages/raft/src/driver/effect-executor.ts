@@ -17,7 +17,7 @@ import type { LineageMigration } from './lineage/migration.ts'
 import type { Resubmission } from './lineage/resubmission.ts'
 import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
-import type { SnapshotManager } from './snapshot/manager.ts'
+import type { Snapshots } from './snapshot/manager.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
 export interface ExecutorContext extends DriverContext {
@@ -25,7 +25,7 @@ export interface ExecutorContext extends DriverContext {
   readonly calls: CallLanes
   readonly reads: PendingReads
   readonly applier: Applier
-  readonly snapshots: SnapshotManager
+  readonly snapshots: Snapshots
   readonly restorer: BackupRestorer
   readonly resubmission: Resubmission
   readonly contributor: Contributor
@@ -117,7 +117,7 @@ export class EffectExecutor {
       case 'diverged':
         return effect.isReplay === true ? env.logger.warn(DISPUTED, effect.index) : this.#onDiverged(effect.peerId, effect.index)
       case 'fatal':
-        return context.fail(new MosaikError('ERR_GROUP_FAILED', effect.reason + (effect.isOfState === true ? env.host.adviceOnState : '')))
+        return this.#onFatal(effect.reason, effect.isOfState === true)
       case 'departed':
         return context.shutdown.end()
       case 'lineage':
@@ -159,6 +159,14 @@ export class EffectExecutor {
     env.metrics.count('raft.lineages')
     if (lineage.parent !== undefined) env.metrics.count('raft.lineages.recovered')
     view.events.publish(lineageEvent(lineage))
+  }
+
+  #onFatal(reason: string, isOfState: boolean): void {
+    const { host } = this.#context.env
+    const fail = (advice: string): void => this.#context.fail(new MosaikError('ERR_GROUP_FAILED', reason + advice))
+    // A machine on disk first writes its last checkpoint.
+    if (isOfState && host.disk !== undefined) this.queue.push(() => fail(''))
+    else fail(isOfState ? host.adviceOnState : '')
   }
 
   #onDiverged(peerId: PeerId, index: number): void {
@@ -262,7 +270,7 @@ export class EffectExecutor {
   #takeSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, applier, readiness, env } = this.#context
     const { index } = snapshot
-    const isReplay = readiness.phase === 'behind' && env.host.merging === undefined
+    const isReplay = readiness.phase === 'behind' && env.host.merging === undefined && env.host.disk === undefined
     this.queue.push(() => {
       if (this.#context.incarnation !== incarnation) return
       snapshots.take(snapshot, applier.view()).then(
@@ -276,10 +284,9 @@ export class EffectExecutor {
   /** Fetches and installs a snapshot. The result is ignored if `incarnation` has ended by then. */
   #fetchSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, view } = this.#context
-    const { term, index } = snapshot
     this.#context.life.unload(incarnation.core.state)
     snapshots.fetch(snapshot, {
-      onSwapped: () => {
+      onSwapped: ({ term, index }) => {
         if (this.#context.incarnation !== incarnation) return
         this.#context.life.isUnloaded = false
         this.queue.clear()
@@ -287,7 +294,7 @@ export class EffectExecutor {
         view.committed.set(index)
         view.position.set({ term, index })
       },
-      onDone: () => incarnation.runner.submit({ type: 'snapshot-installed', snapshot, size: snapshots.size }),
+      onDone: (meta) => incarnation.runner.submit({ type: 'snapshot-installed', snapshot: meta, size: snapshots.size }),
       onGivenUp: () =>
         this.#context.life.isUnloaded ? this.#context.life.reload() : incarnation.runner.submit({ type: 'snapshot-failed' }),
       onError: (error) => this.#context.fail(error),

@@ -1,8 +1,12 @@
 import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
-import { encodeCompatibly, type Loss, Unfinished, withoutCopies } from '@mosaik/core/internal'
+import { diskTroubleOf, encodeCompatibly, type Loss, Unfinished, withoutCopies } from '@mosaik/core/internal'
+import { isOnDisk } from '../disk-machine.ts'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
+import { NO_ITEMS } from '../wire/annex.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
+import { GuardedDisk } from './checkpoint/guarded-disk.ts'
+import { encodeRejection, rejectionIn } from './checkpoint/rejection.ts'
 import { abandonIfPromise, synchronous } from './synchronous.ts'
 
 const NO_KEY = new Uint8Array()
@@ -101,6 +105,8 @@ export class GuardedMachine {
   readonly preferredLevel: number
   /** See `Machine.rulesVersion`. */
   readonly rulesVersion: number
+  /** Set for a machine on disk. To the other methods of this class, its state has no items. */
+  readonly disk: GuardedDisk | undefined
   readonly #levels: Levels
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
@@ -127,6 +133,7 @@ export class GuardedMachine {
     const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
     this.#machine = machine
     this.merging = mergingOf(machine)
+    this.disk = isOnDisk(machine) ? new GuardedDisk(machine, (doing, cause) => this.#failure(doing, cause)) : undefined
     const levels = machine as Levels
     // An application's machine may have a `levelOf` or a `fallback` that means something else.
     this.#levels = this.merging !== undefined || levels.needsUpgrade !== undefined ? levels : {}
@@ -248,6 +255,7 @@ export class GuardedMachine {
 
   /** Applies one command, and returns its reply in the form that a client session stores. Throws `ERR_GROUP_FAILED`. */
   apply(payload: Uint8Array, context: ApplyContext): unknown {
+    if (this.disk !== undefined) this.disk.hasChanges = true
     try {
       return this.#keep(this.#machine.apply(this.#commands.decode(payload), context))
     } catch (cause) {
@@ -289,6 +297,7 @@ export class GuardedMachine {
     const isBuiltIn = this.merging !== undefined
     const promised = !isBuiltIn && abandonIfPromise(reply) ? 'apply() has returned a promise, but must be synchronous' : undefined
     try {
+      if (this.disk !== undefined && reply instanceof Error) return new KeptReply(encodeRejection(reply))
       if (typeof reply === 'object' && reply !== null) {
         const bytes = this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply)
         const loss = this.#takeLoss()
@@ -306,6 +315,8 @@ export class GuardedMachine {
   /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */
   query(query: unknown): unknown {
     this.#queries.encode(query)
+    if (this.disk?.isOpen === false)
+      throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await group.when.online(), or make a strong query')
     return this.#machine.query(query)
   }
 
@@ -338,8 +349,10 @@ export class GuardedMachine {
     return NO_REPLY.equals(bytes) ? new FailedReply('its codec has refused it') : new KeptReply(bytes)
   }
 
-  /** Converts a stored reply to a fresh copy for the caller. Throws `ERR_INVALID_DATUM`. */
-  openReply(kept: unknown): unknown {
+  /** Converts a stored reply to a fresh copy for the caller. `offset` is its position in a batch of `count`. Throws `ERR_INVALID_DATUM` and `ERR_HANDLER_FAILED`. */
+  openReply(kept: unknown, offset: number = 0, count: number = 1): unknown {
+    const rejection = this.disk !== undefined && kept instanceof KeptReply ? rejectionIn(kept.bytes, offset, count) : undefined
+    if (rejection !== undefined) throw rejection
     if (kept instanceof FailedReply) {
       const message = `the command was applied, but the reply of the state machine '${this.name}' cannot be encoded: ${kept.reason}. Do not repeat the command; make apply() return data that fits the reply's codec`
       throw new MosaikError('ERR_INVALID_DATUM', message)
@@ -360,6 +373,7 @@ export class GuardedMachine {
 
   /** Like `source`, but returns the error for lost content beside the view. */
   lossySource(): { readonly source: SnapshotSource; readonly loss: Error | undefined } {
+    if (this.disk !== undefined) return { source: NO_ITEMS, loss: undefined }
     const machine = this.#machine
     const source = this.#guarded(TAKING, () =>
       isKeyed(machine)
@@ -379,6 +393,7 @@ export class GuardedMachine {
    * `ERR_GROUP_FAILED`.
    */
   state(): unknown {
+    if (this.disk !== undefined) return undefined
     const machine = this.#machine
     return this.#guarded(TAKING, () => (isKeyed(machine) ? machine.source() : machine.snapshot()))
   }
@@ -388,6 +403,7 @@ export class GuardedMachine {
    * state is untouched until the receiver's `commit` is called. This method and the receiver throw `ERR_GROUP_FAILED`.
    */
   receiver(stamps?: readonly SnapshotItem[], isOwn?: boolean): SnapshotReceiver {
+    if (this.disk !== undefined) return { add: () => {}, commit: () => {} }
     const machine = this.#machine
     const doing = INSTALLING
     const receiver = this.#guarded(doing, () => {
@@ -445,7 +461,8 @@ export class GuardedMachine {
 
   #failure(doing: string, cause: unknown): MosaikError {
     const message = messageOf(cause) + (doing === INSTALLING ? this.adviceOnState : '')
-    return new MosaikError('ERR_GROUP_FAILED', `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
+    const code = this.disk !== undefined && diskTroubleOf(cause) !== undefined ? 'ERR_STORAGE' : 'ERR_GROUP_FAILED'
+    return new MosaikError(code, `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
   }
 }
 

@@ -34,7 +34,7 @@ import { type MemberLeadership, NOTE_FRAME } from './leadership.ts'
 import { ProcessWatch } from './process-watch.ts'
 import { ProposalGate } from './proposal-gate.ts'
 import { Runner } from './runner.ts'
-import type { SnapshotManager } from './snapshot/manager.ts'
+import type { Snapshots } from './snapshot/manager.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
@@ -69,7 +69,7 @@ interface IncarnationContext extends DriverContext {
   readonly leadership: MemberLeadership
   readonly calls: CallLanes
   readonly contributor: Contributor
-  readonly snapshots: SnapshotManager
+  readonly snapshots: Snapshots
   readonly restorer: BackupRestorer
   onStep(state: Core['state']): void
   /** Called when a peer has announced its `quorum` option. */
@@ -150,7 +150,7 @@ class RunningIncarnation implements Incarnation {
     this.writer = new LogWriter({
       store,
       incarnation: id,
-      snapshotIndex: restored?.snapshot?.index ?? 0,
+      snapshotIndex: restored?.log?.base.index ?? restored?.snapshot?.index ?? 0,
       keptBytes: settings.resubmit ? (settings.resubmitBytes ?? (context.env.host.merging === undefined ? RESUBMIT_BYTES : 0)) : 0,
       onStored: (write) => {
         this.runner.stored(write)

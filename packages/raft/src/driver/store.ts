@@ -25,7 +25,7 @@ const READ = { entries: 1_024, bytes: 1024 * 1024 }
  * after the member has stopped, it is closed at that point.
  */
 export class StoreLease {
-  readonly #store: LogStore
+  readonly #close: () => Promise<void>
   readonly #clock: Clock
   readonly #logger: Logger
   /**
@@ -34,8 +34,12 @@ export class StoreLease {
    */
   #isOpen = Promise.resolve(false)
 
-  constructor({ store, clock, logger }: { readonly store: LogStore; readonly clock: Clock; readonly logger: Logger }) {
-    this.#store = store
+  /** `beforeClose` closes the other files that the store's lock covers. */
+  constructor(
+    { store, clock, logger }: { readonly store: LogStore; readonly clock: Clock; readonly logger: Logger },
+    beforeClose?: () => Promise<void>,
+  ) {
+    this.#close = beforeClose === undefined ? () => store.close() : () => beforeClose().finally(() => store.close())
     this.#clock = clock
     this.#logger = logger
   }
@@ -52,7 +56,7 @@ export class StoreLease {
   /** Closes the store, waiting at most `CLOSE_MS`. Never rejects. */
   async close(): Promise<void> {
     const closed = this.#isOpen
-      .then((isOpen) => (isOpen ? this.#store.close() : undefined))
+      .then((isOpen) => (isOpen ? this.#close() : undefined))
       .catch((cause: unknown) => this.#logger.warn('closing the store failed: %o', cause))
     this.#isOpen = closed.then(() => false)
     const late = Promise.withResolvers<void>()

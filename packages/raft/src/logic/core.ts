@@ -3,7 +3,7 @@ import { assert } from '@mosaik/core/internal'
 import { advanceCommit, applyCommitted } from './replication/commit.ts'
 import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
-import { onSnapshotInstalled } from './replication/follower.ts'
+import { onSnapshotChosen, onSnapshotInstalled } from './replication/follower.ts'
 import { sendHellos } from './hello.ts'
 import { announceRoundTrips, onTransferRequest } from './election/leader-placement.ts'
 import { advanceTransfer, onLoopStalling } from './election/leader-transfer.ts'
@@ -112,10 +112,10 @@ function dispatch(s: State, event: Event): void {
       return proposeMark(s, true)
     case 'log-aged':
       return pruneLog(s, event.index)
+    case 'snapshot-chosen':
     case 'snapshot-installed':
-      return onInstalled(s, event)
     case 'snapshot-failed':
-      return void (s.installing = undefined)
+      return onFetch(s, event)
     case 'successor-failed':
       return onSuccessorFailed(s)
     case 'holdings':
@@ -195,7 +195,10 @@ function onStored(s: State, write: number): void {
   advanceCommit(s)
 }
 
-function onInstalled(s: State, { snapshot, size }: Extract<Event, { type: 'snapshot-installed' }>): void {
+function onFetch(s: State, event: Extract<Event, { type: `snapshot-${'chosen' | 'installed' | 'failed'}` }>): void {
+  if (event.type === 'snapshot-chosen') return onSnapshotChosen(s, event.snapshot, event.term)
+  if (event.type === 'snapshot-failed') return void (s.installing = undefined)
+  const { snapshot, size } = event
   noteSnapshotSize(s, size)
   if (s.bootstrap.restoring === undefined) onSnapshotInstalled(s, snapshot)
   else onBackupInstalled(s, snapshot)
@@ -210,6 +213,7 @@ function restore(s: State, restored: RestoredState): void {
     if (restored.log === undefined) s.log.reset(snapshot)
     s.snapshot = snapshot
     s.lastMark = snapshot.index
+    if (s.options.limits.hasCheckpoints === true) s.taken.push(snapshot) // it may not have been compared yet
     noteSnapshotSize(s, restored.size)
   }
   // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.

@@ -39,7 +39,7 @@ export type Effect =
   | { readonly type: 'need-backup' }
   /**
    * A majority of the voters has computed the same root hash for this snapshot. The driver must keep the snapshot and
-   * serve it to other members. It may discard older snapshots.
+   * serve it to other members. It may discard older snapshots. With checkpoints, it describes where the stored log may begin.
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
   /**

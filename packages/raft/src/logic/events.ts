@@ -7,7 +7,7 @@ import type { Message, Proposal, RoundTrip, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta, SnapshotSize } from './snapshot/snapshot-meta.ts'
-import type { Index, MemberId } from './types.ts'
+import type { Index, MemberId, Term } from './types.ts'
 
 /** An input to the core. */
 export type Event =
@@ -74,6 +74,8 @@ export type Event =
   | { readonly type: 'snapshot-due' }
   /** The entries up to `index` are too old for the log's tail. */
   | { readonly type: 'log-aged'; readonly index: Index }
+  /** The member that sends a checkpoint, and is in `term`, has chosen this one in place of the offered one. */
+  | { readonly type: 'snapshot-chosen'; readonly snapshot: SnapshotMeta; readonly term: Term }
   /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */
   | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta; readonly size?: SnapshotSize | undefined }
   /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */

@@ -169,7 +169,8 @@ export interface State {
    * is the log index at which the snapshot was taken.
    */
   rooted: { readonly mark: Index; readonly root: string } | undefined
-  installing: SnapshotMeta | undefined
+  /** The snapshot that this member fetches. `offered` is the index of the offer, if its sender has chosen another checkpoint. */
+  installing: (SnapshotMeta & { readonly offered?: Index }) | undefined
   lastMark: Index
   /** The latest mark that this member has reached while it was catching up. Its root may be that of an earlier, faulty release. */
   replayedMark?: Index

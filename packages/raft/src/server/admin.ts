@@ -1,5 +1,5 @@
 import { CloseReasons, createLink, MosaikError, sleep } from '@mosaik/core'
-import type { ByteStream, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
+import type { ByteStream, Clock, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
 import { createInboundGate, deadline } from '@mosaik/core/internal'
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
@@ -11,7 +11,7 @@ import { CLIENT_PROTOCOL } from '../link/wire.ts'
 import { secretOf } from '../group-key.ts'
 import { ServedCaller } from './served-caller.ts'
 import type { SnapshotSource } from '../types.ts'
-import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
+import { encodeFile, encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
 import {
   CannotLead,
   decodeSteerRequest,
@@ -22,6 +22,7 @@ import {
   steerProof,
   type SteerRequest,
 } from '../wire/steering.ts'
+import { openCheckpoint } from '../driver/checkpoint/backup.ts'
 import type { GroupMember } from '../driver/member.ts'
 
 /**
@@ -148,6 +149,7 @@ export class AdminServer {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
       else if (request.action === 'upgrade') await upgrade(member)
+      else if (member.checkpoints !== undefined) await sendCheckpoint(link, member, request.action === 'read-stale', isQuestion)
       else await sendState(link, member, request.action === 'read-stale', isQuestion)
       return CloseReasons.Success
     } catch (error) {
@@ -203,8 +205,7 @@ const STALL_MS = 30_000
  */
 async function sendState(link: Link, member: GroupMember, isStale: boolean, isQuestion: boolean): Promise<void> {
   const { clock, host } = member.env
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `the question has not arrived within ${STALL_MS} ms`)
-  const question = isQuestion ? await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), late) : undefined
+  const question = isQuestion ? await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), lateQuestion) : undefined
   const take = async (): Promise<readonly [StateHead, SnapshotSource]> => {
     if (member.life.isUnloaded)
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
@@ -214,10 +215,33 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
     return [{ ...head, count: source.count }, source]
   }
   const [head, source] = await (isStale ? take() : member.reads.read(take, { timeout: READ_MS }))
+  await sendPieces(link, clock, head, encodePieces(source.items()))
+}
+
+/** Like `sendState`, for a machine on disk. Only a caller that streams the file asks a question. */
+async function sendCheckpoint(link: Link, member: GroupMember, isStale: boolean, isQuestion: boolean): Promise<void> {
+  const { clock, host } = member.env
+  if (!isQuestion)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `this group's state is on disk; use group.backup({ to }), or "mosaik backup" of release 0.9 or later`,
+    )
+  await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), lateQuestion)
+  const { index, view } = await openCheckpoint(member, isStale ? undefined : { timeout: READ_MS })
+  await sendPieces(link, clock, { ...stateHeadOf(member), index, count: host.disk?.bytes ?? 0 }, encodeFile(view.items())).finally(() =>
+    view.close(),
+  )
+}
+
+function lateQuestion(): Error {
+  return new MosaikError('ERR_TIMEOUT', `the question has not arrived within ${STALL_MS} ms`)
+}
+
+async function sendPieces(link: Link, clock: Clock, head: StateHead, pieces: Iterable<Uint8Array>): Promise<void> {
   const stalled = (): Error =>
     new MosaikError('ERR_TIMEOUT', `the peer that requested the group's state has read nothing for ${STALL_MS} ms`)
   link.send(encodeStateHead(head))
-  for (const piece of encodePieces(source.items())) {
+  for (const piece of pieces) {
     if (link.ended !== undefined) return
     if (link.send(piece)) await sleep(clock, 0)
     else await deadline(clock, STALL_MS, () => drained(link), stalled)

@@ -1,4 +1,5 @@
 import { deriveId, idFromBytes, uniqueId } from '@mosaik/core'
+import { isOnDisk } from '../disk-machine.ts'
 import { groupHint, type GroupIdParts, settingsInId } from '../group-id.ts'
 import { secretOf } from '../group-key.ts'
 
@@ -15,6 +16,7 @@ export interface StoreManifest {
   readonly hint: string
   readonly machine: string | null
   readonly version: number | null
+  readonly isOnDisk?: true
   readonly settings: Readonly<Record<string, string | number>>
   /** For each validator, a hash of its signature, and the signature itself unless a group key can be made from it. */
   readonly validators: readonly { readonly hash: string; readonly id?: string }[]
@@ -27,6 +29,7 @@ export function manifestOf(parts: GroupIdParts, title: string, name: string): St
     hint: Buffer.from(groupHint(parts.key)).toString('hex'),
     machine: parts.machine?.name ?? null,
     version: parts.machine?.version ?? null,
+    ...(isOnDisk(parts.machine) && { isOnDisk: true as const }),
     settings: settingsInId(parts),
     validators: (parts.validators ?? []).map(({ signature, secret }) => ({
       hash: deriveId(uniqueId(signature), 'manifest'),
@@ -55,7 +58,9 @@ export function changesToOpen(stored: StoreManifest, next: StoreManifest): strin
     if (was === is) return []
     return was === undefined ? `remove ${option} (now ${is})` : `set ${option} to ${was} (now ${is ?? 'not set'})`
   })
-  return [...settings, ...validatorChanges(stored.validators, next.validators)]
+  const form =
+    stored.isOnDisk === next.isOnDisk ? [] : [`return to the machine with its state ${stored.isOnDisk ? 'on disk' : 'in memory'}`]
+  return [...form, ...settings, ...validatorChanges(stored.validators, next.validators)]
 }
 
 function validatorChanges(stored: StoreManifest['validators'], next: StoreManifest['validators']): string[] {

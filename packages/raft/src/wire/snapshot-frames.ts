@@ -55,17 +55,24 @@ export function isSnapshotFrame([kind = 0]: Uint8Array): boolean {
   return kind >= ASK && kind < ANNEX_ASK + TYPES.length
 }
 
-/** Decodes a snapshot frame, without sharing memory with `bytes`. Throws `ERR_PROTOCOL` if it is malformed. */
-export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
+/**
+ * Decodes a snapshot frame, without sharing memory with `bytes`. Throws `ERR_PROTOCOL` if it is malformed.
+ * A checkpoint may have any number of parts, each with its own hash.
+ */
+export function decodeSnapshotFrame(bytes: Uint8Array, isOfCheckpoint: boolean = false): SnapshotFrame {
   const kind = bytes[0] ?? 0
   const reader = new FieldReader(bytes, 'snapshot')
   const index = count(Number(reader.u64()), 'snapshot: index')
   const part = reader.u32()
-  if (part > MAX_CHUNKS) throw malformed(`snapshot frame: part number ${part} exceeds the maximum of ${MAX_CHUNKS}`)
+  if (part > MAX_CHUNKS && !isOfCheckpoint) throw malformed(`snapshot frame: part number ${part} exceeds the maximum of ${MAX_CHUNKS}`)
   if (!isSnapshotFrame(bytes)) throw malformed(`snapshot frame: its first byte, ${kind}, is not a known kind of snapshot frame`)
   const name = { index, part, ...(kind >= ANNEX_ASK && { annexOf: Buffer.from(reader.bytes(HASH_BYTES)).toString('hex') }) }
   const type = TYPES[(kind - ASK) % TYPES.length] as (typeof TYPES)[number]
   return type === 'part'
-    ? { type, ...name, bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : SNAPSHOT_CHUNK_BYTES)) }
+    ? {
+        type,
+        ...name,
+        bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : SNAPSHOT_CHUNK_BYTES + (isOfCheckpoint ? HASH_BYTES : 0))),
+      }
     : { type, ...name }
 }

@@ -77,7 +77,7 @@ describe('a fetch', () => {
 
   function emptyProgress(): FetchProgress {
     const receiver = { add: (_section: number, more: readonly SnapshotItem[]) => void added.push(...more), commit: () => [] }
-    return { installer: new SnapshotInstaller(receiver, MAX_ITEMS), hashes: undefined }
+    return new SnapshotInstaller(receiver, MAX_ITEMS, false, state.root)
   }
 
   function begin(progress: FetchProgress = emptyProgress(), clock = world.clock): FetchProgress {
@@ -109,7 +109,7 @@ describe('a fetch', () => {
     let ahead = 0
     const progress = begin()
     answer = (_peer, part) => {
-      ahead = Math.max(ahead, part - progress.installer.count)
+      ahead = Math.max(ahead, part - progress.count)
       return { after: part % 7, frame: good(part) }
     }
     await world.run(1_000)
@@ -118,7 +118,7 @@ describe('a fetch', () => {
     expect(asked.map(({ part }) => part).sort((a, b) => a - b)).toEqual(Array.from({ length: CHUNKS + 1 }, (_, i) => i))
     expect(new Set(asked.map(({ peer }) => peer))).toEqual(new Set([ONE, OTHER]))
     expect(ahead).toBeLessThanOrEqual(16)
-    expect(progress.installer.commit().root).toBe(state.root)
+    expect(progress.commit().root).toBe(state.root)
   })
 
   it('asks the leader while nobody else can answer, and the others again later', async () => {
@@ -198,7 +198,7 @@ describe('a fetch', () => {
     const progress = begin()
     await world.run(SYNC.snapshotRequestTimeout + 1_000)
     expect(events).toEqual(['given up'])
-    expect(progress.installer.count).toBe(29)
+    expect(progress.count).toBe(29)
     answer = (_peer, part) => ({ after: 5, frame: good(part) })
     asked.length = 0
     begin(progress)
@@ -218,7 +218,7 @@ describe('a fetch', () => {
       if (added.length === 0) latest.stop()
       added.push(...more)
     }
-    const progress = begin({ installer: new SnapshotInstaller({ add, commit: () => [] }, all.length), hashes: undefined }, slow)
+    const progress = begin(new SnapshotInstaller({ add, commit: () => [] }, all.length, false, state.root), slow)
     await world.run(1_000)
     expect([state.count, added.length, events]).toEqual([1, 512, []])
     asked.length = 0

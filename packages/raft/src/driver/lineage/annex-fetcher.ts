@@ -71,13 +71,10 @@ export class AnnexFetcher {
       isAnnex: true,
       needsSource: true,
       peers: () => peers().filter((each) => each === peer),
-      progress: {
-        installer: new SnapshotInstaller(
-          { add: (section, items) => receiver.add(section, items), commit: () => [] },
-          settings.sync.fetchBatchSize,
-        ),
-        hashes: undefined,
-      },
+      progress: new SnapshotInstaller(
+        { add: (section, items) => receiver.add(section, items), commit: () => [] },
+        settings.sync.fetchBatchSize,
+      ),
       onRefused: () => {},
       onDone: () => {
         const annex = receiver.annex()

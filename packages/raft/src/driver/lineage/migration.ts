@@ -18,8 +18,7 @@ import { decodeEntryData } from '../../wire/entry-codec.ts'
 import type { Applier } from '../applier.ts'
 import type { CallLanes } from '../calls/call-lanes.ts'
 import type { DriverContext, Incarnation, MemberEnvironment } from '../context.ts'
-import type { SnapshotInstaller } from '../snapshot/installer.ts'
-import type { SnapshotManager } from '../snapshot/manager.ts'
+import type { FetchedSnapshot, Snapshots } from '../snapshot/manager.ts'
 import { encodeStoredState, unreadable } from '../store.ts'
 import type { Contributor } from './contributor.ts'
 import { lineageEvent } from './events.ts'
@@ -46,7 +45,7 @@ const DISCARDED =
 export interface MigrationContext extends DriverContext {
   readonly calls: CallLanes
   readonly applier: Applier
-  readonly snapshots: SnapshotManager
+  readonly snapshots: Snapshots
   readonly resubmission: Resubmission
   readonly contributor: Contributor
 }
@@ -143,9 +142,10 @@ export class LineageMigration {
     const lineage = successor.by.line.at(-1)?.id
     const isThere = (peer: { introduction?: { lineage?: unknown } | undefined }): boolean => peer.introduction?.lineage === lineage
     snapshots.fetchFromOtherLineage(successor.snapshot, {
+      lineage,
       peers: () => [...incarnation.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
-      onFetched: (installer) =>
-        this.#move(incarnation, successor, installer)
+      onFetched: (fetched) =>
+        this.#move(incarnation, successor, fetched)
           .catch((error: unknown) => this.#context.fail(asFailure(error)))
           .finally(() => (this.#isMoving = false)),
       onGivenUp: () => incarnation.runner.submit({ type: 'successor-failed' }),
@@ -279,7 +279,7 @@ export class LineageMigration {
     }
   }
 
-  async #move(incarnation: Incarnation, { by: descent, snapshot }: Successor, installer: SnapshotInstaller): Promise<void> {
+  async #move(incarnation: Incarnation, { by: descent }: Successor, { meta: snapshot, commit, succeed }: FetchedSnapshot): Promise<void> {
     const { env, view, calls, applier, resubmission, snapshots } = this.#context
     const { state } = incarnation.core
     const own = state.lineage
@@ -305,7 +305,7 @@ export class LineageMigration {
     if (this.#hasEnded()) return
     // Replace the state, the lineage and the log position in one synchronous step, so that readers always see matching
     // values.
-    const views = installer.commit()
+    commit()
     const legacy = this.#uncovered(all)
     resubmission.leave()
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
@@ -322,7 +322,7 @@ export class LineageMigration {
     const id = this.#context.newIncarnationId()
     const hardState = { lineage: by, term: snapshot.term, vote: undefined, commit: snapshot.index }
     const next = { hardState: encodeStoredState({ ...hardState, incarnation: id }), name: own.id }
-    const directory = await snapshots.succeed(snapshot, views, { incarnation: id, ...next })
+    const directory = await succeed({ incarnation: id, ...next })
     if (this.#hasEnded()) return
     env.metrics.count('raft.returns')
     this.#report({ lineage: own.id, by: by.id, legacy, directory, former })

@@ -2,6 +2,7 @@
 import { gunzipSync } from 'node:zlib'
 import { deriveId, type GroupId, MosaikError, shortId } from '@mosaik/core'
 import { beginsAsBackup, damagedBackup, isBytes, joinBackup, parseBackup } from '@mosaik/core/internal'
+import type { CheckpointBackup } from '../../disk-machine.ts'
 import type { MemberEnvironment } from '../context.ts'
 import type { GuardedMachine } from '../guarded-machine.ts'
 import type { Index, LineageId } from '../../logic/types.ts'
@@ -19,8 +20,8 @@ export interface InitialState {
   readonly origin: LineageId
   readonly index: Index
   readonly rulesVersion: number
-  /** See `GroupStateCopy.items`. */
-  readonly items: Uint8Array
+  /** See `GroupStateCopy.items`. A machine on disk loads its backup itself. */
+  readonly items: Uint8Array | CheckpointBackup
 }
 
 interface ListedGroup {

@@ -34,8 +34,8 @@ export class DiskRoom implements VolumeUser {
   }
 
   get held(): number {
-    const { store } = this.#context.env
-    return store.bytes + (store.snapshot?.bytes ?? 0)
+    const { store, host } = this.#context.env
+    return store.bytes + (store.snapshot?.bytes ?? 0) + (host.disk?.bytes ?? 0)
   }
 
   get needed(): number {
@@ -95,11 +95,7 @@ export class DiskRoom implements VolumeUser {
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
     save: (chunks: AsyncIterable<Uint8Array>) => Promise<unknown>,
   ): Promise<void> {
-    const free = (await this.measure()) ?? Infinity
-    if (bytes > free) {
-      const cause = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
-      throw storageError(`a snapshot of ${bytes} bytes does not fit on the disk, which has ${Math.max(0, free)} bytes free`, cause)
-    }
+    checkFit(bytes, await this.measure())
     const progress = (this.#save = { bytes, written: 0 })
     async function* counted(): AsyncGenerator<Uint8Array, void, undefined> {
       for await (const chunk of chunks) {
@@ -145,4 +141,11 @@ export class DiskRoom implements VolumeUser {
       volume.watch(store, 0)
     }))
   }
+}
+
+/** Throws `ERR_STORAGE` unless a snapshot of `bytes` fits into the `free` bytes of a disk. */
+export function checkFit(bytes: number, free: number = Infinity): void {
+  if (bytes <= free) return
+  const cause = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
+  throw storageError(`a snapshot of ${bytes} bytes does not fit on the disk, which has ${Math.max(0, free)} bytes free`, cause)
 }

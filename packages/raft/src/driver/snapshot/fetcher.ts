@@ -1,11 +1,7 @@
 import { type Logger, type PeerId, silentLogger } from '@mosaik/core'
-import { compareBytes } from '@mosaik/core/internal'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
-import { hashOf } from '../../wire/chunks.ts'
-import { encodeSnapshotFrame, HASH_BYTES, type SnapshotFrame } from '../../wire/snapshot-frames.ts'
+import { encodeSnapshotFrame, type SnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { DriverContext } from '../context.ts'
-import { rootOf } from './chunked-state.ts'
-import type { SnapshotInstaller } from './installer.ts'
 
 /**
  * Maximum number of outstanding requests for snapshot parts, across all peers. The actual limit (the window) adapts
@@ -25,14 +21,22 @@ const NO_SOURCE_RETRY_MS = 200
  */
 const INSTALL_MS = 8
 
-/** The progress of a fetch. A later fetch of the same snapshot can resume from it. */
+/** The content of a verified part, or why there is none. */
+export type Verdict = Uint8Array | 'damaged' | 'gone' | 'not yet'
+
+/** Verifies and installs the parts of a snapshot. Part 0 describes the others, which are its chunks. */
 export interface FetchProgress {
-  readonly installer: SnapshotInstaller
-  /**
-   * The concatenated hashes of all chunks. They are fetched as part 0 of the snapshot, and are undefined until that
-   * part arrives.
-   */
-  hashes: Uint8Array | undefined
+  /** Number of chunks. It is undefined until part 0 is verified, and infinite while the end is unknown. */
+  readonly total: number | undefined
+  /** Number of chunks added or staged so far. */
+  readonly count: number
+  /** Whether the latest chunk needs another `step`. */
+  readonly hasStaged: boolean
+  verify(part: number, bytes: Uint8Array, peer: PeerId): Verdict
+  /** Reads the next chunk, whose items `step` then adds. The previous chunk must be finished. Throws `ERR_PROTOCOL`. */
+  stage(chunk: Uint8Array): void
+  /** Adds some of the staged items. Throws `ERR_PROTOCOL` and the machine's errors. */
+  step(): void
 }
 
 export interface SnapshotFetchOptions {
@@ -106,14 +110,20 @@ export class SnapshotFetcher {
       asked.cancel()
       this.#asked.delete(part)
     }
-    if (frame.type === 'gone') return this.#failed(peer, part, 'does not have that part of the snapshot', true)
-    if (!this.#isGenuine(part, frame.bytes)) {
+    const verdict = frame.type === 'gone' ? 'gone' : this.#request.progress.verify(part, frame.bytes, peer)
+    if (verdict === 'gone') return this.#failed(peer, part, 'does not have that part of the snapshot', true)
+    if (verdict === 'not yet') {
+      this.#resetIdleTimeout()
+      return this.#failed(peer, part, 'is still preparing the snapshot', false)
+    }
+    if (verdict === 'damaged') {
       this.#request.onRefused(peer)
+      this.#logger.warn('a part of the snapshot at index %d from %s does not match its hash, and is requested again', frame.index, peer)
       return this.#failed(peer, part, 'sent a snapshot part that does not match its hash', false)
     }
     this.#sources.answered(peer)
-    this.#request.onVerified(frame.bytes.byteLength)
-    this.#take(part, frame.bytes)
+    this.#request.onVerified(verdict.byteLength)
+    this.#take(part, verdict)
   }
 
   /**
@@ -152,43 +162,29 @@ export class SnapshotFetcher {
     this.#late.delete(part)
     if (other === undefined) this.#window = Math.min(WINDOW, this.#window + 1 / this.#window)
     this.#resetIdleTimeout()
-    if (part === 0) progress.hashes = bytes
-    else if (part > progress.installer.count) this.#ready.set(part, bytes)
+    if (part > progress.count) this.#ready.set(part, bytes)
     this.#advance()
-  }
-
-  #isGenuine(part: number, bytes: Uint8Array): boolean {
-    if (part === 0)
-      return bytes.byteLength % HASH_BYTES === 0 && (this.#request.isAnnex === true || rootOf(bytes) === this.#request.meta.root)
-    const hash = this.#hash(part)
-    return hash?.byteLength === HASH_BYTES && compareBytes(hashOf(bytes), hash) === 0
-  }
-
-  #hash(part: number): Uint8Array | undefined {
-    return this.#request.progress.hashes?.subarray((part - 1) * HASH_BYTES, part * HASH_BYTES)
   }
 
   #advance(): void {
     this.#ask()
-    if (!this.#isAdding && !this.#isOver && this.#request.progress.hashes !== undefined) void this.#add()
+    if (!this.#isAdding && !this.#isOver && this.#request.progress.total !== undefined) void this.#add()
   }
 
   /** Installs the chunks that are ready, in order and at most one per event-loop iteration. */
   async #add(): Promise<void> {
     const { background, clock } = this.#context.env
-    const { progress, onDone, onError } = this.#request
-    const { installer } = progress
-    const total = (progress.hashes as Uint8Array).byteLength / HASH_BYTES
+    const { progress: installer, onDone, onError } = this.#request
     this.#isAdding = true
     try {
-      while (installer.hasStaged || installer.count < total) {
+      while (installer.hasStaged || installer.count < (installer.total as number)) {
         const next = installer.count + 1
         if (!installer.hasStaged && !this.#ready.has(next)) return
         await background.next()
         if (this.#isOver) return
         const until = clock.monotonic() + INSTALL_MS
         if (!installer.hasStaged) {
-          installer.stage(this.#ready.get(next) as Uint8Array, this.#hash(next) as Uint8Array)
+          installer.stage(this.#ready.get(next) as Uint8Array)
           this.#ready.delete(next)
         }
         while (installer.hasStaged && clock.monotonic() < until) installer.step()
@@ -251,11 +247,11 @@ export class SnapshotFetcher {
    * or if too many requests are outstanding.
    */
   #nextPart(): number | undefined {
-    const { hashes, installer } = this.#request.progress
+    const { total, count } = this.#request.progress
     if (this.#asked.size + 1 > this.#window) return undefined
-    if (hashes === undefined) return this.#asked.has(0) ? undefined : 0
-    const end = Math.min(hashes.byteLength / HASH_BYTES, installer.count + MAX_AHEAD)
-    for (let part = installer.count + 1; part <= end; part++) if (!this.#asked.has(part) && !this.#ready.has(part)) return part
+    if (total === undefined) return this.#asked.has(0) ? undefined : 0
+    const end = Math.min(total, count + MAX_AHEAD)
+    for (let part = count + 1; part <= end; part++) if (!this.#asked.has(part) && !this.#ready.has(part)) return part
     return undefined
   }
 
@@ -293,7 +289,7 @@ export class SnapshotFetcher {
   #giveUp(why: string): void {
     const { meta, progress, onGivenUp } = this.#request
     this.stop()
-    this.#logger.warn('the snapshot at index %d could not be fetched (%d chunks received): %s', meta.index, progress.installer.count, why)
+    this.#logger.warn('the snapshot at index %d could not be fetched (%d chunks received): %s', meta.index, progress.count, why)
     onGivenUp()
   }
 }

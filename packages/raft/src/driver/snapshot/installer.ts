@@ -1,6 +1,8 @@
 import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { hashOf, Unchunker } from '../../wire/chunks.ts'
+import { HASH_BYTES } from '../../wire/snapshot-frames.ts'
 import { ChunkedState, rootOf } from './chunked-state.ts'
+import type { FetchProgress, Verdict } from './fetcher.ts'
 
 /** Number of items that one `step` passes to the receiver. */
 export const ITEMS_PER_STEP = 256
@@ -19,7 +21,10 @@ export interface StateReceiver {
 }
 
 /** Decodes the chunks of a snapshot into a new state, which replaces the current one on `commit`. */
-export class SnapshotInstaller {
+export class SnapshotInstaller implements FetchProgress {
+  readonly #root: string | undefined
+  /** The concatenated hashes of all chunks, which are part 0 of a fetched snapshot. */
+  #expected: Uint8Array | undefined
   readonly #receiver: StateReceiver
   readonly #maxItems: number
   readonly #unchunker = new Unchunker()
@@ -29,19 +34,32 @@ export class SnapshotInstaller {
   /** The items of the latest chunk that the receiver has not got yet. */
   #staged: { readonly section: number; readonly items: readonly SnapshotItem[] } = { section: 0, items: [] }
 
-  /** `keepsChunks`: the installed state may encode to other bytes. See `ChunkedStateInit.received`. */
-  constructor(receiver: StateReceiver, maxItems: number, keepsChunks: boolean = false) {
+  /** `keepsChunks`: the installed state may encode to other bytes. See `ChunkedStateInit.received`. An annex has no `root`. */
+  constructor(receiver: StateReceiver, maxItems: number, keepsChunks: boolean = false, root?: string) {
+    this.#root = root
     this.#received = keepsChunks ? [] : undefined
     this.#receiver = receiver
     this.#maxItems = maxItems
   }
 
-  /** Number of chunks added or staged so far. */
+  get total(): number | undefined {
+    return this.#expected && this.#expected.length / HASH_BYTES
+  }
+
+  verify(part: number, bytes: Uint8Array): Verdict {
+    if (part > 0) return Buffer.compare(hashOf(bytes), this.#hashOf(part)) === 0 ? bytes : 'damaged'
+    if (bytes.length % HASH_BYTES !== 0 || (this.#root !== undefined && rootOf(bytes) !== this.#root)) return 'damaged'
+    return (this.#expected = bytes)
+  }
+
+  #hashOf(part: number): Uint8Array {
+    return (this.#expected as Uint8Array).subarray((part - 1) * HASH_BYTES, part * HASH_BYTES)
+  }
+
   get count(): number {
     return this.#hashes.length
   }
 
-  /** Whether the latest chunk needs another `step`. */
   get hasStaged(): boolean {
     return this.#staged.items.length > 0
   }
@@ -52,15 +70,13 @@ export class SnapshotInstaller {
     while (this.hasStaged) this.step()
   }
 
-  /** Reads the next chunk, whose items `step` then adds. The previous chunk must be finished. Throws `ERR_PROTOCOL`. */
-  stage(chunk: Uint8Array, hash: Uint8Array): void {
+  stage(chunk: Uint8Array, hash: Uint8Array = this.#hashOf(this.count + 1)): void {
     this.#staged = this.#unchunker.read(chunk)
     this.#received?.push(new Uint8Array(chunk)) // copied, since the machine may change the bytes of its items
     this.#hashes.push(hash)
     this.#bytes += chunk.byteLength
   }
 
-  /** Adds some of the staged items. Throws `ERR_PROTOCOL` and `ERR_GROUP_FAILED`. */
   step(): void {
     const { section, items } = this.#staged
     this.#staged = { section, items: items.slice(ITEMS_PER_STEP) }

@@ -1,7 +1,7 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta, SnapshotSize } from '../../logic/snapshot/snapshot-meta.ts'
-import type { Index } from '../../logic/types.ts'
+import type { Index, LineageId } from '../../logic/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import {
   AnnexReceiver,
@@ -22,7 +22,7 @@ import type { SnapshotCounts } from '../status/metrics.ts'
 import { encodeStoredSnapshot, type StoredChunks, unreadable } from '../store.ts'
 import { type ChunkedState, chunkState } from './chunked-state.ts'
 import { DiskRoom } from './disk-room.ts'
-import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
+import { SnapshotFetcher } from './fetcher.ts'
 import { SnapshotInstaller } from './installer.ts'
 import { RemovedData } from './removed-data.ts'
 import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from './saver.ts'
@@ -56,9 +56,9 @@ export interface FetchListener {
   /**
    * Called when the fetched snapshot has replaced the state machine's state, but has not been written to the store yet.
    */
-  onSwapped(): void
+  onSwapped(meta: SnapshotMeta): void
   /** Called when the snapshot has replaced the log in the store. */
-  onDone(): void
+  onDone(meta: SnapshotMeta): void
   /** Called when no member has delivered the snapshot. */
   onGivenUp(): void
   /** Called with an error that fails the group on this node. */
@@ -70,13 +70,29 @@ export interface FetchCallbacks {
   readonly peers: () => readonly PeerId[]
   /**
    * Called when all chunks have arrived and been verified. The fetched state has not replaced the current one yet;
-   * `installer.commit()` does that.
+   * `fetched.commit()` does that.
    */
-  onFetched(installer: SnapshotInstaller): Promise<void>
+  onFetched(fetched: FetchedSnapshot): Promise<void>
   /** Called when the fetch is abandoned because no member has delivered the snapshot. */
   onGivenUp(): void
   onError(error: Error): void
 }
+
+export interface FetchedSnapshot {
+  /** A checkpoint may be later than the one that was requested. */
+  readonly meta: SnapshotMeta
+  readonly commit: () => void
+  /**
+   * Stores the committed snapshot of another lineage, to which this member is moving. The snapshot replaces everything in
+   * the store, and this member starts to offer it. Resolves with the directory of the old log, if the store keeps that.
+   */
+  readonly succeed: (next: NextIncarnation) => Promise<string | undefined>
+}
+
+type Fetching = Omit<FetchCallbacks, 'onFetched'> & { onFetched(installer: SnapshotInstaller): Promise<void> }
+
+/** What the driver needs of a member's snapshots. A machine on disk has a `CheckpointManager` for that. */
+export type Snapshots = Pick<SnapshotManager, keyof SnapshotManager>
 
 /** What a member stores beside the snapshot of the lineage that it moves to. */
 interface NextIncarnation {
@@ -119,9 +135,9 @@ export class SnapshotManager {
    * kind cancels a fetch of the other kind, the cancelled fetch's `listener` tells the core. Otherwise the core would
    * keep waiting for that fetch.
    */
-  #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
+  #requested: { readonly listener: Fetching; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
-  #partial: { readonly meta: SnapshotMeta; readonly progress: FetchProgress } | undefined
+  #partial: { readonly meta: SnapshotMeta; readonly progress: SnapshotInstaller } | undefined
   #hashing: Promise<unknown> = Promise.resolve()
   /** Resolves when the saves that `close` has cancelled have ended. */
   #cancelled: Promise<void> = Promise.resolve()
@@ -141,9 +157,14 @@ export class SnapshotManager {
     return state === undefined ? [] : snapshotSources(state)
   }
 
-  #newInstaller({ index }: SnapshotMeta, annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
+  #newInstaller({ index, root }: SnapshotMeta, annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(applier.receiver(index, annex, isOwn), env.settings.sync.fetchBatchSize, env.host.merging === undefined)
+    return new SnapshotInstaller(
+      applier.receiver(index, annex, isOwn),
+      env.settings.sync.fetchBatchSize,
+      env.host.merging === undefined,
+      root,
+    )
   }
 
   /**
@@ -233,18 +254,19 @@ export class SnapshotManager {
   }
 
   /** Fetches the snapshot of another lineage. The listener decides whether to install it. */
-  fetchFromOtherLineage(meta: SnapshotMeta, listener: FetchCallbacks): void {
-    this.#begin(meta, listener, true)
+  fetchFromOtherLineage(meta: SnapshotMeta, listener: FetchCallbacks & { readonly lineage: LineageId | undefined }): void {
+    const onFetched = (installer: SnapshotInstaller): Promise<void> => {
+      let state: ChunkedState
+      return listener.onFetched({
+        meta,
+        commit: () => void (state = installer.commit()),
+        succeed: (next) => this.#succeed(meta, state, next),
+      })
+    }
+    this.#begin(meta, { ...listener, onFetched }, true)
   }
 
-  /**
-   * Stores the snapshot of another lineage, to which this member is moving. The snapshot replaces everything in the
-   * store, and this member starts to offer it to other members.
-   *
-   * Some stores keep the log of the member's old lineage in an archive. The promise resolves with that archive's
-   * directory, or with undefined if the store keeps no archive.
-   */
-  async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
+  async #succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
     const held = { state, annex: this.#context.applier.annex() }
     this.#offer(meta, held)
@@ -278,18 +300,18 @@ export class SnapshotManager {
   }
 
   /** Starts to fetch a snapshot. The annex comes first, so that a sender that stops leaves no state without one. */
-  #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
+  #begin(meta: SnapshotMeta, listener: Fetching, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested
     this.#stopFetching()
     if (replaced?.isOtherLineage === !isOtherLineage) replaced.listener.onGivenUp()
     this.#requested = { listener, isOtherLineage }
     const left = this.#partial?.meta.root === meta.root && this.#partial.meta.index === meta.index ? this.#partial.progress : undefined
-    if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isOtherLineage)
+    if (left?.total !== undefined) return this.#fetchState(meta, left, listener, isOtherLineage)
     const onDone = (annex: ReceivedAnnex | undefined): void => {
       try {
-        this.#fetchState(meta, { installer: this.#newInstaller(meta, annex), hashes: undefined }, listener, isOtherLineage)
+        this.#fetchState(meta, this.#newInstaller(meta, annex), listener, isOtherLineage)
       } catch (error) {
-        listener.onError(failure(meta, error))
+        listener.onError(installFailure(meta, error))
       }
     }
     this.#fetchAnnex(meta, { ...listener, onDone })
@@ -321,8 +343,8 @@ export class SnapshotManager {
 
   #fetchState(
     meta: SnapshotMeta,
-    progress: FetchProgress,
-    { peers, onFetched, onGivenUp, onError }: FetchCallbacks,
+    progress: SnapshotInstaller,
+    { peers, onFetched, onGivenUp, onError }: Fetching,
     isOtherLineage: boolean,
   ): void {
     this.#partial = { meta, progress }
@@ -333,26 +355,19 @@ export class SnapshotManager {
       meta,
       progress,
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
-      onRefused: (peer) => {
-        this.counts.partsRefused++
-        this.#context.env.logger.warn(
-          'a part of the snapshot at index %d from %s does not match its hash, and is requested again',
-          meta.index,
-          peer,
-        )
-      },
+      onRefused: () => void this.counts.partsRefused++,
       onDone: () => {
         this.#fetch = undefined
         this.#partial = undefined
-        onFetched(progress.installer).catch((error: unknown) => {
-          if (!signal.aborted) onError(failure(meta, error))
+        onFetched(progress).catch((error: unknown) => {
+          if (!signal.aborted) onError(installFailure(meta, error))
         })
       },
       onGivenUp: () => {
         this.#fetch = undefined
         onGivenUp()
       },
-      onError: (error) => onError(failure(meta, error)),
+      onError: (error) => onError(installFailure(meta, error)),
     })
   }
 
@@ -428,10 +443,10 @@ export class SnapshotManager {
   async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.annex(), stateBytes: this.#noteSnapshot() }
     this.counts.installed++
-    listener.onSwapped()
+    listener.onSwapped(meta)
     this.#offer(meta, snapshot)
     await this.saver.saveFetched(this.#unsaved(meta, snapshot))
-    listener.onDone()
+    listener.onDone(meta)
   }
 
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
@@ -487,7 +502,7 @@ async function* until(
   }
 }
 
-function failure({ index }: SnapshotMeta, cause: unknown): MosaikError {
+export function installFailure({ index }: SnapshotMeta, cause: unknown): MosaikError {
   if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
   return new MosaikError('ERR_GROUP_FAILED', `the snapshot at index ${index} cannot be installed: ${String(cause)}`, { cause })
 }

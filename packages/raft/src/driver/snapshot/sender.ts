@@ -32,6 +32,11 @@ interface Offered {
   askedAt: number
 }
 
+/** Supplies parts in place of offered snapshots. */
+interface PartSource {
+  part(peer: PeerId, index: Index, part: number): Uint8Array | undefined
+}
+
 interface PartRequest extends PartName {
   readonly peer: PeerId
 }
@@ -47,9 +52,11 @@ export class SnapshotSender {
   readonly #offered = new Map<Index, Offered>()
   readonly #cache = new Map<string, Uint8Array>()
   readonly #waiting: PartRequest[] = []
+  readonly #checkpoints: PartSource | undefined
   #isServing = false
 
-  constructor(context: DriverContext, counts: SnapshotCounts) {
+  constructor(context: DriverContext, counts: SnapshotCounts, checkpoints?: PartSource) {
+    this.#checkpoints = checkpoints
     this.#counts = counts
     this.#context = context
   }
@@ -66,10 +73,10 @@ export class SnapshotSender {
     const request = { peer, index, part, ...(annexOf !== undefined && { annexOf }) }
     const isTooMuch = this.#waiting.length >= MAX_WAITING || this.#waitingOf(peer) >= MAX_WAITING_OF_PEER
     const offered = this.#offered.get(index)
-    if (isTooMuch || offered === undefined) return this.#refuse(request)
+    if (isTooMuch || (offered ?? this.#checkpoints) === undefined) return this.#refuse(request)
     this.#waiting.push(request)
-    offered.askedAt = this.#context.env.clock.monotonic()
-    if (offered.cancel !== undefined) this.#keepOnFor(index)
+    if (offered !== undefined) offered.askedAt = this.#context.env.clock.monotonic()
+    if (offered?.cancel !== undefined) this.#keepOnFor(index)
     if (!this.#isServing) void this.#serve()
   }
 
@@ -106,6 +113,7 @@ export class SnapshotSender {
   }
 
   #part({ peer, index, part }: PartRequest): Uint8Array | undefined {
+    if (this.#checkpoints !== undefined) return this.#checkpoints.part(peer, index, part)
     const state = this.#offered.get(index)?.state
     if (state === undefined || part === 0) return state?.hashes
     const name = `${index} ${part}`

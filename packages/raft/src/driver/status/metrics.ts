@@ -5,6 +5,7 @@ import type { GroupLabel, TrafficCounter } from '../../bond/types.ts'
 import type { Role } from '../../logic/effects.ts'
 import type { State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
+import type { GroupDescription } from '../../types.ts'
 import { lagOf, membersOf } from './members.ts'
 
 const PREFIX = 'mosaik.groups'
@@ -39,6 +40,7 @@ const GAUGES = [
   'raft.sessions', 'raft.committee.voters', 'raft.committee.non_voters', 'raft.committee.observers', 'raft.committee.size',
   'raft.apart',   'calls.waiting', 'queries.waiting', 'disk.shortage', 'rules.version', 'rules.supported',
 ] as const // prettier-ignore
+const DISK_GAUGES = ['state.bytes', 'transfer.received.bytes', 'transfer.size.bytes']
 type GaugeName = (typeof GAUGES)[number]
 
 /** The metrics of one group on this node. They are listed in docs/reference/metrics.md. */
@@ -65,6 +67,7 @@ export class GroupMetrics implements TrafficCounter {
    */
   readonly #reported = new Map<string, number>()
   #skipping: Gauge | undefined
+  #onDisk: readonly Gauge[] | undefined
   #leader: PeerId | undefined
   #state: Readonly<State> | undefined
   #cancel: (() => void) | undefined
@@ -120,6 +123,13 @@ export class GroupMetrics implements TrafficCounter {
     this.#skipping.set(Number(isSkipping))
   }
 
+  /** Sets the gauges that only a machine on disk has. */
+  onDisk({ stateBytes, transfer }: Pick<GroupDescription, 'stateBytes' | 'transfer'>): void {
+    this.#onDisk ??= DISK_GAUGES.map((name) => this.#metrics.gauge(`${PREFIX}.${name}`, this.#labels))
+    const values = [stateBytes, transfer?.received, transfer?.total]
+    for (const [i, gauge] of this.#onDisk.entries()) gauge.set(values[i] ?? 0)
+  }
+
   /** Counts a call that was refused or has failed. */
   failed(call: 'command' | 'query', error: unknown): void {
     const code = MosaikError.is(error) ? error.code : 'aborted'
@@ -164,6 +174,7 @@ export class GroupMetrics implements TrafficCounter {
     this.#cancel?.()
     for (const gauge of this.#gauges.values()) gauge.set(0)
     this.#skipping?.set(0)
+    this.#onDisk?.forEach((gauge) => gauge.set(0))
     this.#metrics.close()
   }
 

@@ -9,7 +9,7 @@ import { becomeFollower, setLeader } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import { reportSnapshot } from '../snapshot/snapshot.ts'
 import type { State } from '../state.ts'
-import type { Index } from '../types.ts'
+import type { Index, Term } from '../types.ts'
 
 /**
  * Accepts `peer` as the leader of the current term, after it has sent a message that only leaders send. Returns false
@@ -135,6 +135,16 @@ export function requestSnapshot(s: State, snapshot: SnapshotMeta): void {
   s.installing = snapshot
   s.leaderCommit = Infinity
   s.out.emit({ type: 'need-snapshot', snapshot })
+}
+
+/**
+ * Handles the choice of a later checkpoint than the offered one. Only a leader of the sender's term or a later one is
+ * certain to have that checkpoint's entries, so no earlier leader may get the acknowledgement.
+ */
+export function onSnapshotChosen(s: State, snapshot: SnapshotMeta, term: Term): void {
+  if (s.installing === undefined) return
+  s.installing = { ...snapshot, offered: s.installing.index }
+  if (term > s.term) becomeFollower(s, term, undefined)
 }
 
 /**

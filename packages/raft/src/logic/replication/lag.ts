@@ -28,7 +28,7 @@ export function advanceLag(before: Lag | undefined, s: Readonly<State>, now: num
   if (missing <= 0) return undefined
   const next = { since: now, target: s.leaderCommit, missing, isLate: false, fetched: before?.fetched }
   if (missing === Infinity) {
-    const fetched = s.installing?.index ?? next.fetched
+    const fetched = s.installing?.offered ?? s.installing?.index ?? next.fetched
     const isRepeated = next.fetched !== undefined && fetched !== next.fetched
     return { ...next, target: Infinity, isLate: true, fetched, warning: isRepeated ? OUTDATED : undefined }
   }

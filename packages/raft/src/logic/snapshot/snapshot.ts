@@ -55,6 +55,8 @@ const CACHED_CHUNKS = 16
  * had followed the snapshot before the fetch began.
  */
 const CATCH_UP = { retentions: 8, states: 2 }
+/** The root of a checkpoint on which no majority agrees. Every member stops at it. */
+const NO_ROOT = ''
 
 interface LastSnapshot {
   readonly chunks: number
@@ -124,7 +126,9 @@ export function onSnapshotTaken(s: State, taken: Extract<Event, { type: 'snapsho
   noteSnapshotSize(s, taken)
   if (taken.isReplay === true) s.replayedMark = index
   if (s.lineage === undefined || s.log.termAt(index) === undefined) return
-  s.taken.push(metaOf(s, index, root))
+  const snapshot = metaOf(s, index, root)
+  s.taken.push(snapshot)
+  if (s.options.limits.hasCheckpoints === true) adopt(s, snapshot)
   if (s.taken.length > MAX_TAKEN) s.taken.shift()
   if (s.rooted?.mark === index) settleSnapshot(s, index, s.rooted.root)
   else reportSnapshot(s)
@@ -149,7 +153,7 @@ export function onSnapshotReport(s: State, peer: Peer, m: SnapshotReport): void 
 /** Appends a `snapshot-root` entry once a majority of the voters has reported the same root hash for a snapshot. */
 function tallyRoots(s: State, mark: Index, root: string): void {
   const { leading } = s
-  if (leading === undefined || leading.transfer !== undefined || mark <= (s.snapshot?.index ?? 0) || mark <= (leading.rooted ?? 0)) return
+  if (leading === undefined || leading.transfer !== undefined || mark <= agreedMark(s) || mark <= (leading.rooted ?? 0)) return
   const { configuration } = s.log
   const counts = new Map<string, number>()
   const count = (each: string): void => void counts.set(each, (counts.get(each) ?? 0) + 1)
@@ -160,6 +164,11 @@ function tallyRoots(s: State, mark: Index, root: string): void {
   }
   const reported = [...counts.values()].reduce((sum, each) => sum + each, 0)
   if (reported === configuration.voters.length && Math.max(...counts.values()) < majorityOf(configuration)) {
+    if (s.options.limits.hasCheckpoints === true) {
+      // A last checkpoint brings every acknowledged command into each member's file.
+      leading.rooted = s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
+      return void appendOwn(s, { kind: 'snapshot-root', mark, root: NO_ROOT })
+    }
     s.halted = `the voters have ${counts.size} different states at index ${mark}, and no majority agrees on one: the state machine is not deterministic`
     return s.out.emit({ type: 'fatal', reason: s.halted, isOfState: true })
   }
@@ -174,7 +183,12 @@ function tallyRoots(s: State, mark: Index, root: string): void {
  * halts. After a replay it keeps its log instead, since every member of a corrected release would compute another root.
  */
 export function settleSnapshot(s: State, mark: Index, root: string): void {
-  if (mark <= (s.snapshot?.index ?? 0)) return
+  const { hasCheckpoints = false } = s.options.limits
+  if (hasCheckpoints && root === NO_ROOT) {
+    s.halted = `the voters have different states at index ${mark}, and no majority agrees on one: the state machine is not deterministic. Correct it, and restore one member's file under a new key`
+    return s.out.emit({ type: 'fatal', reason: s.halted, isOfState: true })
+  }
+  if (!hasCheckpoints && mark <= agreedMark(s)) return
   s.rooted = { mark, root }
   const at = s.taken.findIndex((each) => each.index === mark)
   if (at < 0) return
@@ -185,8 +199,18 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
     s.halted = `this member's state at index ${mark} differs from the majority's`
     return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId })
   }
-  s.snapshot = snapshot
+  if (hasCheckpoints) return
   s.out.emit({ type: 'snapshot-settled', snapshot })
+  adopt(s, snapshot)
+}
+
+function agreedMark({ options, rooted, snapshot }: State): Index {
+  return (options.limits.hasCheckpoints === true ? rooted?.mark : snapshot?.index) ?? 0
+}
+
+/** Makes a snapshot the one that replaces the log up to its index. */
+function adopt(s: State, snapshot: SnapshotMeta): void {
+  s.snapshot = snapshot
   offerToRequesters(s, snapshot)
   pruneLog(s)
 }
@@ -197,11 +221,13 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
  * - the entries that a follower needs to catch up. The leader sends those from memory, so the store drops them.
  */
 export function pruneLog(s: State, aged: Index = 0): void {
-  const { tailEntries, tailBytes } = s.options.limits
+  const { tailEntries, tailBytes, hasCheckpoints = false } = s.options.limits
   const limit = Math.min(s.snapshot?.index ?? 0, s.applied, s.stored)
-  let upTo = Math.min(limit, Math.max(aged, s.commit - tailEntries))
+  // Without the first entry, a member that has diverged must fetch a checkpoint. A replay could diverge again.
+  let upTo = Math.min(limit, Math.max(aged, s.commit - tailEntries, hasCheckpoints ? Math.max(1, s.log.base.index) : 0))
   while (upTo < limit && s.log.bytesBetween(upTo, s.commit) > tailBytes) upTo++
   if (upTo <= s.log.base.index) return
+  if (hasCheckpoints) s.out.emit({ type: 'snapshot-settled', snapshot: metaOf(s, upTo, '') })
   const unneeded = Math.min(upTo, neededByFollowers(s))
   if (unneeded > s.log.base.index) s.log.prune(unneeded)
   s.out.emit({ type: 'prune', upTo })

@@ -1,0 +1,135 @@
+import { MosaikError } from '@mosaik/core'
+import type { CheckpointBackup, CheckpointView, DiskStateMachine } from '../../disk-machine.ts'
+import { thrownText } from '../../storage/errors.ts'
+import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
+import { synchronous } from '../synchronous.ts'
+
+const READING = 'reading its checkpoint'
+const INSTALLING = 'installing a checkpoint'
+
+type Failure = (doing: string, cause: unknown) => Error
+type Commit = Pick<SnapshotReceiver, 'commit'>
+
+/** Calls the methods that only a {@link DiskStateMachine} has, in the order that it expects. They throw `ERR_STORAGE` or `ERR_GROUP_FAILED`. */
+export class GuardedDisk {
+  isOpen = false
+  /** Whether the state may differ from the last checkpoint. */
+  hasChanges = false
+  readonly #machine: DiskStateMachine<unknown, unknown, unknown, unknown>
+  readonly #failure: Failure
+  /** The open views. The set is replaced along with the state. */
+  #views = new Set<CheckpointView>()
+
+  constructor(machine: DiskStateMachine<unknown, unknown, unknown, unknown>, failure: Failure) {
+    this.#machine = machine
+    this.#failure = failure
+  }
+
+  get bytes(): number {
+    return this.isOpen ? (this.#machine.bytes ?? 0) : 0
+  }
+
+  recover(directory: string): Uint8Array | undefined {
+    const note = this.#guarded(`opening ${directory}`, () => synchronous('recover', this.#machine.recover(directory)))
+    this.isOpen = true
+    this.hasChanges = note === undefined
+    return note
+  }
+
+  digest(): Uint8Array {
+    return this.#guarded('hashing its changes', () => synchronous('digest', this.#machine.digest?.())) ?? new Uint8Array()
+  }
+
+  checkpoint(note: Uint8Array): void {
+    this.#guarded('writing a checkpoint', () => synchronous('checkpoint', this.#machine.checkpoint(note)))
+    this.hasChanges = false
+  }
+
+  applyRules(version: number): void {
+    this.hasChanges = true
+    this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version)))
+  }
+
+  /** Opens a view of the last checkpoint. It fails with `ERR_OFFLINE` once the state is replaced or the machine is closed. */
+  async view(): Promise<CheckpointView> {
+    const views = this.#views
+    const view = await Promise.try(() => this.#machine.source()).catch((cause: unknown) => Promise.reject(this.#failure(READING, cause)))
+    if (views === this.#views) views.add(view)
+    else view.close()
+    return { items: (from) => this.#items(view, from), close: () => void (views.delete(view) && view.close()) }
+  }
+
+  *#items(view: CheckpointView, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
+    let items: Iterator<SnapshotItem> | undefined
+    while (this.#views.has(view)) {
+      const next = this.#guarded(READING, () => (items ??= view.items(from)[Symbol.iterator]()).next())
+      if (next.done === true) return
+      yield next.value
+    }
+    throw new MosaikError('ERR_OFFLINE', 'this member has stopped or replaced its state while a checkpoint was read; try again')
+  }
+
+  receiver(): SnapshotReceiver {
+    const receiver = this.#guarded(INSTALLING, () => synchronous('receiver', this.#machine.receiver()))
+    return { add: (items) => this.#guarded(INSTALLING, () => synchronous('add', receiver.add(items))), ...this.#committing(receiver) }
+  }
+
+  /** Throws `ERR_INVALID_OPTION` if the machine has no backups. */
+  checkBackups(): void {
+    if (this.#machine.openBackup === undefined)
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        `the state machine '${this.#machine.name}' has no backups; give it the method openBackup()`,
+      )
+  }
+
+  /** Throws `ERR_INVALID_OPTION` or the machine's own `MosaikError`. */
+  openBackup(path: string): CheckpointBackup {
+    this.checkBackups()
+    try {
+      return synchronous('openBackup', this.#machine.openBackup?.(path)) as CheckpointBackup
+    } catch (cause) {
+      if (MosaikError.is(cause)) throw cause
+      throw new MosaikError('ERR_INVALID_OPTION', `restore.from is ${path}, which cannot be restored: ${thrownText(cause)}`, { cause })
+    }
+  }
+
+  async load(backup: CheckpointBackup, signal: AbortSignal): Promise<Commit> {
+    try {
+      return this.#committing(await backup.load(signal))
+    } catch (cause) {
+      throw this.#failure('loading the backup', cause)
+    }
+  }
+
+  async close(): Promise<void> {
+    if (!this.isOpen) return
+    this.isOpen = false
+    this.#closeViews()
+    await this.#machine.close?.()
+  }
+
+  #committing(next: Commit): Commit {
+    const commit = (): void => {
+      this.#closeViews()
+      this.hasChanges = true
+      synchronous('commit', next.commit())
+    }
+    return { commit: () => this.#guarded(INSTALLING, commit) }
+  }
+
+  #closeViews(): void {
+    const views = [...this.#views]
+    this.#views.clear()
+    this.#views = new Set()
+    for (const view of views) view.close()
+  }
+
+  #guarded<T>(doing: string, work: () => T): T {
+    try {
+      return work()
+    } catch (cause) {
+      throw this.#failure(doing, cause)
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import type { RestoredState } from '../../logic/effects.ts'
+import type { Log } from '../../logic/log.ts'
+import { storageError, thrownText } from '../../storage/errors.ts'
+import type { LogStore } from '../../storage/types.ts'
+import { decodeNote, type Note } from '../../wire/checkpoint.ts'
+import type { DriverContext } from '../context.ts'
+import { decodeStoredState, discardStore, encodeStoredSnapshot, encodeStoredState, restoreFrom, unreadable } from '../store.ts'
+import type { GuardedDisk } from './guarded-disk.ts'
+
+/** What a member starts from. `note` belongs to `restored.snapshot`. */
+export interface Recovered {
+  readonly incarnation: string
+  readonly restored: RestoredState
+  readonly note?: Uint8Array
+}
+
+/**
+ * Opens the machine, and reads the store with the machine's checkpoint as its snapshot. The machine is always written
+ * first, so a crash can leave the store one step behind. This function then completes that step from the note.
+ */
+export async function recover(context: DriverContext, machine: GuardedDisk): Promise<Recovered> {
+  const { store, background } = context.env
+  const directory = await makeDirectory(store)
+  if (context.ended !== undefined) throw context.ended
+  const found = machine.recover(directory)
+  const note = found && readNote(found)
+  const misfit = (why: string): Error =>
+    storageError(
+      `the state in ${directory} does not fit its log: ${why}. If the other members have the data, move ${store.location?.directory} away and restart: this node joins as a new member. To start a new group from a file, use the option restore`,
+    )
+  for (;;) {
+    const stored = await restoreFrom(store, () => background.next())
+    if (stored === undefined && note !== undefined) throw misfit(`it has a checkpoint at index ${note.meta.index}, but the log is missing`)
+    // No checkpoint may precede the store's first write. A founder may also have stopped between its backup and its lineage.
+    if (stored === undefined || (stored.restored.hardState.lineage === undefined && stored.restored.snapshot !== undefined)) {
+      await discardStore(store, context.newIncarnationId())
+      continue
+    }
+    const { incarnation, restored } = stored
+    const log = restored.log as Log
+    const noted = note && decodeStoredState(note.hardState)
+    if (note === undefined || noted === undefined || (incarnation !== noted.incarnation && incarnation !== note.replaces)) {
+      if (log.base.index > 0) throw misfit(note === undefined ? 'its file is missing or empty' : 'it is that of another member')
+      // The member has started over. The file of its earlier incarnation stays until the next checkpoint.
+      if (note !== undefined && context.ended === undefined) machine.receiver().commit()
+      return stored
+    }
+    const { meta } = note
+    const at = { term: meta.term, index: meta.index }
+    const snapshot = { at, meta: encodeStoredSnapshot(noted.incarnation, meta), chunks: [] }
+    const { hardState } = restored
+    if (incarnation !== noted.incarnation) {
+      await store.succeed?.(snapshot, { hardState: note.hardState, name: hardState.lineage?.id ?? incarnation })
+    } else if (at.index < log.base.index) {
+      throw misfit(`it is at index ${at.index}, but the log begins after ${log.base.index}`)
+    } else if (log.termAt(at.index) !== at.term) {
+      const later = hardState.term > noted.term ? hardState : { ...noted, vote: hardState.term === noted.term ? hardState.vote : undefined }
+      await store.saveSnapshot(snapshot, { reset: at, hardState: encodeStoredState({ ...later, incarnation }) })
+    } else return { incarnation, restored: { ...restored, snapshot: meta }, note: found as Uint8Array }
+  }
+}
+
+async function makeDirectory({ location }: LogStore): Promise<string> {
+  const { disk, directory: parent } = location as NonNullable<LogStore['location']>
+  const directory = `${parent}/state`
+  try {
+    await disk.makeDirectory(directory)
+    return directory
+  } catch (cause) {
+    throw storageError(`${directory} cannot be created: ${thrownText(cause)}`, cause)
+  }
+}
+
+function readNote(note: Uint8Array): Note {
+  try {
+    return decodeNote(note)
+  } catch (cause) {
+    throw unreadable('checkpoint', cause)
+  }
+}
