@@ -10,7 +10,7 @@ import { ITEMS_PER_STEP } from '../snapshot/installer.ts'
 export class IncomingTransfer implements FetchProgress {
   total: number | undefined
   count = 0
-  /** Size of the chunks that have been installed. */
+  /** Size of the values of the machine's items so far. */
   bytes = 0
   source: PeerId | undefined
   head: TransferHead | undefined
@@ -50,11 +50,11 @@ export class IncomingTransfer implements FetchProgress {
   stage(chunk: Uint8Array): void {
     const { section, items } = this.#unchunker.read(chunk)
     this.count++
-    this.bytes += chunk.length
     if (items[0] === undefined) return
     this.#unchunker.starts.length = 0
     if (section === NOTE_SECTION) this.#note = decodeNote(items[0][1])
     else this.#staged = items
+    for (const [, value] of this.#staged) this.bytes += value.length
   }
 
   step(): void {

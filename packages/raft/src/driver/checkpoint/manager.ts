@@ -65,8 +65,8 @@ export class CheckpointManager implements Snapshots {
   #cancelled: Promise<void> = Promise.resolve()
   #next = Promise.withResolvers<void>()
   #fetch: Fetch | undefined
-  /** The member whose transfer has last broken off. The next one comes from another, if there is one. */
-  #failedSource: PeerId | undefined
+  /** The members whose transfers have broken off. They are asked again only when no other member has a checkpoint to send. */
+  readonly #failedSources = new Set<PeerId>()
   #markAt: number | undefined
   #warnAt = 0
 
@@ -92,7 +92,7 @@ export class CheckpointManager implements Snapshots {
 
   describe(): Pick<GroupDescription, 'stateBytes' | 'transfer'> {
     const { head, bytes = 0 } = this.#fetch?.transfer ?? {}
-    return { stateBytes: this.machine.bytes, transfer: head && { received: bytes, total: Math.max(bytes, head.bytes) } }
+    return { stateBytes: this.machine.bytes, ...(head && { transfer: { received: bytes, total: Math.max(bytes, head.bytes) } }) }
   }
 
   async readStore(): Promise<Recovered> {
@@ -252,7 +252,8 @@ export class CheckpointManager implements Snapshots {
         this.#finish(transfer, listener).catch(onError)
       },
       onGivenUp: () => {
-        this.#failedSource = transfer.source
+        if (transfer.source === undefined) this.#failedSources.clear()
+        else this.#failedSources.add(transfer.source)
         this.#stopFetching()
         listener.onGivenUp()
       },
@@ -261,11 +262,14 @@ export class CheckpointManager implements Snapshots {
   }
 
   #sourcesOf({ source }: IncomingTransfer, peers: readonly PeerId[]): readonly PeerId[] {
-    return peers.filter((peer) => (source === undefined ? peers.length === 1 || peer !== this.#failedSource : peer === source))
+    if (source !== undefined) return peers.filter((peer) => peer === source)
+    if (peers.every((peer) => this.#failedSources.has(peer))) this.#failedSources.clear()
+    return peers.filter((peer) => !this.#failedSources.has(peer))
   }
 
   #finish(transfer: IncomingTransfer, listener: FetchCallbacks): Promise<void> {
     const { meta } = transfer.head as TransferHead
+    this.#failedSources.clear()
     return listener.onFetched({
       meta,
       commit: () => {

@@ -1,0 +1,292 @@
+/** What a user or an operator can do to a group whose machine is on disk. The simulator has the crashes at every step. */
+import { hash } from 'node:crypto'
+import { format } from 'node:util'
+import { describe, expect, it } from 'vitest'
+import { IncomingTransfer } from '../../src/driver/checkpoint/incoming.ts'
+import { groupIdOf } from '../../src/group-id.ts'
+import { fileLog, groupKey, readGroupState } from '../../src/index.ts'
+import { simGroup } from '../../src/testing/index.ts'
+import { decodeSnapshotFrame, encodeSnapshotFrame } from '../../src/wire/snapshot-frames.ts'
+
+const keyOf = (number) => Buffer.from(number.toString().padStart(8, '0'))
+
+/** A list of lines. `file` is its disk, and `file.twist` changes what this member appends. */
+function journal(file, more = {}) {
+  let lines = []
+  return {
+    name: 'journal',
+    get bytes() {
+      return lines.join('').length
+    },
+    apply(line) {
+      file.applied++
+      if (line === 'bad') return Object.assign(new RangeError(`refused by ${file.name}`), { code: 'TOO_BAD' })
+      return lines.push(line + (file.twist ?? ''))
+    },
+    applyRules: (version) => void lines.push(`rules ${version}`),
+    query: () => [...lines],
+    recover() {
+      lines = [...(file.saved?.lines ?? [])]
+      return file.saved?.note
+    },
+    digest: () => hash('sha1', lines.slice(file.saved?.lines.length).join(), 'buffer'),
+    checkpoint(note) {
+      if (file.isFull) throw Object.assign(new Error('the disk is full'), { code: 'ENOSPC' })
+      file.saved = { lines: [...lines], note }
+    },
+    source() {
+      const all = file.saved.lines.map((line, i) => [keyOf(i), Buffer.from(line)])
+      file.views++
+      function* items(from = keyOf(0)) {
+        for (const [i, item] of all.entries()) {
+          if (i === file.unreadable) throw new Error('a bad sector')
+          if (Buffer.compare(item[0], from) >= 0) yield item
+        }
+      }
+      return { items, close: () => void file.views-- }
+    },
+    receiver() {
+      const aside = []
+      return {
+        add: (items) => void aside.push(...items.map(([, value]) => Buffer.from(value).toString())),
+        commit() {
+          lines = aside
+          if (aside.length > 0) file.installs++
+        },
+      }
+    },
+    ...more,
+  }
+}
+
+async function start({ more, ...options } = {}) {
+  const logged = []
+  const note = (...words) => void logged.push(format(...words))
+  const endpoint = { logger: { debug() {}, info() {}, warn: note, error: note } }
+  const cluster = await simGroup({ machine: () => journal({}), members: 0, seed: 1, storage: 'durable', replicas: 3, endpoint, ...options })
+  const add = async (own = {}) => {
+    const file = { name: `file ${cluster.members.length}`, applied: 0, views: 0, installs: 0 }
+    return Object.assign(await cluster.add({ machine: () => journal(file, more), ...own }), { file })
+  }
+  const all = [await add(), await add(), await add()]
+  const leader = await cluster.settled()
+  const written = []
+  const write = async (count) => {
+    const lines = Array.from({ length: count }, (_, i) => `line ${written.length + i}`)
+    await cluster.run(Promise.all(lines.map((line) => leader.group.execute(line))))
+    written.push(...lines)
+  }
+  return {
+    ...{ cluster, all, leader, add, written, logged, write },
+    follower: all.find((each) => each !== leader),
+    saved: (members = cluster.running) =>
+      cluster.until(() => members.every(({ file }) => file.saved?.lines.join() === written.join()), 'the checkpoints'),
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  }
+}
+
+it('one command reaches every file within seconds, an idle group writes nothing, and a restart applies nothing again', async () => {
+  await using rig = await start({ consensus: {} })
+  const { cluster, all, leader } = rig
+  await cluster.pass('30s')
+  await rig.write(1)
+  await cluster.pass('3s')
+  expect(all.map(({ file }) => file.saved.lines)).toEqual(all.map(() => ['line 0']))
+  const committed = leader.group.committed.value
+  await cluster.pass('20s')
+  expect(leader.group.committed.value).toBe(committed)
+  for (const member of all) cluster.cutPower(member)
+  for (const member of all) await cluster.restart(member)
+  await cluster.settled()
+  expect(all.map(({ file, machine }) => [file.applied, file.installs, machine.query()])).toEqual(all.map(() => [1, 0, ['line 0']]))
+})
+
+it('a member that has missed many checkpoints catches up from the log, also from that of a restarted leader', async () => {
+  await using rig = await start()
+  await rig.saved()
+  rig.cluster.crash(rig.follower)
+  for (let i = 0; i < 3; i++) await rig.write(3_000).then(() => rig.saved())
+  for (const member of rig.all) await rig.cluster.restart(member)
+  await rig.saved()
+  expect(rig.follower.file.installs).toBe(0)
+})
+
+describe('a transfer', () => {
+  const SLOW = { sync: { fetchBatchSize: 1 }, retention: { entries: 100 }, latency: 20 }
+
+  it('outlasts many checkpoints, shows its progress, and leaves no view open', async () => {
+    await using rig = await start(SLOW)
+    await rig.write(1_000).then(() => rig.saved())
+    const { groups, file } = await rig.add()
+    const [shares, notes] = [[], new Set()]
+    while (file.installs === 0) {
+      await rig.write(3)
+      const { transfer } = groups.describe()[0]
+      if (transfer === undefined) continue
+      shares.push(transfer.received / transfer.total)
+      notes.add(rig.leader.file.saved.note)
+    }
+    await rig.saved()
+    expect(notes.size).toBeGreaterThan(3)
+    expect(shares.filter((share) => share > 0 && share < 1).length).toBeGreaterThan(3)
+    expect([file.installs, groups.describe()[0].transfer, ...rig.all.map((each) => each.file.views)]).toEqual([1, undefined, 0, 0, 0])
+    expect(rig.logged).toEqual([])
+  })
+
+  it('starts over from another member if its source cannot read its state', async () => {
+    await using rig = await start(SLOW)
+    await rig.write(100).then(() => rig.saved())
+    for (const member of rig.all) if (member !== rig.leader) member.file.unreadable = 50
+    await rig.add()
+    await rig.saved()
+    expect(rig.logged.join()).toContain('a bad sector')
+  })
+
+  it('requests a damaged part again', async ({ onTestFinished }) => {
+    const { verify } = IncomingTransfer.prototype
+    onTestFinished(() => void (IncomingTransfer.prototype.verify = verify))
+    const intact = new Set([0, 1, 30])
+    IncomingTransfer.prototype.verify = function (part, bytes, peer) {
+      if (intact.delete(part)) bytes[bytes.length - 1] ^= 1
+      return verify.call(this, part, bytes, peer)
+    }
+    await using rig = await start(SLOW)
+    await rig.write(100).then(() => rig.saved())
+    await rig.add()
+    await rig.saved()
+    expect(rig.logged.filter((line) => line.includes('does not match its hash'))).toHaveLength(3)
+  })
+
+  it('may have more parts than a snapshot', () => {
+    const frame = { type: 'ask', index: 1, part: 70_000 }
+    expect(decodeSnapshotFrame(encodeSnapshotFrame(frame), true)).toEqual(frame)
+  })
+})
+
+describe('members compare their states', () => {
+  it('a difference outlasts a missed comparison and a restart, and the member keeps its file until it has another', async () => {
+    await using rig = await start()
+    const { cluster, follower, leader, all } = rig
+    const third = all.find((each) => each !== leader && each !== follower)
+    cluster.crash(third)
+    follower.file.twist = '!'
+    await rig.write(1).then(() => cluster.pass('3s'))
+    expect(rig.logged.join()).toContain(`the state of the member ${follower.id} differs`)
+    follower.file.twist = undefined
+    await rig.write(1).then(() => cluster.pass('3s'))
+    await cluster.restart(follower)
+    await cluster.restart(third)
+    await cluster.until(() => follower.events.some(({ type }) => type === 'diverged'), 'the comparison')
+    expect(follower.file.saved.lines).toEqual(['line 0!', 'line 1'])
+    await rig.saved()
+    expect(follower.file.installs).toBe(1)
+  })
+
+  it('without a majority all stop, also after a restart, with every acknowledged command in their files', async () => {
+    await using rig = await start()
+    const { cluster, all } = rig
+    for (const { file } of all) file.twist = file.name
+    await expect(async () => {
+      for (let i = 0; i < 1_000; i++) await rig.write(1)
+    }).rejects.toThrow("restore one member's file under a new key")
+    await cluster.until(() => all.every(({ failure }) => failure !== undefined), 'all to stop')
+    for (const { file } of all) expect(file.saved.lines.slice(0, rig.written.length)).toEqual(rig.written.map((line) => line + file.name))
+    for (const member of all) await cluster.restart(member)
+    await cluster.until(() => all.filter(({ failure }) => failure !== undefined).length >= 2, 'the group to stop again')
+  })
+
+  it('an error reaches its caller, and its text may differ between members', async () => {
+    await using rig = await start()
+    const { cluster, follower } = rig
+    const cause = { name: 'RangeError', code: 'TOO_BAD' }
+    const message = `refused by ${follower.file.name}`
+    await expect(cluster.run(follower.group.execute('bad'))).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', message, cause })
+    await expect(cluster.run(follower.group.executeMany(['good', 'bad']))).rejects.toThrow('in command 2 of 2')
+    await cluster.pass('5s')
+    expect([rig.logged, follower.file.saved.lines]).toEqual([[], ['good']])
+  })
+})
+
+it.each([
+  ['its file is missing or empty', ({ file }) => void (file.saved = undefined)],
+  ['but the log begins after', ({ file }, old) => void (file.saved = old)],
+  ['it is that of another member', ({ file }, _, other) => void (file.saved = other.file.saved)],
+  ['but the log is missing', () => ({ wiped: true })],
+  ['does not match its hash', ({ file }) => void (file.saved.note[50] ^= 1)],
+  ['a later version has written', ({ file }) => void file.saved.note[0]++],
+  [
+    'belongs to group journal (on disk)',
+    () => ({ machine: () => ({ name: 'journal', apply() {}, query() {}, snapshot() {}, install() {} }) }),
+  ],
+])('a member does not start, and changes nothing: "%s"', async (text, spoil) => {
+  await using rig = await start({ retention: { entries: 4 } })
+  const { cluster, follower, leader } = rig
+  await rig.saved()
+  const old = follower.file.saved
+  await rig.write(20).then(() => cluster.pass('3s'))
+  cluster.crash(follower)
+  const options = spoil(follower, old, leader)
+  const { saved } = follower.file
+  for (let i = 0; i < 2; i++) {
+    await cluster.restart(follower, i === 0 ? options : {})
+    await cluster.until(() => follower.failure !== undefined, 'the refusal')
+    expect(follower.failure).toMatchObject({ code: 'ERR_STORAGE', message: expect.stringContaining(text) })
+  }
+  expect(follower.file.saved).toBe(saved)
+})
+
+it('a member whose checkpoint finds the disk full continues when there is room', async () => {
+  await using rig = await start()
+  const { cluster, follower } = rig
+  await rig.write(5).then(() => rig.saved())
+  follower.file.isFull = true
+  await rig.write(5)
+  await cluster.until(() => follower.failure !== undefined, 'the failure')
+  expect(follower.failure.code).toBe('ERR_STORAGE')
+  follower.file.isFull = false
+  await rig.write(5).then(() => rig.saved())
+})
+
+it('a new group starts with the newest rules, and a running one changes them only at upgrade()', async () => {
+  const more = { rulesVersion: 2 }
+  await using rig = await start({ more })
+  const { cluster, leader } = rig
+  await rig.write(1)
+  more.rulesVersion = 4
+  for (const member of rig.all) await cluster.restart(member)
+  await cluster.pass('10s')
+  expect(leader.machine.query()).toEqual(['rules 1', 'rules 2', 'line 0'])
+  await cluster.run(leader.group.upgrade())
+  expect(leader.machine.query().slice(3)).toEqual(['rules 3', 'rules 4'])
+})
+
+it('the form of a machine is part of the id, and each wrong option names its remedy', async () => {
+  const key = groupKey('other')
+  expect(groupIdOf({ key, machine: journal({}) })).not.toBe(groupIdOf({ key, machine: { name: 'journal' } }))
+  await using rig = await start()
+  const { cluster, leader, follower } = rig
+  const storage = fileLog('/other', { disk: leader.disk.mount() })
+  const joining = (options) => () => leader.groups.join({ key, machine: journal({}), ...options })
+  expect(joining({ replicas: 3 })).toThrow('set dataDir')
+  expect(joining({ storage })).toThrow('needs replicas')
+  expect(joining({ restore: new Uint8Array(1) })).toThrow('give restore: { from: path }')
+  expect(joining({ restore: { from: 'file' } })).toThrow('give it the method openBackup()')
+  expect(joining({ machine: journal({}, { async checkpoint() {} }) })).toThrow('checkpoint() is async')
+  await expect(leader.group.backup()).rejects.toThrow('call backup({ to: path })')
+  const copying = readGroupState(follower.endpoint, { member: leader.id, group: leader.group.id, key: groupKey('simulated group') })
+  await expect(cluster.run(copying)).rejects.toThrow('use group.backup({ to })')
+})
+
+it('a streamed backup has the command that was acknowledged just before it', async () => {
+  await using rig = await start({ more: { openBackup() {} } })
+  const { cluster, leader, follower } = rig
+  await rig.write(1).then(() => rig.saved())
+  await rig.write(1)
+  let text
+  const save = async (file) => void (text = Buffer.concat(await Array.fromAsync(file)).toString())
+  await cluster.run(
+    readGroupState(leader.endpoint, { member: follower.id, group: leader.group.id, key: groupKey('simulated group'), save }),
+  )
+  expect(text).toBe('line 0line 1')
+  await cluster.until(() => follower.file.views === 0, 'the view to close')
+})
