@@ -78,12 +78,14 @@ groups:
           description: Enlarge the volume or remove data. All replicas store the same writes, so check their disks too.
 
       - alert: MosaikDiskShort
-        expr: max without (group) (mosaik_groups_disk_shortage) > 0
+        expr: |
+          max without (group) (mosaik_groups_disk_shortage) > 0
+          or max without (group) (mosaik_groups_state_bytes - mosaik_groups_transfer_received_bytes > mosaik_groups_disk_free_bytes)
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A disk of {{ $labels.instance }} is running out of room for the next snapshots.
-          description: Writes that add data will fail on all replicas, or already do. Remove data, or enlarge the volume of every replica.
+          summary: A disk of {{ $labels.instance }} is running out of room for the next snapshots, or for the transfer of a state on disk.
+          description: Writes that add data, or the return of an outdated member, will fail or already do. Remove data, or enlarge the volume of every replica.
 
       - alert: MosaikMemoryFilling
         expr: (mosaik_collections_memory_used_ratio > 0.8) * on (network) group_left (name) mosaik:network:name

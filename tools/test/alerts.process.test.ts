@@ -130,6 +130,16 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
     expect(ruleProblems(inBothTexts(samples, ...checks))).toBeUndefined()
   })
 
+  it('a disk without room for a second copy of a state fires, but not the copy itself', () => {
+    const samples = {
+      ...BACKGROUND,
+      [`mosaik_groups_state_bytes{${GROUP}}`]: '40x50 60x70',
+      [`mosaik_groups_transfer_received_bytes{${GROUP}}`]: '0x10 35x20 0x90',
+      [`mosaik_groups_disk_free_bytes{${GROUP}}`]: '60x10 25x20 60x18 40x70',
+    }
+    expect(ruleProblems(inBothTexts(samples, fired('50m', '50m'), fired('60m', '30s', ['MosaikDiskShort', ''])))).toBeUndefined()
+  })
+
   it('a failed job fires although retention has removed it, and the waiting jobs of a paused queue do not', () => {
     const samples = {
       ...BACKGROUND,

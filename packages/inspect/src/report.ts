@@ -228,6 +228,10 @@ export interface GroupReport {
   readonly policy?: string | undefined
   /** Why this member has skipped its latest snapshot. Missing if it has not, and before release 0.9. */
   readonly snapshotError?: string | undefined
+  /** Size of the files of a state machine on disk, in bytes. Missing for other groups. */
+  readonly stateBytes?: number | undefined
+  /** The bytes that this member has received of such a state, and an estimate of its size. Missing outside a transfer. */
+  readonly transfer?: { readonly received: number; readonly total: number } | undefined
   /** Up to 256 of the clients that this member serves, those with the most queued bytes first. Missing if it has none. */
   readonly clients?: readonly ServedClientReport[]
 }

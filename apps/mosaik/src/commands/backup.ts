@@ -44,7 +44,7 @@ export const backup: ProgramCommand<BackupFlags> = {
   name: 'backup',
   description: 'Saves a consistent copy of each collection and database to a file. Fails if one of them cannot be saved.',
   json: 'values',
-  operands: [new Argument('<file>', 'gzip file to write; - for the standard output')],
+  operands: [new Argument('<file>', 'file to write; - for the standard output')],
   flags: [
     ...sharedFlags(),
     repeatable('--group-secret <text>', 'also save groups with your own state machine: a text that members pass to groupKey()'),
@@ -76,8 +76,10 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     )
   using client = await connectToNetwork(run, 'acting')
   using progress = createProgress(run)
+  const streamed = fileWriter(options.file, signal)
   const saved = await saveCollections(client, {
     ...options,
+    save: streamed.save,
     secrets: options.collectionSecret,
     groupSecrets: options.groupSecret,
     stale: options.stale === true,
@@ -86,7 +88,8 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     onLeftOut: (titles) =>
       logger.warn('the backup leaves out %s; save a group with --group-secret, or skip it with --exclude', titles.join(', ')),
     onCopied: (each, staleFrom) => {
-      progress.finish(each, formatBytes(each.items.length))
+      if (streamed.where === undefined) progress.finish(each, formatBytes(each.items.length))
+      else progress[Symbol.dispose]()
       if (staleFrom !== undefined)
         logger.warn(
           '%s was copied from the replica on %s without confirmation by a majority, and may lack acknowledged writes',
@@ -103,6 +106,11 @@ async function save(run: Run<BackupFlags>): Promise<void> {
       'ERR_NOT_FOUND',
       `no backup was written: ${reasons === '' ? 'no collection was found; a group with your own state machine needs --group-secret' : `no collection could be saved:${reasons}`}`,
     )
+  const [only] = groups
+  if (streamed.where !== undefined && only !== undefined) {
+    output.value({ ...factsOf(only), entries: 1, bytes: only.entries })
+    return createScreen(output, options).note(`${collectionTitle(only)}: ${formatBytes(only.entries)} saved to ${streamed.where}`)
+  }
   const where = await write(saved, options.file, signal)
   for (const each of all) output.value(factsOf(each))
   const summary = `${countOf(all)} saved to ${where}`
@@ -113,16 +121,36 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   )
 }
 
+/** Writes the file of a state on disk as it arrives. `where` is its location, once it is complete. */
+function fileWriter(
+  file: string,
+  signal: AbortSignal,
+): { where?: string; readonly save: (bytes: AsyncIterable<Uint8Array>) => Promise<void> } {
+  let hasBegun = false
+  const writer: ReturnType<typeof fileWriter> = {
+    async save(bytes) {
+      // A pipe cannot take back the part that another member has sent.
+      if (hasBegun) throw new MosaikError('ERR_INTERRUPTED', 'the copy has broken off; repeat the backup')
+      hasBegun = true
+      writer.where = await writeTo(bytes, file === '-' ? undefined : file, signal)
+    },
+  }
+  return writer
+}
+
 /**
  * Writes the backup file and returns its location. An incomplete backup (one that lacks some collections) never
  * overwrites an existing file. It goes to `<file>.incomplete` instead.
  */
 async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
   const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
-  const file = given === '-' ? undefined : isKept ? `${given}.incomplete` : given
+  return writeTo(encodeBackup(saved), given === '-' ? undefined : isKept ? `${given}.incomplete` : given, signal)
+}
+
+async function writeTo(bytes: AsyncIterable<Uint8Array>, file: string | undefined, signal: AbortSignal): Promise<string> {
   const where = file === undefined ? 'the standard output' : sanitize(file)
   try {
-    await writeOutput(encodeBackup(saved), file, { signal, mode: 0o600 })
+    await writeOutput(bytes, file, { signal, mode: 0o600 })
   } catch (cause) {
     throw new MosaikError('ERR_STORAGE', `${where} cannot be written: ${(cause as Error).message}`, { cause })
   }

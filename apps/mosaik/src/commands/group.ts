@@ -15,7 +15,7 @@ import { createScreen } from '../terminal/screen.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import type { Cell, TableColumn } from '../terminal/table.ts'
 import { quoted, sanitize } from '../terminal/text.ts'
-import { formatCount, formatDuration } from '../terminal/units.ts'
+import { formatBytes, formatCount, formatDuration } from '../terminal/units.ts'
 import { HEALTH_COLOURS, nameIn, nameOrId, nodeCalled } from './tables.ts'
 
 const ACTIONS = ['show', 'transfer', 'recover', 'upgrade'] as const
@@ -40,6 +40,7 @@ const MEMBERS: readonly TableColumn[] = [
   { title: 'ROLE' },
   { title: 'LAG', align: 'right' },
   { title: 'LOG' },
+  { title: 'FILE', align: 'right' },
   { title: 'RULES', align: 'right' },
   { title: 'ZONE', min: 12 },
   { title: 'STATE', min: 10 },
@@ -127,7 +128,8 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
   const rules = describeRules(state)
   if (rules !== undefined) screen.line(`rules ${rules}`)
   screen.line()
-  const shown = <T>(row: readonly T[]): T[] => row.filter((_, i) => rules !== undefined || MEMBERS[i]?.title !== 'RULES')
+  const hidden = [rules === undefined && 'RULES', members.every(({ stateBytes }) => stateBytes === undefined) && 'FILE']
+  const shown = <T>(row: readonly T[]): T[] => row.filter((_, i) => !hidden.includes(MEMBERS[i]?.title ?? ''))
   screen.table(shown(MEMBERS), members.map(memberRow).map(shown))
   const advice = groupAdvice(state, Date.now())
   if (advice.length > 0) screen.line()
@@ -135,18 +137,21 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
 }
 
 function memberRow(member: MemberState): readonly (Cell | string)[] {
-  const { name, standing, isLeader, isReachable, missingSince, lag, isDurable, zone = '', reason = '' } = member
+  const { name, standing, isLeader, isReachable, missingSince, lag, isDurable, stateBytes, transfer, zone = '', reason = '' } = member
   const since = missingSince === undefined ? '' : ` for ${formatDuration(Date.now() - missingSince)}`
   const state: Cell = !isReachable
     ? { text: `missing${since}`, colour: 'red' }
     : standing === 'apart'
       ? { text: 'not connected to the leader', colour: 'yellow' }
-      : { text: 'up', colour: 'green' }
+      : transfer === undefined
+        ? { text: 'up', colour: 'green' }
+        : { text: `fetched ${formatBytes(transfer.received)} of ${formatBytes(transfer.total)}`, colour: 'yellow' }
   return [
     sanitize(name),
     isLeader ? { text: 'leader', colour: 'bold' } : standing,
     lag === undefined ? '-' : formatCount(lag),
     isDurable === undefined ? '-' : isDurable ? 'disk' : 'memory',
+    stateBytes === undefined ? '-' : formatBytes(stateBytes),
     String(member.rulesVersion ?? '-'),
     sanitize(zone),
     state,

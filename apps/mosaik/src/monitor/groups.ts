@@ -98,7 +98,7 @@ function membersOf(
   nameOf: NameOf,
 ): readonly MemberState[] {
   const seen = new Map(claimed.map((observedNode) => [observedNode.peerId, observedNode]))
-  const durable = new Map(statements.map(({ by, report }) => [by.peerId, report.isDurable]))
+  const reports = new Map(statements.map(({ by, report }) => [by.peerId, report]))
   const members = (authority?.report.members ?? []).map((member): MemberState => {
     const { peerId, standing, isReachable, lag, zone, rulesVersion, reason } = member
     const isLeader = peerId === authority?.report.leader
@@ -111,7 +111,7 @@ function membersOf(
       isReachable,
       missingSince,
       lag,
-      isDurable: durable.get(peerId),
+      ...storageOf(reports.get(peerId)),
       zone,
       rulesVersion,
       reason,
@@ -137,12 +137,17 @@ function membersOf(
       isReachable: !isGone,
       missingSince: unreachableSince ?? (isGone ? authority?.at : undefined),
       lag: undefined,
-      isDurable: durable.get(peerId),
+      ...storageOf(reports.get(peerId)),
       zone: undefined,
       reason: undefined,
     })
   }
   return members.toSorted((a, b) => STANDINGS.indexOf(a.standing) - STANDINGS.indexOf(b.standing) || byName(a, b))
+}
+
+function storageOf(report: MemberStatement['report'] | undefined): Pick<MemberState, 'isDurable' | 'stateBytes' | 'transfer'> {
+  const { isDurable, stateBytes, transfer } = report ?? {}
+  return { isDurable, ...(stateBytes !== undefined && { stateBytes }), ...(transfer && { transfer }) }
 }
 
 function silentSince({ silence }: MemberReport, authority: MemberStatement | undefined): number | undefined {

@@ -190,6 +190,10 @@ export interface MemberState {
   readonly lag: number | undefined
   /** Whether the member keeps its log on disk. Undefined if it has sent no report. */
   readonly isDurable: boolean | undefined
+  /** Size of the member's state in bytes, if that is on disk. */
+  readonly stateBytes?: number
+  /** The bytes that the member has received of such a state, and an estimate of its size. */
+  readonly transfer?: { readonly received: number; readonly total: number }
   /** The member's zone, which may be any text. Undefined if it names none. */
   readonly zone: string | undefined
   /** The `rulesVersion` of the member's machine. Undefined if the group's report does not say. */

@@ -202,6 +202,10 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     missing: group.text('missing', MAX_REPORT_TEXT),
     ...(group.has('policy') && { policy: group.text('policy', MAX_REPORT_NAME) }),
     ...(group.has('snapshotError') && { snapshotError: group.text('snapshotError', MAX_REPORT_TEXT) }),
+    ...(group.has('stateBytes') && { stateBytes: group.amount('stateBytes') }),
+    ...(group.has('transfer') && {
+      transfer: { received: group.record('transfer').amount('received'), total: group.record('transfer').amount('total') },
+    }),
     isDurable: group.flag('isDurable'),
     ...(clients.length > 0 && { clients }),
   }

@@ -19,6 +19,7 @@ import type { CollectionState } from '../../monitor/index.ts'
 import { hasAdapter } from '../collections/kinds.ts'
 import { refuseRedisFile } from '../files/redis-files.ts'
 
+const SQLITE = 'SQLite format 3'
 const GZIP = Buffer.of(0x1f, 0x8b)
 /** Number of bytes of a compressed file that contain the first line. */
 const START_BYTES = 4_096
@@ -114,6 +115,11 @@ export async function decodeBackup(stored: Buffer, file: string): Promise<Backup
 function checkStart(bytes: Buffer, file: string): void {
   if (beginsAsBackup(bytes, file)) return
   refuseRedisFile(bytes, file)
+  if (bytes.toString('latin1', 0, SQLITE.length) === SQLITE)
+    throw new MosaikError(
+      'ERR_INVALID_DATUM',
+      `${file} is a SQLite database; start its program with restore: { from: path } in groups.join()`,
+    )
   const way = 'to load an exported file or a JSON dump of Redis, use the import action'
   throw new MosaikError('ERR_INVALID_DATUM', `${file} ${bytes.length === 0 ? 'is empty' : `was not written by "mosaik backup"; ${way}`}`)
 }

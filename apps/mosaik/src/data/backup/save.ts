@@ -1,6 +1,6 @@
 import { splitSnapshot } from '@mosaik/collections/internal'
 import { MosaikError, groupKey } from '@mosaik/node'
-import { readGroupState } from '@mosaik/raft'
+import { readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
 import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, GroupState, Overview } from '../../monitor/index.ts'
@@ -20,6 +20,8 @@ export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProg
    * names the replica that supplied it. Otherwise `staleFrom` is undefined.
    */
   readonly onCopied: (saved: SavedCollection | SavedGroup, staleFrom: string | undefined) => void
+  /** Writes the file of a group whose state is on disk. Such a group must be all that is selected. */
+  readonly save?: ReadStateOptions['save']
   /** Called with the titles of the groups that are not saved, because no key was given. */
   readonly onLeftOut?: (titles: readonly string[]) => void
 }
@@ -83,7 +85,7 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   const groups = await saveGroups(
     client,
     [...own].filter(([each]) => selected.has(each)),
-    options,
+    selected.size === 1 && missing.length === 0 ? options : { ...options, save: undefined },
     missing,
   )
   return { createdAt, collections, ...(groups.length > 0 && { groups }), missing }
@@ -119,7 +121,10 @@ async function saveGroups(
     const title = collectionTitle(candidate)
     try {
       const onProgress = (done: number, total: number): void => options.onProgress(title, done, total)
-      const { saved, staleFrom } = await copyGroup(client, state, { secrets, stale, signal, onProgress })
+      const isOnDisk = state.members.some(({ stateBytes }) => stateBytes !== undefined)
+      const save = isOnDisk ? options.save : undefined
+      if (isOnDisk && save === undefined) throw new Error('its state is on disk, and needs a file of its own; save it alone with --only')
+      const { saved, staleFrom } = await copyGroup(client, state, { secrets, stale, signal, onProgress, save })
       all.push(saved)
       options.onCopied(saved, staleFrom)
     } catch (error) {
@@ -245,6 +250,8 @@ function unreported({ groups, collections, databases, nodes }: Overview): readon
   })
 }
 
+type GroupCopyOptions = CopyOptions & Pick<SaveOptions, 'save'>
+
 interface GroupCopy {
   readonly saved: SavedGroup
   /** Name of the member that supplied the copy, if no majority has confirmed it. */
@@ -252,7 +259,7 @@ interface GroupCopy {
 }
 
 /** Copies a group that has a program's own state machine. Each of `secrets` is tried as the text of its key. */
-async function copyGroup(client: NetworkClient, state: GroupState, options: CopyOptions): Promise<GroupCopy> {
+async function copyGroup(client: NetworkClient, state: GroupState, options: GroupCopyOptions): Promise<GroupCopy> {
   for (const secret of options.secrets) {
     try {
       return await copyWith(client, state, secret, options)
@@ -264,8 +271,13 @@ async function copyGroup(client: NetworkClient, state: GroupState, options: Copy
   throw new MosaikError('ERR_NOT_ALLOWED', `the group has ${which} key; give --group-secret the text that its members pass to groupKey()`)
 }
 
-async function copyWith({ network, monitor }: NetworkClient, state: GroupState, secret: string, options: CopyOptions): Promise<GroupCopy> {
-  const { stale, signal, onProgress = () => {} } = options
+async function copyWith(
+  { network, monitor }: NetworkClient,
+  state: GroupState,
+  secret: string,
+  options: GroupCopyOptions,
+): Promise<GroupCopy> {
+  const { stale, signal, save, onProgress = () => {} } = options
   const { id: group, name } = state
   const members = monitor.overview.value.nodes
     .flatMap((node) => node.report?.groups.filter(({ id }) => id === group).map(({ applied }) => ({ node, applied })) ?? [])
@@ -277,7 +289,7 @@ async function copyWith({ network, monitor }: NetworkClient, state: GroupState, 
     )
   const read = (isStale: boolean): Promise<GroupCopy> =>
     firstOf(members, signal, async ({ node }) => {
-      const asking = { member: node.peerId, group, key: groupKey(secret), stale: isStale, signal, onProgress }
+      const asking = { member: node.peerId, group, key: groupKey(secret), stale: isStale, signal, onProgress, ...(save && { save }) }
       const { lineage, index, count: entries, items, machine } = await readGroupState(network.discovery.endpoint, asking)
       if (machine === undefined)
         throw new MosaikError('ERR_NOT_SERVED', 'its members run a release before 0.8, which does not send the rulesVersion; upgrade them')
