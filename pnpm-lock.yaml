@@ -939,6 +939,15 @@ importers:
         specifier: workspace:^
         version: link:../tee
 
+  packages/sqlite:
+    dependencies:
+      '@mosaik/core':
+        specifier: workspace:^
+        version: link:../core
+      '@mosaik/raft':
+        specifier: workspace:^
+        version: link:../raft
+
   packages/streams:
     dependencies:
       '@mosaik/core':
@@ -1029,6 +1038,9 @@ importers:
       '@mosaik/raft':
         specifier: workspace:*
         version: link:../packages/raft
+      '@mosaik/sqlite':
+        specifier: workspace:*
+        version: link:../packages/sqlite
       '@mosaik/streams':
         specifier: workspace:*
         version: link:../packages/streams

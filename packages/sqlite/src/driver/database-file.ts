@@ -1,0 +1,120 @@
+import { closeSync, fdatasyncSync, openSync } from 'node:fs'
+import type { DatabaseSync } from 'node:sqlite'
+import { GuardedConnection } from './connection.ts'
+import { readAt, withFile } from './files.ts'
+import { PageView } from './page-view.ts'
+import { sqlite } from './runtime.ts'
+
+const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;
+  PRAGMA journal_size_limit = ${32 * 2 ** 20}; PRAGMA cache_size = -32768; PRAGMA temp.auto_vacuum = FULL`
+// The format of the write-ahead log: https://sqlite.org/fileformat2.html#the_write_ahead_log
+const WAL_HEADER_BYTES = 32
+const FRAME_HEADER_BYTES = 24
+
+/** Reads the salt, which changes whenever the log starts again at its first frame. */
+const walSalt = (wal: number): bigint => readAt(wal, 16, 8).readBigUInt64BE()
+
+export const pragmaNumber = (db: DatabaseSync, name: string): number => Number(db.prepare(`PRAGMA ${name}`).get()?.[name])
+
+export function storedNote(db: DatabaseSync): Uint8Array | undefined {
+  if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = '_mosaik'").get() === undefined) return undefined
+  return (db.prepare('SELECT note FROM _mosaik').get()?.['note'] ?? undefined) as Uint8Array | undefined
+}
+
+/** An open database, which is always in a transaction. Each commit is copied from the write-ahead log into the main file. */
+export class DatabaseFile {
+  readonly path: string
+  readonly connection: GuardedConnection
+  /** The note that the file had when it was opened. */
+  readonly note: Uint8Array | undefined
+  rulesVersion: number
+  readonly #resources: DisposableStack
+  readonly #db: DatabaseSync
+  /** Descriptor for the views. It outlives the connection, because closing it drops SQLite's locks on the file. */
+  readonly #fd: number
+  readonly #pageSize: number
+  #views: PageView[] = []
+  #viewsOpened = 0
+  /** The last commit. A reader in another program can keep its frames from being copied. */
+  #last = { pages: 0, salt: 0n, frames: 0, isCopied: true }
+
+  constructor(path: string) {
+    using resources = new DisposableStack()
+    this.path = path
+    this.#fd = resources.adopt(openSync(path, 'a+', 0o600), closeSync)
+    fdatasyncSync(this.#fd)
+    const db = (this.#db = resources.use(new sqlite.DatabaseSync(path, { defensive: true, readBigInts: true })))
+    db.exec(SETTINGS)
+    db.exec('CREATE TABLE IF NOT EXISTS _mosaik AS SELECT NULL AS note, 0 AS rules')
+    this.note = storedNote(db)
+    this.rulesVersion = Number(db.prepare('SELECT rules FROM _mosaik').get()?.['rules'])
+    this.#pageSize = pragmaNumber(db, 'page_size')
+    this.connection = new GuardedConnection(db, path)
+    this.#copyBackAndBegin()
+    this.#resources = resources.move()
+  }
+
+  /** Size of the database and of the used part of its write-ahead log, at the last commit. */
+  get bytes(): number {
+    return (this.#last.pages + this.#last.frames) * this.#pageSize
+  }
+
+  /** Returns whether the main file alone has the commit. */
+  commit(note: Uint8Array): boolean {
+    this.connection.throwIfFailed()
+    this.#db.prepare('UPDATE _mosaik SET note = ?, rules = CAST(? AS INTEGER)').run(note, this.rulesVersion)
+    this.#db.exec('COMMIT')
+    this.connection.changes.sum = 0
+    this.#copyBackAndBegin()
+    return this.#last.isCopied
+  }
+
+  #copyBackAndBegin(): void {
+    const pages = pragmaNumber(this.#db, 'page_count')
+    this.#views = this.#views.filter((view) => view.isOpen)
+    withFile(`${this.path}-wal`, 'r', (wal) => {
+      const salt = walSalt(wal)
+      const keep = (page: number): void => this.#views.forEach((view) => view.keep(page))
+      // This may include frames that were undone, which does no harm.
+      for (let frame = salt === this.#last.salt ? this.#last.frames : 0; this.#views.length > 0; frame++) {
+        const header = readAt(wal, this.#frameStart(frame), FRAME_HEADER_BYTES)
+        if (header.readUInt32BE() === 0 || header.readBigUInt64BE(8) !== salt) break
+        keep(header.readUInt32BE() - 1)
+      }
+      for (let page = pages; page < this.#last.pages; page++) keep(page) // `auto_vacuum` shortens the file
+      const { log, checkpointed } = this.#db.prepare('PRAGMA main.wal_checkpoint(PASSIVE)').get() as { log: bigint; checkpointed: bigint }
+      if (log < 0) throw fileInUse(this.path)
+      this.#last = { pages, salt, frames: Number(log), isCopied: log === checkpointed }
+    })
+    // After a change of the schema in the same transaction, ROLLBACK TO would abort open iterators, on this member only.
+    this.connection.changes.watch()
+    this.#db.exec('BEGIN IMMEDIATE')
+  }
+
+  #frameStart(frame: number): number {
+    return WAL_HEADER_BYTES + frame * (FRAME_HEADER_BYTES + this.#pageSize)
+  }
+
+  view(): PageView {
+    const { pages, salt, frames, isCopied } = this.#last
+    const view = new PageView(`${this.path}-view${this.#viewsOpened++}`, this.#fd, this.#pageSize, pages)
+    this.#views = [...this.#views.filter(({ isOpen }) => isOpen), view]
+    withFile(`${this.path}-wal`, 'r', (wal) => {
+      if (isCopied || walSalt(wal) !== salt) return
+      for (let frame = frames - 1; frame >= 0; frame--) {
+        const start = this.#frameStart(frame)
+        view.keep(readAt(wal, start, 4).readUInt32BE() - 1, wal, start + FRAME_HEADER_BYTES)
+      }
+    })
+    return view
+  }
+
+  close(): void {
+    for (const view of this.#views) view.close()
+    this.#resources.dispose()
+  }
+}
+
+export function fileInUse(path: string): Error {
+  return Object.assign(new Error(`another program is using ${path}; close it there`), { code: 'EBUSY' })
+}

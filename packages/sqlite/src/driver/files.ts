@@ -1,0 +1,52 @@
+import { close, closeSync, existsSync, fdatasyncSync, fsyncSync, openSync, readSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
+import { sep } from 'node:path'
+
+/** Number of bytes after which a growing file is synced, so that no sync blocks the event loop for long. */
+const SYNC_BYTES = 2 * 2 ** 20
+
+export const fileBytes = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
+
+export function withFile<Result>(path: string, flags: string, use: (fd: number) => Result): Result {
+  const fd = openSync(path, flags, 0o600)
+  try {
+    return use(fd)
+  } finally {
+    closeSync(fd)
+  }
+}
+
+/** Reads `length` bytes. Those beyond the end of the file are zeros. */
+export function readAt(fd: number, position: number, length: number): Buffer {
+  const bytes = Buffer.alloc(length)
+  for (let done = 0, read = -1; done < length && read !== 0; done += read) read = readSync(fd, bytes, done, length - done, position + done)
+  return bytes
+}
+
+/** Appends to a file, which is created if it is missing. */
+export function appendInSteps(path: string, parts: readonly Uint8Array[]): void {
+  const step = (): number => Math.floor(fileBytes(path) / SYNC_BYTES)
+  const before = step()
+  withFile(path, 'a', (fd) => {
+    for (const part of parts) writeFileSync(fd, part)
+    if (step() > before) fdatasyncSync(fd)
+  })
+}
+
+/** Closes a removed file on the thread pool, because freeing gigabytes takes seconds. An error loses nothing. */
+export const freeInBackground = (fd: number): void => close(fd, () => {})
+
+export function removeDatabase(path: string): void {
+  for (const file of ['', '-wal', '-shm', '-journal'].map((end) => path + end).filter(existsSync)) {
+    const fd = openSync(file, 'r')
+    try {
+      unlinkSync(file)
+    } finally {
+      freeInBackground(fd)
+    }
+  }
+}
+
+/** Makes a directory's entries durable. Windows cannot, and journals them anyway. */
+export function syncEntries(directory: string): void {
+  if (sep === '/') withFile(directory, 'r', fsyncSync)
+}

@@ -1,0 +1,53 @@
+import { readFileSync, realpathSync } from 'node:fs'
+import type { DatabaseSync } from 'node:sqlite'
+import { pathToFileURL } from 'node:url'
+import { MosaikError } from '@mosaik/core'
+import { withoutDeferredKeys, withoutRollbacks } from '../logic/sql-text.ts'
+import { pragmaNumber, storedNote } from './database-file.ts'
+import { appendInSteps, fileBytes, readAt, withFile } from './files.ts'
+import { sqlite } from './runtime.ts'
+
+/** Size up to which a backup is checked page by page, and copied synchronously, as virtual time needs it. */
+const SMALL_BYTES = 8 * 2 ** 20
+
+const hasWal = (path: string): boolean => fileBytes(`${realpathSync(path)}-wal`) > 0
+const isSmall = (path: string): boolean => !hasWal(path) && fileBytes(path) <= SMALL_BYTES
+
+function openUnchanged(path: string): DatabaseSync {
+  // Even a reader would create the log of a closed database in WAL mode, which a read-only disk does not allow.
+  const isClosed = fileBytes(`${realpathSync(path)}-shm`) === 0 && !hasWal(path) && withFile(path, 'r', (fd) => readAt(fd, 18, 1)[0] === 2)
+  return new sqlite.DatabaseSync(`${pathToFileURL(path).href}?immutable=${Number(isClosed)}`, { readOnly: true })
+}
+
+/** Checks that `path` is a SQLite database, and returns its note. */
+export function noteOfBackup(path: string): Uint8Array | undefined {
+  try {
+    using db = openUnchanged(path)
+    const note = storedNote(db)
+    const bytes = fileBytes(path)
+    if (bytes === 0 || bytes % pragmaNumber(db, 'page_size') !== 0) throw new Error(`it ends after ${bytes} bytes`)
+    const verdict = isSmall(path) ? db.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] : 'ok'
+    if (verdict !== 'ok') throw new Error(String(verdict))
+    return note
+  } catch (cause) {
+    throw new MosaikError(
+      'ERR_INVALID_DATUM',
+      `cannot restore ${path}: ${(cause as Error).message}; give the path of a whole SQLite database`,
+      { cause },
+    )
+  }
+}
+
+/** Copies a database, and replaces the clauses of its schema that would reach beyond one command. */
+export async function copyBackup(from: string, to: string, signal: AbortSignal): Promise<void> {
+  if (isSmall(from)) appendInSteps(to, [readFileSync(from)])
+  else {
+    using source = openUnchanged(from)
+    source.exec('BEGIN; SELECT 1 FROM sqlite_schema LIMIT 1')
+    await sqlite.backup(source, to, { rate: 1024, progress: () => signal.throwIfAborted() })
+  }
+  signal.throwIfAborted()
+  using db = new sqlite.DatabaseSync(to, { defensive: false })
+  db.function('confined', (sql) => withoutDeferredKeys(withoutRollbacks(String(sql))))
+  db.exec('PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = confined(sql) WHERE sql != confined(sql)')
+}

@@ -1,0 +1,43 @@
+import type * as NodeSqlite from 'node:sqlite'
+import { MosaikError } from '@mosaik/core'
+
+function loadSqlite(): typeof NodeSqlite {
+  // oxlint-disable-next-line no-restricted-globals -- an import would fail without saying what to do
+  const found = process.getBuiltinModule?.('node:sqlite') as typeof NodeSqlite | undefined
+  if (found?.DatabaseSync.prototype.setAuthorizer !== undefined) return found
+  throw new MosaikError(
+    'ERR_UNSUPPORTED',
+    'mosaik/sqlite needs node:sqlite with setAuthorizer(), which this runtime lacks; use Node 24.12 or newer',
+  )
+}
+
+export const sqlite: typeof NodeSqlite = loadSqlite()
+
+/** SQLite's result codes that every member gets alike: ERROR, ABORT, LOCKED, TOOBIG, CONSTRAINT, MISMATCH, AUTH and RANGE. */
+const SAME_EVERYWHERE = new Set([1, 4, 6, 18, 19, 20, 23, 25])
+/** FTS5 reports this when commands have let an index differ from its external content. */
+const CORRUPT_VTAB = 267
+/** The system's codes for those of SQLite's failures that can pass. */
+const SYSTEM_CODES: Record<number, string> = {
+  3: 'EACCES',
+  5: 'EBUSY',
+  7: 'ENOMEM',
+  8: 'EROFS',
+  10: 'EIO',
+  13: 'ENOSPC',
+  14: 'EIO',
+  15: 'EBUSY',
+}
+
+/** Returns the error with which the member stops, if `cause` is a failure of SQLite that other members need not have. */
+export function localFailure(cause: unknown, path: string): Error | undefined {
+  const { code: origin, errcode = 1, message } = Object(cause) as { code?: string; errcode?: number; message?: string }
+  if (origin !== 'ERR_SQLITE_ERROR' || errcode === CORRUPT_VTAB || SAME_EVERYWHERE.has(errcode & 255)) return undefined
+  const code = SYSTEM_CODES[errcode & 255]
+  const text = `SQLite cannot use ${path}: ${message}`
+  if (code !== undefined)
+    return Object.assign(new Error(`${text}; check that disk and the temporary directory (SQLITE_TMPDIR)`, { cause }), { code })
+  return new MosaikError('ERR_STORAGE', `${text}; move this group's store away, so that the member gets the state from the others`, {
+    cause,
+  })
+}

@@ -1,0 +1,101 @@
+import { readdirSync, renameSync } from 'node:fs'
+import { join } from 'node:path'
+import { assert } from '@mosaik/core/internal'
+import type { CheckpointView } from '@mosaik/raft'
+import { DatabaseFile, fileInUse } from './database-file.ts'
+import { appendInSteps, fileBytes, removeDatabase, syncEntries } from './files.ts'
+
+/**
+ * The files of an open machine. The last checkpoint is in the `N.db` with the highest number. A new, received or restored
+ * database is called `N.partial` until its first checkpoint.
+ */
+export class StateDirectory {
+  readonly path: string
+  #saved: DatabaseFile | undefined
+  #provisional: DatabaseFile | undefined
+  #incoming: string | undefined
+  #number = 0
+
+  constructor(path: string) {
+    this.path = path
+  }
+
+  /** Opens the last checkpoint and removes all other databases. Returns whether there is one. */
+  open(): boolean {
+    const names = readdirSync(this.path).filter((name) => /^\d+\.(?:db|partial)(?:-\w+)?$/.test(name))
+    names.sort((a, b) => parseInt(b) - parseInt(a))
+    this.#number = parseInt(names[0] ?? '0')
+    const newest = names.find((name) => name.endsWith('.db'))
+    syncEntries(this.path) // a killed process may have left its rename unsynced
+    if (newest !== undefined) this.#saved = new DatabaseFile(join(this.path, newest))
+    for (const name of names) if (name.replace(/-(?:wal|shm)$/, '') !== newest) removeDatabase(join(this.path, name))
+    return newest !== undefined
+  }
+
+  get current(): DatabaseFile {
+    const file = this.#provisional ?? this.#saved
+    assert(file !== undefined, 'an open machine has a database')
+    return file
+  }
+
+  get bytes(): number {
+    return (this.#saved?.bytes ?? 0) + (this.#provisional?.bytes ?? 0) + (this.#incoming === undefined ? 0 : fileBytes(this.#incoming))
+  }
+
+  /** Creates an empty file in place of any earlier incoming one, and returns its path. */
+  createIncoming(): string {
+    if (this.#incoming !== undefined) removeDatabase(this.#incoming)
+    this.#incoming = join(this.path, `${++this.#number}.partial`)
+    appendInSteps(this.#incoming, [])
+    return this.#incoming
+  }
+
+  append(path: string, parts: readonly Uint8Array[]): void {
+    if (path === this.#incoming) appendInSteps(path, parts)
+  }
+
+  /** Makes the incoming file the current database. */
+  adopt(path: string): void {
+    assert(path === this.#incoming, 'only the newest receiver commits')
+    const replaced = this.#provisional
+    this.#provisional = new DatabaseFile(path)
+    this.#incoming = undefined
+    discardFile(replaced)
+  }
+
+  checkpoint(note: Uint8Array): void {
+    const [file, replaced] = [this.current, this.#saved]
+    const isWhole = file.commit(note)
+    if (file === replaced) return
+    if (!isWhole) throw fileInUse(file.path)
+    file.close()
+    const path = file.path.replace(/partial$/, 'db')
+    renameSync(file.path, path)
+    syncEntries(this.path)
+    this.#saved = new DatabaseFile(path)
+    this.#provisional = undefined
+    discardFile(replaced)
+  }
+
+  view(): CheckpointView {
+    assert(this.#saved !== undefined, 'a view has a checkpoint')
+    return this.#saved.view()
+  }
+
+  close(): void {
+    const incoming = this.#incoming
+    this.#incoming = undefined
+    this.#saved?.close()
+    try {
+      discardFile(this.#provisional)
+      if (incoming !== undefined) removeDatabase(incoming)
+    } catch {
+      // The next `open` removes these files, or reports why it cannot.
+    }
+  }
+}
+
+function discardFile(file: DatabaseFile | undefined): void {
+  file?.close()
+  if (file !== undefined) removeDatabase(file.path)
+}
