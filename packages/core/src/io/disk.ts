@@ -50,6 +50,17 @@ export interface Disk {
    * them.
    */
   space?(directory: string): Promise<DiskSpace>
+  /**
+   * Returns a real directory that stands for `directory`, for code that opens files by itself. Only a simulated disk has
+   * this method. It calls `onKilled` when that code must close its files.
+   *
+   * @internal
+   */
+  realDirectory?(directory: string, onKilled: () => void): string
+  /** @internal How a simulated process writes a real file, such as a backup that a machine will open by itself. */
+  readonly realFiles?: Pick<Disk, 'rename' | 'remove' | 'syncDirectory'> & {
+    open(path: string, mode: 'create'): Promise<Pick<DiskFile, 'write' | 'datasync' | 'close'>>
+  }
 }
 
 /** Capacity of a file system, as returned by `Disk.space`. */

@@ -22,7 +22,8 @@ export { readStoredEntry, readStoredSnapshot, readStoredState } from './stored.t
 export type { Configuration, EntryData, Lineage, SnapshotMeta, StoredSnapshot, StoredState, Voter } from './stored.ts'
 export { simGroup } from './sim-group.ts'
 export type {
-  SettledOptions, SimGroup, SimGroupOptions, SimHandle, SimMachine, SimMember, SimMemberOptions, SimMembers, SimPlace, SimStorage,
+  AnySimMachine, SettledOptions, SimDiskMachine, SimGroup, SimGroupOptions, SimHandle, SimMachine, SimMember,
+  SimMemberOptions, SimMembers, SimPlace, SimStorage,
 } from './sim-group/types.ts' // prettier-ignore
 export { runStateMachineCase, stateMachineCases, stateMachineSuite } from './state-machine-suite.ts'
 export type { CommandOf, QueryOf, StateMachineBuilder, StateMachineCase, StateMachineSuiteOptions } from './state-machine/harness.ts'

@@ -1,6 +1,6 @@
 import { check } from '@mosaik/core/internal'
 import { SimulatedGroup } from './sim-group/cluster.ts'
-import type { SimGroup, SimGroupOptions, SimMachine } from './sim-group/types.ts'
+import type { SimGroup, SimGroupOptions, AnySimMachine } from './sim-group/types.ts'
 
 const MAX_COUNT = 1_000
 
@@ -19,7 +19,7 @@ const MAX_COUNT = 1_000
  * await cluster.converged() // all follow one leader, and all states are the same
  * ```
  */
-export async function simGroup<M extends SimMachine>(options: SimGroupOptions<M>): Promise<SimGroup<M>> {
+export async function simGroup<M extends AnySimMachine>(options: SimGroupOptions<M>): Promise<SimGroup<M>> {
   const members = check.integer('members', options.members, { min: 0, max: MAX_COUNT, default: 3 })
   const observers = check.integer('observers', options.observers, { min: 0, max: MAX_COUNT, default: 0 })
   const cluster = new SimulatedGroup(options)

@@ -1,15 +1,30 @@
+import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import type { SuiteRunner } from '@mosaik/core/testing'
+import { isOnDisk } from '../disk-machine.ts'
 import { isKeyed } from '../driver/guarded-machine.ts'
-import type { SimMachine } from './sim-group/types.ts'
+import type { AnySimMachine, SimDiskMachine, SimMachine } from './sim-group/types.ts'
 import { applyCases } from './state-machine/apply-cases.ts'
+import { type DiskCase, diskCases } from './state-machine/disk-cases.ts'
+import { DiskRig } from './state-machine/disk-harness.ts'
 import { History, type StateMachineBuilder, type StateMachineCase, type StateMachineSuiteOptions } from './state-machine/harness.ts'
 import { itemCases } from './state-machine/item-cases.ts'
-import { releaseCases } from './state-machine/release-cases.ts'
+import { releaseCases, releaseSnapshotCase } from './state-machine/release-cases.ts'
 import { snapshotCases } from './state-machine/snapshot-cases.ts'
 
-/** One named test case for each observable rule that a state machine must follow. */
-export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...snapshotCases, ...itemCases, ...releaseCases]
+/** One named test case for each observable rule that a state machine in memory must follow. */
+export const stateMachineCases: readonly StateMachineCase[] = [
+  ...applyCases,
+  ...snapshotCases,
+  ...itemCases,
+  ...releaseCases,
+  releaseSnapshotCase,
+]
+
+const ON_DISK: readonly DiskCase[] = [
+  ...[...applyCases, ...releaseCases].map((each): DiskCase => ({ ...each, run: ({ history }) => each.run(history) })),
+  ...diskCases,
+]
 
 const CASE_LIMIT_MS = 60_000
 const MAX_COUNT = 1_000_000
@@ -17,6 +32,7 @@ const MAX_COUNT = 1_000_000
 /**
  * Registers the conformance suite for a state machine. The suite applies random commands, and compares machines that
  * must agree. A failure names the rule, the command and the seed; pass that seed with `histories: 1` to reproduce it.
+ * A machine on disk runs in temporary directories, and is compared by its replies, results and digests.
  *
  * ```ts
  * import { describe, it } from 'vitest'
@@ -30,16 +46,23 @@ const MAX_COUNT = 1_000_000
  *
  * Throws `ERR_INVALID_OPTION`.
  */
-export function stateMachineSuite<M extends SimMachine>(
+export function stateMachineSuite<M extends AnySimMachine>(
   name: string,
   builder: () => StateMachineBuilder<M>,
   { describe, it }: SuiteRunner,
   options: StateMachineSuiteOptions = {},
 ): void {
-  const cases = stateMachineCases.filter(isFor(builder()))
+  const sample = builder()
+  const machine = sample.create()
+  const cases = isOnDisk(machine)
+    ? ON_DISK.map((each) => ({ ...each, run: () => runOnDisk(each, builder as () => StateMachineBuilder<SimDiskMachine>, options) }))
+    : stateMachineCases.map((each) => ({
+        ...each,
+        run: async () => runStateMachineCase(each, builder as () => StateMachineBuilder<SimMachine>, options),
+      }))
   resolve(options)
   describe(`state machine suite: ${name}`, () => {
-    for (const testCase of cases) it(testCase.name, async () => runStateMachineCase(testCase, builder, options), CASE_LIMIT_MS)
+    for (const testCase of cases) if (isFor(testCase, sample, machine)) it(testCase.name, testCase.run, CASE_LIMIT_MS)
   })
 }
 
@@ -53,8 +76,22 @@ export function runStateMachineCase<M extends SimMachine>(
   options: StateMachineSuiteOptions = {},
 ): void {
   const { histories, commands, seed: first } = resolve(options)
+  if (isOnDisk(builder().create()))
+    throw new MosaikError('ERR_INVALID_OPTION', 'the machine is on disk, so its cases are asynchronous; use stateMachineSuite')
   for (let seed = first; seed < first + histories; seed++) {
     testCase.run(new History(testCase.name, builder() as StateMachineBuilder<SimMachine>, seed, commands))
+  }
+}
+
+async function runOnDisk(
+  testCase: DiskCase,
+  builder: () => StateMachineBuilder<SimDiskMachine>,
+  options: StateMachineSuiteOptions,
+): Promise<void> {
+  const { histories, commands, seed: first } = resolve(options)
+  for (let seed = first; seed < first + histories; seed++) {
+    await using rig = new DiskRig(testCase.name, builder(), seed, commands)
+    await testCase.run(rig, rig.history.below(commands))
   }
 }
 
@@ -66,17 +103,11 @@ function resolve({ histories, commands, seed }: StateMachineSuiteOptions): Requi
   }
 }
 
-function isFor<M extends SimMachine>({
-  query,
-  usesContext,
-  create,
-  previous,
-}: StateMachineBuilder<M>): (testCase: StateMachineCase) => boolean {
-  const hasItems = isKeyed(create())
-  return ({ needs }) => {
-    if (needs === 'queries') return query !== undefined
-    if (needs === 'previous') return previous !== undefined
-    if (needs === 'items') return hasItems
-    return needs !== 'no context' || usesContext !== true
-  }
+function isFor<M extends AnySimMachine>({ needs }: Pick<DiskCase, 'needs'>, builder: StateMachineBuilder<M>, machine: M): boolean {
+  if (needs === 'queries') return builder.query !== undefined
+  if (needs === 'previous') return builder.previous !== undefined
+  if (needs === 'items') return isKeyed(machine as SimMachine)
+  if (needs === 'digest') return 'digest' in machine && builder.query !== undefined
+  if (needs === 'backups') return 'openBackup' in machine
+  return needs !== 'no context' || builder.usesContext !== true
 }

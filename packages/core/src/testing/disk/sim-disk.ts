@@ -6,6 +6,7 @@ import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
 import { toMs, type Duration } from '../../time/duration.ts'
 import { DirectoryTree } from './directory-tree.ts'
+import { REAL_FILES, RealDirectories } from './real-directories.ts'
 
 /** Options of `simDisk`. */
 export interface SimDiskOptions {
@@ -71,8 +72,10 @@ export interface SimDisk {
   read(path: string): Uint8Array
   /** Creates or replaces a file durably. Undefined `bytes` remove the file. */
   put(path: string, bytes: Uint8Array | undefined): void
-  /** Returns an independent copy of the disk, with no mounts or locks. */
+  /** Returns an independent copy of the disk, with no mounts, locks or real directories. */
   copy(seed?: string | number): SimDisk
+  /** @internal Removes the disk's real directories. */
+  close(): void
 }
 
 /** Creates an empty simulated disk. Throws `ERR_INVALID_OPTION` for an empty seed. */
@@ -94,6 +97,7 @@ class MemoryDisk implements SimDisk {
   /** Resumes the writes that hang. */
   #hanging: (() => void)[] = []
   readonly #names: DirectoryTree
+  readonly #real = new RealDirectories()
   readonly #prng: Prng
   readonly #seed: string
 
@@ -145,6 +149,11 @@ class MemoryDisk implements SimDisk {
   killAll(): void {
     this.#incarnation += 1
     this.#locks = new Set()
+    this.#real.killUsers()
+  }
+
+  close(): void {
+    this.#real.close()
   }
 
   cutPower(): void {
@@ -194,6 +203,14 @@ class MemoryDisk implements SimDisk {
       remove: (path) => call(() => names.remove(path)),
       syncDirectory: (path) => call(() => names.sync(path)),
       lock: (path) => call(() => this.#lock(path)),
+      realFiles: REAL_FILES,
+      realDirectory: (path, onKilled) => {
+        // The real files last as long as this simulated one, so that a wipe removes them too.
+        const marker = `${path}/real`
+        const isKept = names.paths().includes(marker)
+        names.put(marker, new Uint8Array())
+        return this.#real.open(path, isKept, onKilled)
+      },
     }
   }
 

@@ -229,6 +229,7 @@ class World implements SimWorld {
       endpoint.kill()
       await endpoint.close()
     }
+    for (const disk of this.#disks.values()) disk.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

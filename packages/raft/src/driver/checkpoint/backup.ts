@@ -39,7 +39,8 @@ export async function openCheckpoint(member: Member, limits?: CallLimits): Promi
 
 /** See `Group.backup`. */
 export async function saveBackup(member: Member, to: string, limits: CallLimits): Promise<{ index: Index; bytes: number }> {
-  const { disk } = member.env.store.location as NonNullable<LogStore['location']>
+  const location = member.env.store.location as NonNullable<LogStore['location']>
+  const disk = location.disk.realFiles ?? location.disk
   const { index, view } = await openCheckpoint(member, limits)
   const part = `${to}.${member.newId()}.part`
   let [bytes, synced] = [0, 0]

@@ -22,7 +22,7 @@ import { decodeStoredState, encodeStoredSnapshot, encodeStoredState, type Stored
 import type { GuardedDisk } from './guarded-disk.ts'
 import { IncomingTransfer } from './incoming.ts'
 import { type Checkpoint, OutgoingTransfers } from './outgoing.ts'
-import { recover, type Recovered } from './recovery.ts'
+import { recoverMember, type RecoveredMember } from './recovery.ts'
 
 /** Time after which the leader appends a mark for a change that no checkpoint covers, ms. */
 const MARK_MS = 1_500
@@ -95,8 +95,8 @@ export class CheckpointManager implements Snapshots {
     return { stateBytes: this.machine.bytes, ...(head && { transfer: { received: bytes, total: Math.max(bytes, head.bytes) } }) }
   }
 
-  async readStore(): Promise<Recovered> {
-    const recovered = await recover(this.#context, this.machine)
+  async readStore(): Promise<RecoveredMember> {
+    const recovered = await recoverMember(this.#context, this.machine)
     this.newest = recovered.note && { meta: recovered.restored.snapshot as SnapshotMeta, note: recovered.note }
     return recovered
   }

@@ -8,7 +8,7 @@ import { decodeStoredState, discardStore, encodeStoredSnapshot, encodeStoredStat
 import type { GuardedDisk } from './guarded-disk.ts'
 
 /** What a member starts from. `note` belongs to `restored.snapshot`. */
-export interface Recovered {
+export interface RecoveredMember {
   readonly incarnation: string
   readonly restored: RestoredState
   readonly note?: Uint8Array
@@ -18,11 +18,12 @@ export interface Recovered {
  * Opens the machine, and reads the store with the machine's checkpoint as its snapshot. The machine is always written
  * first, so a crash can leave the store one step behind. This function then completes that step from the note.
  */
-export async function recover(context: DriverContext, machine: GuardedDisk): Promise<Recovered> {
-  const { store, background } = context.env
+export async function recoverMember(context: DriverContext, machine: GuardedDisk): Promise<RecoveredMember> {
+  const { store, background, logger } = context.env
   const directory = await makeDirectory(store)
   if (context.ended !== undefined) throw context.ended
-  const found = machine.recover(directory)
+  const onKilled = (): void => void machine.close().catch((error: unknown) => logger.warn('closing the machine failed: %o', error))
+  const found = machine.recover(store.location?.disk.realDirectory?.(directory, onKilled) ?? directory)
   const note = found && readNote(found)
   const misfit = (why: string): Error =>
     storageError(

@@ -2,26 +2,40 @@ import { type Duration, MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld, Trace } from '@mosaik/core/testing'
+import { isOnDisk } from '../../disk-machine.ts'
+import { GroupHandle } from '../../group.ts'
 import { differenceOf, stateOf } from '../machine-state.ts'
 import { commonLeader, unsettledReasons } from './settled.ts'
 import { startRun, ClusterMember } from './member.ts'
-import type { SettledOptions, SimGroup, SimGroupOptions, SimMachine, SimMember, SimMemberOptions, SimMembers } from './types.ts'
+import type {
+  SettledOptions,
+  SimGroup,
+  SimGroupOptions,
+  AnySimMachine,
+  SimDiskMachine,
+  SimMachine,
+  SimMember,
+  SimMemberOptions,
+  SimMembers,
+} from './types.ts'
 
 const POLL_MS = 20
 const WITHIN = '60s'
 /** Maximum number of bootstrap addresses that discovery accepts. */
 const MAX_BOOTSTRAP = 64
 
-export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
+export class SimulatedGroup<M extends AnySimMachine> implements SimGroup<M> {
   readonly world: SimWorld
   readonly members: ClusterMember<M>[] = []
   readonly #defaults: SimMemberOptions<M>
+  readonly #replicas: number
 
-  constructor({ members: _, observers: __, ...options }: SimGroupOptions<M>) {
+  constructor({ members, observers: _, ...options }: SimGroupOptions<M>) {
     const { seed, latency = { min: 1, max: 5 }, jitter, bandwidth, loss, idleTimeout, lan, startAt, traceLines, ...defaults } = options
     const given = { jitter, bandwidth, loss, idleTimeout, lan, startAt, traceLines }
     this.world = simWorld({ seed, latency, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) })
     this.#defaults = defaults
+    this.#replicas = members || 3
   }
 
   get running(): ClusterMember<M>[] {
@@ -62,12 +76,12 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
 
   async converged(members?: readonly SimMember<M>[], options: SettledOptions = {}): Promise<ClusterMember<M>> {
     const leader = await this.settled(members, options)
-    const state = stateOf(leader.machine)
-    for (const { name, machine } of members ?? this.running) {
-      const difference = differenceOf(stateOf(machine), state)
+    const compare = comparisonWith(leader)
+    for (const member of members ?? this.running) {
+      const difference = compare(member)
       if (difference === undefined) continue
       const { index } = leader.group.position.value
-      throw new Error(`the state of ${name} differs from that of its leader ${leader.name} at index ${index}: ${difference}`)
+      throw new Error(`the state of ${member.name} differs from that of its leader ${leader.name} at index ${index}: ${difference}`)
     }
     return leader
   }
@@ -77,7 +91,7 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
     const endpoint = await this.world.endpoint('groups', { ...this.#defaults.endpoint, ...options.endpoint, label: name })
     const disk = this.world.disk(name)
     const all = { ...this.#defaults, ...options }
-    const place = new ClusterMember(name, disk, all, await startRun({ name, endpoint, disk }, all, this.#addresses()))
+    const place = new ClusterMember(name, disk, all, await startRun({ name, endpoint, disk }, all, this.#addresses(), this.#replicas))
     this.members.push(place)
     return place
   }
@@ -111,7 +125,7 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
     if (wiped) for (const path of disk.paths()) disk.put(path, undefined)
     place.options = { ...place.options, ...options }
     const endpoint = await this.world.restart(place.endpoint)
-    place.restart(await startRun({ name, endpoint, disk }, place.options, this.#addresses()))
+    place.restart(await startRun({ name, endpoint, disk }, place.options, this.#addresses(), this.#replicas))
     return place
   }
 
@@ -183,4 +197,15 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
     if (place === undefined) throw new MosaikError('ERR_INVALID_OPTION', `member: ${member.name} does not belong to this group`)
     return place
   }
+}
+
+/** Returns a function that describes how a member's state differs from the leader's, if it does. */
+function comparisonWith<M extends AnySimMachine>(leader: SimMember<M>): (member: SimMember<M>) => string | undefined {
+  if (isOnDisk(leader.machine)) {
+    const digests = ({ group, machine }: SimMember<M>): string =>
+      `${GroupHandle.rootOf(group)} ${(machine as SimDiskMachine).digest?.().join()}`
+    return (member) => (digests(member) === digests(leader) ? undefined : 'their changes have different digests')
+  }
+  const state = stateOf(leader.machine as SimMachine)
+  return ({ machine }) => differenceOf(stateOf(machine as SimMachine), state)
 }

@@ -3,13 +3,14 @@ import { check } from '@mosaik/core/internal'
 import type { SimDisk } from '@mosaik/core/testing'
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'
+import { isOnDisk } from '../../disk-machine.ts'
 import { groupKey } from '../../group-key.ts'
 import { createGroups } from '../../groups.ts'
 import { fileLog } from '../../storage/file-log.ts'
 import { memoryLog } from '../../storage/memory-log.ts'
 import type { LogStore } from '../../storage/types.ts'
 import type { GroupEvent, Groups, JoinOptions, StateMachine } from '../../types.ts'
-import type { SimHandle, SimMachine, SimMember, SimMemberOptions, SimPlace, SimStorage } from './types.ts'
+import type { SimHandle, AnySimMachine, SimMember, SimMemberOptions, SimPlace, SimStorage } from './types.ts'
 
 const KEY = groupKey('simulated group')
 
@@ -23,13 +24,14 @@ interface Run<M> {
   readonly events: readonly GroupEvent[]
   /** Whether the store survives a restart. */
   readonly isDurable: boolean
+  readonly joining: JoinOptions
 }
 
 /**
  * A member of a simulated group. It keeps its identity and disk across restarts. Its other properties refer to the
  * process that was started last.
  */
-export class ClusterMember<M extends SimMachine> implements SimMember<M> {
+export class ClusterMember<M extends AnySimMachine> implements SimMember<M> {
   readonly name: string
   readonly id: PeerId
   readonly disk: SimDisk
@@ -57,6 +59,9 @@ export class ClusterMember<M extends SimMachine> implements SimMember<M> {
   }
   get isDurable(): boolean {
     return this.#run.isDurable
+  }
+  get joining(): JoinOptions {
+    return this.#run.joining
   }
   get endpoint(): Endpoint {
     return this.#run.endpoint
@@ -90,25 +95,26 @@ export class ClusterMember<M extends SimMachine> implements SimMember<M> {
   }
 }
 
-/** Starts discovery and groups on a member's endpoint, and joins the group. */
-export async function startRun<M extends SimMachine>(
+/** Starts discovery and groups on a member's endpoint, and joins the group. `replicas` is the default for a machine on disk. */
+export async function startRun<M extends AnySimMachine>(
   place: SimPlace,
   { machine: make, storage, discovery: discoveryOptions, endpoint: _, ...options }: SimMemberOptions<M>,
   bootstrap: readonly string[],
+  replicas: number,
 ): Promise<Run<M>> {
   const { endpoint } = place
   const discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: '2s', ...discoveryOptions })
   const groups = createGroups(discovery)
   const machine = make?.() as M
-  const store = storeAt(place, storage)
-  const joining: JoinOptions = { key: KEY, consensus: 'fast', ...options, storage: store }
+  const store = storeAt(place, storage ?? (isOnDisk(machine) ? 'durable' : 'memory'))
+  const joining: JoinOptions = { key: KEY, consensus: 'fast', ...(isOnDisk(machine) && { replicas }), ...options, storage: store }
   const group = groups.join({ ...joining, machine: machine as StateMachine<unknown, unknown, unknown, unknown> })
   const events: GroupEvent[] = []
   void collect(group.events(), events)
-  return { endpoint, discovery, groups, group: group as SimHandle<M>, machine, events, isDurable: store.durable }
+  return { endpoint, discovery, groups, group: group as SimHandle<M>, machine, events, joining, isDurable: store.durable }
 }
 
-function storeAt(place: SimPlace, storage: SimStorage = 'memory'): LogStore {
+function storeAt(place: SimPlace, storage: SimStorage): LogStore {
   if (typeof storage === 'function') return storage(place)
   if (check.oneOf('storage', storage, ['memory', 'durable'] as const) === 'memory') return memoryLog()
   return fileLog('/log', { disk: place.disk.mount({ clock: place.endpoint.clock }) })

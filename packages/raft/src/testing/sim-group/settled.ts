@@ -2,13 +2,13 @@ import type { ConsensusOptions } from '../../group-id.ts'
 import { type VoterCandidate, chooseVoters, type VoterPolicy } from '../../logic/membership/voter-selection.ts'
 import { maxVotersOf, sizingOf } from '../../options.ts'
 import type { ClusterMember } from './member.ts'
-import type { SimMachine } from './types.ts'
+import type { AnySimMachine } from './types.ts'
 
 /**
  * Returns the leader that all `members` agree on. Returns undefined if they disagree, or if their leader is not one of
  * them.
  */
-export function commonLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): ClusterMember<M> | undefined {
+export function commonLeader<M extends AnySimMachine>(members: readonly ClusterMember<M>[]): ClusterMember<M> | undefined {
   const leader = members.find(({ group }) => group.isLeader)
   return leader !== undefined && members.every(({ group }) => group.leader === leader.id) ? leader : undefined
 }
@@ -17,7 +17,7 @@ export function commonLeader<M extends SimMachine>(members: readonly ClusterMemb
  * Lists the reasons why these members have not settled, or returns an empty list. Members are settled when they have
  * one leader and the expected voters, and have applied all committed entries.
  */
-export function unsettledReasons<M extends SimMachine>(members: readonly ClusterMember<M>[], voters?: number): string[] {
+export function unsettledReasons<M extends AnySimMachine>(members: readonly ClusterMember<M>[], voters?: number): string[] {
   if (members.length === 0) return ['no member is running']
   const leader = commonLeader(members)
   if (leader === undefined) return withoutLeader(members)
@@ -52,7 +52,7 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
   return lacks
 }
 
-function withoutLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): string[] {
+function withoutLeader<M extends AnySimMachine>(members: readonly ClusterMember<M>[]): string[] {
   const names = new Map(members.map(({ id, name }) => [id, name]))
   return members.map(({ name, group }) => {
     const leader = group.leader === undefined ? 'nobody' : (names.get(group.leader) ?? 'an unlisted peer')
@@ -62,13 +62,13 @@ function withoutLeader<M extends SimMachine>(members: readonly ClusterMember<M>[
   })
 }
 
-function consensusOf<M extends SimMachine>(member: ClusterMember<M> | undefined): ConsensusOptions {
+function consensusOf<M extends AnySimMachine>(member: ClusterMember<M> | undefined): ConsensusOptions {
   const consensus = member?.options.consensus
   return typeof consensus === 'object' ? consensus : {}
 }
 
-function policyOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]): VoterPolicy {
-  const { replicas, quorum } = sizingOf(member?.options ?? {})
+function policyOf<M extends AnySimMachine>([member]: readonly ClusterMember<M>[]): VoterPolicy {
+  const { replicas, quorum } = sizingOf(member?.joining ?? {})
   return { replicas, quorum, maxVoters: maxVotersOf(consensusOf(member), replicas), isMixed: false, vacancy: undefined }
 }
 
@@ -76,7 +76,7 @@ function policyOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]): 
  * Describes a member as a candidate for voter, in a list of one element. Returns an empty list if the member can never
  * be a voter.
  */
-function claimOf<M extends SimMachine>(member: ClusterMember<M>): VoterCandidate[] {
+function claimOf<M extends AnySimMachine>(member: ClusterMember<M>): VoterCandidate[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options
   if (preference === 'observer' || (consensusOf(member).voters === 'durable' && !isDurable)) return []

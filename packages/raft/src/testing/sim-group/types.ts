@@ -1,12 +1,19 @@
 import type { Duration, Endpoint, PeerId } from '@mosaik/core'
 import type { SimDisk, SimEndpointOptions, SimWorld, SimWorldOptions, Trace } from '@mosaik/core/testing'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
+import type { DiskStateMachine } from '../../disk-machine.ts'
 import type { AnyMachine } from '../../driver/guarded-machine.ts'
 import type { LogStore } from '../../storage/types.ts'
 import type { Group, GroupEvent, Groups, JoinOptions, Machine } from '../../types.ts'
 
-/** A user's state machine of any type. */
+/** A user's state machine in memory, of any type. */
 export type SimMachine = AnyMachine
+
+/** A user's state machine on disk, of any type. */
+export type SimDiskMachine = DiskStateMachine<unknown, unknown, unknown, unknown>
+
+/** A machine that the test helpers accept. */
+export type AnySimMachine = SimMachine | SimDiskMachine
 
 /** The handle of a group that replicates machines of this type. */
 export type SimHandle<M> =
@@ -28,10 +35,10 @@ export interface SimPlace {
 }
 
 /** The options with which a member joins. Omitted ones are taken from the options of the whole group. */
-export interface SimMemberOptions<M extends SimMachine> extends Omit<Partial<JoinOptions>, 'storage'> {
+export interface SimMemberOptions<M extends AnySimMachine> extends Omit<Partial<JoinOptions>, 'storage'> {
   /** Creates the state machine. Called at each start of each member. */
   readonly machine?: () => M
-  /** Default `memory`. */
+  /** Default `memory`, or `durable` for a machine on disk. */
   readonly storage?: SimStorage
   /** Discovery options. By default a member bootstraps from all running members, and announces itself every 2 s. */
   readonly discovery?: DiscoveryOptions
@@ -41,8 +48,11 @@ export interface SimMemberOptions<M extends SimMachine> extends Omit<Partial<Joi
   readonly endpoint?: SimEndpointOptions
 }
 
-/** Options of `simGroup`. `consensus` defaults to `'fast'`, and `latency` to 1 to 5 ms. */
-export interface SimGroupOptions<M extends SimMachine> extends SimWorldOptions, SimMemberOptions<M> {
+/**
+ * Options of `simGroup`. `consensus` defaults to `'fast'`, and `latency` to 1 to 5 ms. For a machine on disk, `replicas`
+ * defaults to `members`, or to 3 if that is 0.
+ */
+export interface SimGroupOptions<M extends AnySimMachine> extends SimWorldOptions, SimMemberOptions<M> {
   readonly machine: () => M
   /** Number of members that may vote and lead. Default 3. With 0, the group starts when members are added. */
   readonly members?: number
@@ -54,7 +64,7 @@ export interface SimGroupOptions<M extends SimMachine> extends SimWorldOptions, 
  * A member of a simulated group. The member may be restarted, and its properties always refer to its latest process.
  * Read them again after a restart: a handle that was obtained earlier, such as `group`, stops working.
  */
-export interface SimMember<M extends SimMachine> {
+export interface SimMember<M extends AnySimMachine> {
   /** The member's name in the trace: `n1`, `n2` and so on. */
   readonly name: string
   readonly id: PeerId
@@ -71,7 +81,7 @@ export interface SimMember<M extends SimMachine> {
 }
 
 /** One member or several. */
-export type SimMembers<M extends SimMachine> = SimMember<M> | readonly SimMember<M>[]
+export type SimMembers<M extends AnySimMachine> = SimMember<M> | readonly SimMember<M>[]
 
 export interface SettledOptions {
   /**
@@ -90,7 +100,7 @@ export interface SettledOptions {
  * the group's handles to `run`. The methods may also be called inside `run`. The same seed and program always give the
  * same execution.
  */
-export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
+export interface SimGroup<M extends AnySimMachine> extends AsyncDisposable {
   /** All members that were ever added, in that order. */
   readonly members: readonly SimMember<M>[]
   /** The members that are not paused, crashed or gone. */
@@ -134,7 +144,7 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   settled(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
   /**
    * Like `settled`, and then checks that all states have identical bytes. Rejects with the name of a member that
-   * differs.
+   * differs. Machines on disk are compared by their digests.
    */
   converged(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
 

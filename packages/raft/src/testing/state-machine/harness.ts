@@ -3,7 +3,7 @@ import { type Codec, datumCodec, type Prng, seededPrng, uniqueId } from '@mosaik
 import { isKeyed } from '../../driver/guarded-machine.ts'
 import type { ApplyContext, Machine, SnapshotItem, SnapshotReceiver, StateMachine } from '../../types.ts'
 import { haveSameBytes, viewOf } from '../machine-state.ts'
-import type { SimMachine } from '../sim-group/types.ts'
+import type { AnySimMachine, SimMachine } from '../sim-group/types.ts'
 import { sealed } from './sealed.ts'
 
 /** The command type of a machine. */
@@ -15,14 +15,14 @@ export type QueryOf<M> = M extends Machine<infer _Command, infer Query, infer _R
  * Creates the machines under test, and their random commands and queries. Each sequence of commands gets a new builder,
  * so a builder may remember what it has generated.
  */
-export interface StateMachineBuilder<M extends SimMachine> {
+export interface StateMachineBuilder<M extends AnySimMachine> {
   /** Returns a new machine in its initial state. */
   create(): M
   /**
    * Returns a new machine of the previous release. The suite then checks that both releases can share a group until its
    * `upgrade()`. Those cases need commands that both know: see `previousCommand`.
    */
-  previous?(): SimMachine
+  previous?(): AnySimMachine
   /** Returns a random command that the previous release knows. Default: `command`. */
   previousCommand?(prng: Prng): CommandOf<M>
   /**
@@ -116,7 +116,7 @@ export class History {
       let next = 0
       return new History(this.rule, { create, command: () => commands[next++] }, this.seed, commands.length)
     }
-    return [historyOf(builder.previous.bind(builder)), historyOf(() => builder.create())]
+    return [historyOf(builder.previous.bind(builder) as () => SimMachine), historyOf(() => builder.create())]
   }
 
   /** Returns a new machine that has applied the first `commands` commands. */
@@ -167,7 +167,8 @@ export class History {
    */
   survives(kind: keyof Codecs, value: unknown, after: number): void {
     const other = this.through(kind, value, after)
-    if (!isDeepStrictEqual(other, value))
+    const isAnswer = kind === 'reply' || kind === 'result'
+    if (!isDeepStrictEqual(other, value) && !(isAnswer && isDeepStrictEqual(other, withPrototypes(value))))
       this.fail(after, `encoding and decoding changed a ${kind} from ${shown(value)} to ${shown(other)}`, CODECS)
   }
 
@@ -190,6 +191,15 @@ export class History {
   }
 }
 
+/** Copies a value, and turns objects without a prototype, such as SQLite's rows, into plain ones. */
+function withPrototypes(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  const prototype: unknown = Object.getPrototypeOf(value)
+  if (prototype === Array.prototype) return (value as unknown[]).map(withPrototypes)
+  if (prototype !== null && prototype !== Object.prototype) return value
+  return { ...value, ...Object.fromEntries(Object.entries(value).map(([key, each]) => [key, withPrototypes(each)])) }
+}
+
 export const PURE = 'the machine uses no clocks, randomness or timers'
 export const AT_ONCE = 'apply and query return synchronously, and never throw'
 
@@ -198,9 +208,9 @@ export class TestedMachine {
   readonly machine: SimMachine
   readonly #history: History
 
-  constructor(history: History) {
+  constructor(history: History, machine: SimMachine = history.create()) {
     this.#history = history
-    this.machine = history.create()
+    this.machine = machine
   }
 
   /** Applies the `i`-th command, and returns the machine's reply without encoding it. */

@@ -27,10 +27,14 @@ export const releaseCases: readonly StateMachineCase[] = [
     }
   }),
   releaseCase('under the previous rules, replies and states have the bytes of the previous release', compareReleases),
-  releaseCase('a snapshot of the previous release keeps its bytes when it is installed', (previous, current) => {
-    for (const at of current.points()) compareReleases(previous, current, at)
-  }),
 ]
+
+export const releaseSnapshotCase: StateMachineCase = releaseCase(
+  'a snapshot of the previous release keeps its bytes when it is installed',
+  (previous, current) => {
+    for (const at of current.points()) compareReleases(previous, current, at)
+  },
+)
 
 function releaseCase(name: string, run: (previous: History, current: History) => void): StateMachineCase {
   return {
