@@ -121,7 +121,7 @@ describe('the package mosaik', () => {
       Array.from(read(path).matchAll(/mosaik-([\d.]+)\.tgz/g)).some(([, version]) => version !== about.version),
     )
     expect([...programs, ...archives]).toEqual([])
-    expect(/^## (.*)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(about.version)
+    expect(/^## (?!Unreleased$)(.*)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(about.version)
   })
 
   it('depends on the binaries of the QUIC that is bundled, and so does @mosaik/libp2p', () => {
