@@ -18,7 +18,7 @@ const SECTIONS: readonly (readonly [heading: string, name: string, source: strin
   ['Caller', 'CallerOptions extends PeerRules', 'packages/functions/src/types.ts'],
   ['Function call', 'FunctionCallOptions extends WaitOptions', 'packages/functions/src/types.ts'],
   ['Group', 'JoinOptions', 'packages/raft/src/types.ts'],
-  ['Machine', 'Machine<Command, Query, Result, Reply = void>', 'packages/raft/src/types.ts'],
+  ['Machine', 'Machine<Command, Query, Result, Reply = void>', 'packages/raft/src/machine.ts'],
   ['Consensus', 'ConsensusOptions', 'packages/raft/src/group-id.ts'],
   ['Sync', 'SyncOptions', 'packages/raft/src/group-id.ts'],
   ['Log on disk', 'FileLogOptions', 'packages/raft/src/storage/file-log.ts'],
