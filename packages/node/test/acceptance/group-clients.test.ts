@@ -132,6 +132,30 @@ it('a check is final, although the next replica has a stricter schema and refuse
     expect((await client.query('all')).result).toEqual(['first'])
   }))
 
+it("a merge resubmits a client's commands, although it has already written in the lineage that continues", () =>
+  stage(8, async (scene) => {
+    const options = { replicas: undefined, consensus: 'fast', resubmit: true }
+    const { nodes, groups, node, client, replica } = await service(scene, options)
+    await scene.pass(5_000)
+    await client.executeMany(['a', 'b'])
+    const former = replica()
+    scene.world.partition(
+      former,
+      nodes.filter((each) => each !== former),
+    )
+    const heal = scene.world.partition(
+      node,
+      nodes.filter((each) => each !== former),
+    )
+    await client.execute('in the child', { timeout: '1m' })
+    scene.world.partition(node, former)
+    heal()
+    await client.execute('in the parent', { timeout: '2m' })
+    scene.world.heal()
+    await scene.pass(30_000)
+    expect((await groups[0].query('all')).result).toEqual(['a', 'b', 'in the parent', 'in the child'])
+  }))
+
 it('a client is served only while it has a valid ticket', () =>
   stage(7, async (scene) => {
     const [member, node] = await scene.nodes(2, { logger: false })

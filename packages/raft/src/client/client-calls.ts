@@ -62,6 +62,8 @@ export class ClientCalls {
   readonly #blocked = new Set<string>()
   #session: string | undefined
   #next = 1
+  /** Whether the session only finishes its calls. See `retireSession`. */
+  #isRetiring = false
   /** Each name is proposed only once, so that no late copy can open a session again after it has expired. */
   #opening = { at: -Infinity, pause: REOPEN_MS.min }
 
@@ -104,8 +106,12 @@ export class ClientCalls {
   /** Returns what this lane has to send now. */
   requests(): Request[] {
     while (this.#waiting.first?.isOver === true) this.#waiting.shift()
+    if (this.#isRetiring && this.#numbered.size + this.#inFlight.size === 0) {
+      this.#onExpired(this.#session as string)
+      this.#context.wake() // reads may have waited for its abandoned calls
+    }
     if (this.#session === undefined) return this.#waiting.length === 0 ? [] : this.#open()
-    const lowWater = this.#numbered.firstKey ?? this.#next
+    const lowWater = this.#isRetiring ? 0 : (this.#numbered.firstKey ?? this.#next)
     const calls: SentCall[] = this.abandoned.startFence(this.#next, lowWater) ? [[this.#next++, false, asSent(this.#context.noop())]] : []
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const bytes = sizeOfCall(call.payloads)
@@ -113,7 +119,7 @@ export class ClientCalls {
       if (isDue && (!fitsWindow(this.#inFlightBytes, bytes) || (call.number === 0 && this.abandoned.mayFollow(lowWater)))) break
       this.#waiting.shift()
       if (!isDue) continue
-      if (call.number === 0) this.#numbered.set((call.number = this.#next++), call)
+      if (call.number === 0) this.#numbered.set((call.number = this.#takeNumbers(call)), call)
       // An earlier copy may still be applied, so the replica must not report a refusal.
       calls.push([call.number, !call.isDoubtful && call.terms?.needsRoom !== false, asSent(call.payloads)])
       call.sent = true
@@ -140,7 +146,7 @@ export class ClientCalls {
       else if (call !== undefined && outcome[0] === 'reply')
         this.#end(call).resolve({ index: outcome[3], replies: outcome[4] instanceof Uint8Array ? [outcome[4]] : outcome[4] })
     }
-    if (this.#waiting.length > 0 || wasUnsettled) this.#context.wake()
+    if (this.#waiting.length > 0 || wasUnsettled || this.#isRetiring) this.#context.wake()
   }
 
   /** Abandons the calls whose signals have just aborted, so that a read that follows waits for them. */
@@ -158,6 +164,14 @@ export class ClientCalls {
   /** An opening may have been lost with the former leader. */
   leaderChanged(): void {
     this.#opening = { at: -Infinity, pause: REOPEN_MS.min }
+  }
+
+  /**
+   * Continues in a new session once the calls that were sent have ended. Until then, a low-water mark of 0 holds back new calls. A
+   * higher one would make this lineage skip the session's commands that a merge resubmits from another.
+   */
+  retireSession(): void {
+    this.#isRetiring = this.#session !== undefined
   }
 
   linkEnded(): void {
@@ -178,11 +192,17 @@ export class ClientCalls {
       this.#reject(call, new MosaikError(sent ? 'ERR_UNKNOWN' : 'ERR_OFFLINE', message, { commands }))
     }
     if (this.#waiting.length > 2 * this.#pending.size || this.#blocked.size > 0) this.#refill()
-    if (this.#waiting.length > 0) this.#context.wake()
+    if (this.#waiting.length > 0 || this.#isRetiring) this.#context.wake()
   }
 
   fail(error: Error): void {
     for (const call of this.#pending) this.#reject(call, error)
+  }
+
+  /** A merge identifies each command of a batch by a number of its own. */
+  #takeNumbers({ payloads }: AnyCall): number {
+    this.#next += payloads.length
+    return this.#next - payloads.length
   }
 
   #open(): Request[] {
@@ -208,6 +228,7 @@ export class ClientCalls {
     this.#numbered.clear()
     this.abandoned.clear()
     this.#session = undefined
+    this.#isRetiring = false
     this.#sendAgain()
   }
 

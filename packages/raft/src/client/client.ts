@@ -444,6 +444,8 @@ export class GroupClient {
         this.#choice.served(this.#lastReplica as PeerId)
         this.#failures = 0
       }
+      const isContinued = lineage === view.lineage || (status.parent === view.lineage && (status.fork ?? 0) >= view.position.value.index)
+      if (!isContinued && this.#init.host.merging === undefined) this.#lanes[0].retireSession()
       if (lineage !== view.lineage) view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
       if (!sameMembers(members, view.members.value)) {
         view.members.set(members)
