@@ -14,6 +14,7 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   /**
    * Opens the machine at its last checkpoint, and returns that checkpoint's note. Without a checkpoint, it starts from
    * the initial state and returns undefined. `directory` exists, and belongs to this machine until `close`.
+   * If it throws, it must leave no file open.
    */
   recover(directory: string): Uint8Array | undefined
   /** Makes the state and `note` durable, in one atomic step. The *note* is Mosaik's own part of the state, of a few kB. */

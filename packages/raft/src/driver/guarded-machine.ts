@@ -315,7 +315,7 @@ export class GuardedMachine {
   /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */
   query(query: unknown): unknown {
     this.#queries.encode(query)
-    if (this.disk?.isOpen === false)
+    if (this.disk?.isReadable === false)
       throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await group.when.online(), or make a strong query')
     return this.#machine.query(query)
   }

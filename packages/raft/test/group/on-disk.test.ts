@@ -3,6 +3,8 @@ import { hash } from 'node:crypto'
 import { format } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { IncomingTransfer } from '../../src/driver/checkpoint/incoming.ts'
+import { OutgoingTransfers } from '../../src/driver/checkpoint/outgoing.ts'
+import { decodeStoredState, encodeStoredState } from '../../src/driver/store.ts'
 import { groupIdOf } from '../../src/group-id.ts'
 import { fileLog, groupKey, readGroupState } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
@@ -142,6 +144,25 @@ describe('a transfer', () => {
     expect(rig.logged.join()).toContain('a bad sector')
   })
 
+  it('starts over from another member within seconds if its source dies', async () => {
+    await using rig = await start(SLOW)
+    await rig.write(100).then(() => rig.saved())
+    const { groups, file } = await rig.add()
+    await rig.cluster.until(() => groups.describe()[0].transfer?.received > 0, 'the first items')
+    rig.cluster.crash(rig.all.find((member) => member.file.views > 0))
+    await rig.cluster.until(() => file.installs > 0, 'the second transfer', '15s')
+  })
+
+  it('names the lineage that its source has entered since an earlier request', () => {
+    const env = { clock: { monotonic: () => 0, after: () => () => {} }, settings: { sync: {} } }
+    const state = { lineage: { id: 'parent' }, term: 1 }
+    const machine = { bytes: 0, view: () => new Promise(() => {}) }
+    const transfers = new OutgoingTransfers({ env, state, newId: () => 'id' }, machine, () => ({ meta: { index: 1 } }))
+    transfers.part('peer', 1, 0)
+    state.lineage = { id: 'child' }
+    expect(transfers.part('peer', 1, 0).toString()).toContain('child')
+  })
+
   it('requests a damaged part again', async ({ onTestFinished }) => {
     const { verify } = IncomingTransfer.prototype
     onTestFinished(() => void (IncomingTransfer.prototype.verify = verify))
@@ -233,6 +254,22 @@ it.each([
     expect(follower.failure).toMatchObject({ code: 'ERR_STORAGE', message: expect.stringContaining(text) })
   }
   expect(follower.file.saved).toBe(saved)
+})
+
+it('a member whose store has the entries of its checkpoint, but not yet their term, returns in that term', async () => {
+  await using rig = await start()
+  const { cluster, follower, leader } = rig
+  await rig.write(1).then(() => rig.saved())
+  await cluster.pass('1s')
+  const { term } = leader.group
+  for (const member of rig.all) cluster.crash(member)
+  const store = fileLog('/log', { disk: follower.disk.mount() })
+  await store.open()
+  await store.setHardState(encodeStoredState({ ...decodeStoredState(store.hardState), term: term - 1 }))
+  await store.close()
+  await cluster.restart(follower)
+  await cluster.until(() => follower.group.position.value.index > 0, 'the start')
+  expect(follower.group.term).toBe(term)
 })
 
 it('a member whose checkpoint finds the disk full continues when there is room', async () => {

@@ -13,6 +13,8 @@ type Commit = Pick<SnapshotReceiver, 'commit'>
 /** Calls the methods that only a {@link DiskStateMachine} has, in the order that it expects. They throw `ERR_STORAGE` or `ERR_GROUP_FAILED`. */
 export class GuardedDisk {
   isOpen = false
+  /** Whether the open state is known to fit the log, and the member reports its position. */
+  isReadable = false
   /** Whether the state may differ from the last checkpoint. */
   hasChanges = false
   readonly #machine: DiskStateMachine<unknown, unknown, unknown, unknown>
@@ -105,6 +107,7 @@ export class GuardedDisk {
   async close(): Promise<void> {
     if (!this.isOpen) return
     this.isOpen = false
+    this.isReadable = false
     this.#closeViews()
     await this.#machine.close?.()
   }

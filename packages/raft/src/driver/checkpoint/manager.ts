@@ -243,6 +243,7 @@ export class CheckpointManager implements Snapshots {
     fetch.fetcher = new SnapshotFetcher(this.#context, {
       peers: () => this.#sourcesOf(transfer, listener.peers()),
       needsSource: isOtherLineage,
+      hasAlternative: () => listener.peers().length > 0,
       meta: offered,
       progress: transfer,
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),

@@ -46,7 +46,8 @@ export class OutgoingTransfers {
   part(peer: PeerId, index: Index, part: number): Uint8Array | undefined {
     const { clock, settings } = this.#context.env
     const known = this.#transfers.get(peer)
-    const isRepeated = known !== undefined && known.head.meta.index >= index && (known.chunks?.count ?? 0) === 0
+    const isUsable = known !== undefined && known.head.meta.index >= index && known.head.lineage === this.#context.state?.lineage?.id
+    const isRepeated = isUsable && (known.chunks?.count ?? 0) === 0
     const transfer = part === 0 && !isRepeated ? this.#begin(peer, index) : known
     if (part === FAREWELL_PART) this.#end(peer)
     if (transfer === undefined || part === FAREWELL_PART) return undefined

@@ -57,6 +57,9 @@ export async function recoverMember(context: DriverContext, machine: GuardedDisk
     } else if (log.termAt(at.index) !== at.term) {
       const later = hardState.term > noted.term ? hardState : { ...noted, vote: hardState.term === noted.term ? hardState.vote : undefined }
       await store.saveSnapshot(snapshot, { reset: at, hardState: encodeStoredState({ ...later, incarnation }) })
+    } else if (hardState.term < noted.term) {
+      // In its earlier term or lineage, the member could follow a leader that lacks the checkpoint's entries.
+      await store.setHardState(encodeStoredState({ ...noted, commit: Math.max(noted.commit, hardState.commit) }))
     } else return { incarnation, restored: { ...restored, snapshot: meta }, note: found as Uint8Array }
   }
 }

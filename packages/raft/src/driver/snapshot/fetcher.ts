@@ -44,6 +44,8 @@ export interface SnapshotFetchOptions {
   readonly peers: () => readonly PeerId[]
   /** Whether to give up as soon as `peers` returns no member, instead of waiting for one to appear. */
   readonly needsSource: boolean
+  /** Whether a new fetch could use other members. This one then waits only `fetchTimeout` for one of `peers` to appear. */
+  readonly hasAlternative?: () => boolean
   readonly meta: SnapshotMeta
   /**
    * Whether to fetch the snapshot's annex instead of its state. Default false. The annex is extra data that is needed
@@ -84,6 +86,8 @@ export class SnapshotFetcher {
   /** Verified chunks that wait for earlier chunks to be installed. */
   readonly #ready = new Map<number, Uint8Array>()
   #window = WINDOW
+  /** The time since which there has been no source, but an alternative. */
+  #strandedAt: number | undefined
   #isAdding = false
   #isOver = false
   #cancelWait: () => void = () => {}
@@ -207,6 +211,7 @@ export class SnapshotFetcher {
     for (let part = this.#nextPart(); part !== undefined && !this.#isOver; part = this.#nextPart()) {
       const peer = this.#sources.pick(clock.monotonic())
       if (peer === undefined) return this.#wait()
+      this.#strandedAt = undefined
       this.#expect(part, peer)
       // Ignore whether `sendFrame` has dropped the request. A dropped request times out, and is then repeated.
       this.#context.incarnation?.sendFrame(
@@ -260,9 +265,12 @@ export class SnapshotFetcher {
    * off after failures.
    */
   #wait(): void {
-    const { clock } = this.#context.env
-    const { needsSource, peers } = this.#request
+    const { clock, settings } = this.#context.env
+    const { needsSource, peers, hasAlternative } = this.#request
     if (needsSource && peers().length === 0) return this.#giveUp('no member that has the snapshot is connected any more')
+    if (peers().length > 0 || hasAlternative?.() !== true) this.#strandedAt = undefined
+    else if (clock.monotonic() - (this.#strandedAt ??= clock.monotonic()) >= settings.sync.fetchTimeout)
+      return this.#giveUp(`its source has been disconnected for ${settings.sync.fetchTimeout} ms`)
     const rest = (this.#sources.nextAt() ?? clock.monotonic() + NO_SOURCE_RETRY_MS) - clock.monotonic()
     this.#cancelWait = clock.after(Math.max(1, rest), () => this.#ask())
   }
