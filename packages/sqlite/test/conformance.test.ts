@@ -1,0 +1,29 @@
+import { simGroup, stateMachineSuite } from '@mosaik/raft/testing'
+import { describe, expect, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
+import { sqliteMachine } from '../src/index.ts'
+
+const create = () =>
+  sqliteMachine({
+    name: 'counts',
+    setup: (db) => db.exec('CREATE TABLE counts (count INTEGER CHECK (count > 0))'),
+    migrations: [(db) => db.exec('ALTER TABLE counts ADD remark')],
+    apply: (db, count) => db.prepare('INSERT INTO counts (count) VALUES (?)').run(count),
+    query: (db) => db.prepare('SELECT * FROM counts').all(),
+  })
+
+const builder = () => ({ create, command: (prng) => prng.uint32() % 4, query: () => null })
+stateMachineSuite('SQLite', builder, { describe, it }, sized({ histories: 1, commands: 12 }, {}))
+
+it('runs in simGroup through a power cut and a wipe', async () => {
+  await using cluster = await simGroup({ machine: create, seed: 1 })
+  const [member] = cluster.members
+  for (const wiped of [false, true]) {
+    await cluster.run(member.group.execute(1))
+    await cluster.pass('2s')
+    cluster.cutPower(member)
+    await cluster.restart(member, { wiped })
+    await cluster.converged()
+  }
+  expect(member.machine.query(null)).toHaveLength(2)
+})
