@@ -24,6 +24,14 @@ export function usesGroupClients(seed: string): boolean {
   return Number(seed) >= FIRST_CLIENT_SEED && (Number(seed) - FIRST_CLIENT_SEED) % 150 < 50
 }
 
+/** The first seed of `groups` whose machine is on disk. The ranges avoid the seeds that are recorded in memory. */
+export const FIRST_DISK_SEED = 240
+
+/** Whether a seed of `groups` has its machine on disk. 100 consecutive seeds of every 400 do. */
+export function usesDiskMachine(seed: string): boolean {
+  return Number(seed) >= FIRST_DISK_SEED && (Number(seed) - FIRST_DISK_SEED) % 400 < 100
+}
+
 /** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
 export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 

@@ -66,7 +66,7 @@ const KEPT = {
 /** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
 const SAMPLES = {
   releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
-  groups: [5002], // clients
+  groups: [271, 5460], // machines on disk with a forced recovery; in 5460, a merge meets the batches of clients
   collections: [5097], // clients
   database: [3],
   bullmq: [22, 45],
@@ -150,7 +150,7 @@ it.each([
   ['network', []],
   ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
   ['bullmq', ['flows', 'completions', 'killed leaders', 'scheduled jobs', 'merges']],
-  ['groups', [...GATHERED, 'answers to clients']],
+  ['groups', [...GATHERED, 'answers to clients', 'power cuts before an install', 'power cuts after a checkpoint', 'slow views']],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],
   ['releases', sized([], RELEASES)],

@@ -41,6 +41,8 @@ const CLIENTS_MS = 35_000
  * logs.
  */
 const PRUNE_MS = 1_000
+/** Time after which a member closes a view that its peer has abandoned, in ms: `snapshotTtl` on a slow clock. */
+const VIEWS_MS = 33_000
 const POLL_MS = 50
 const WITHIN_MS = 600_000
 
@@ -61,6 +63,8 @@ export interface Script<Run extends MemberRun> {
   readonly goals: readonly Goal[]
   /** A goal for the nodes that are clients. It may take `CLIENTS_MS` longer than the others. */
   readonly clientGoal?: Goal
+  /** A goal for the views of machines on disk, which is checked last. */
+  readonly viewGoal?: Goal
   /** Returns additional statistics for the outcome. */
   readonly counts: () => SeedOutcome['counts']
 }
@@ -107,6 +111,7 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
     answers: sim.calls.filter(({ state }) => state === 'done').length,
     bursts: sim.seen.bursts,
     ...sim.gathering.counts,
+    ...sim.counted,
     ...counts(),
     lineages: lineages.length,
     children: lineages.filter(({ parent }) => parent !== undefined).length,
@@ -144,6 +149,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   sim.notify((probe) => probe.end?.())
   await sim.rest(sim.plan.groups.flatMap(({ index }) => sim.runsOf(index).map(({ group }) => group)))
   if (sim.draw.chance(0.3)) await leaveAll(sim)
+  if (script.viewGoal !== undefined) await reach(sim, [script.viewGoal], VIEWS_MS)
   return took
 }
 

@@ -2,9 +2,10 @@ import { usesGroupClients } from '../form.ts'
 import type { SeedOutcome, RunOptions } from '../outcome.ts'
 import { callRegisters, registerBurstCalls, change } from './actors/client.ts'
 import { GROUP_INVARIANTS } from './invariants/index.ts'
-import { clientsServed } from './invariants/liveness.ts'
+import { clientsServed, viewsClosed } from './invariants/liveness.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
+import { forceRecovery } from './world/disk-faults.ts'
 import { disturbElections } from './world/elections.ts'
 import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
@@ -29,7 +30,8 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
       return change(sim, { client, run, kind: 'execute', changes, limits: { timeout, signal: undefined } })
     },
     makeStale: (old, of, cut) => makeStaleLeader(sim, old, of, cut),
-    disturb: () => disturbElections(sim),
+    disturb: () => (sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim)),
+    ...(sim.plan.onDisk && { viewGoal: viewsClosed }),
     goals: [],
     ...(usesGroupClients(seed) && { clientGoal: clientsServed }),
     counts: () => ({

@@ -1,3 +1,4 @@
+import { FIRST_DISK_SEED } from '../form.ts'
 import type { Fault } from './mutation.ts'
 
 /** Deliberate bugs in `@mosaik/raft` that the `groups` simulation must catch. */
@@ -276,5 +277,15 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement: 'else calls.unshift(call)',
     invariant: 'calls-keep-order',
     seed: 2,
+  },
+  {
+    name: 'store-is-written-before-the-machine',
+    file: 'raft/src/driver/checkpoint/manager.ts',
+    find: 'this.#write(meta)\n    return this.saver.saveFetched(withoutChunks(meta))',
+    replacement:
+      'const { signal } = this\n    return this.saver.saveFetched(withoutChunks(meta)).then(() => void (signal.aborted || this.#write(meta)))',
+    invariant: 'nobody-fails',
+    seed: 240,
+    from: FIRST_DISK_SEED,
   },
 ]

@@ -1,7 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { checkEnd, FAILS_ALONE, isRejectedForFlaw, type CallConditions } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
-import { type CallState, type MemberRun, type MembersSim, elapse } from '../world/members-sim.ts'
+import { type CallState, type MemberRun, type MembersSim, elapse, isInjected } from '../world/members-sim.ts'
 
 export const CALL_MS = 6_000
 /**
@@ -88,7 +88,7 @@ export function outcomeOfError(sim: MembersSim, run: MemberRun, signal: AbortSig
   if (MosaikError.is(error)) {
     if (error.code === 'ERR_OFFLINE') return 'lost'
     if (error.code === 'ERR_UNKNOWN' || error.code === 'ERR_SUPERSEDED') return 'unknown'
-    if ((error.code === 'ERR_GROUP_FAILED' || error.code === 'ERR_STORAGE') && run.mayFail) return 'unknown'
+    if ((error.code === 'ERR_GROUP_FAILED' || error.code === 'ERR_STORAGE') && (run.mayFail || isInjected(error))) return 'unknown'
     if (error.code === 'ERR_CLOSED' && run.proc.state !== 'running') return 'unknown'
   }
   const what = `a call at ${run.name} failed with ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`

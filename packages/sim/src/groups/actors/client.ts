@@ -124,7 +124,9 @@ export async function read(
   const what = `${isStrong ? 'strong' : 'weak'} query of ${key}`
   const calledAt = sim.moment()
   const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
-  const work = checkIsolation(sim, run, query, what, limits).then(
+  // A member refuses weak queries at once while it opens its machine on disk, and it knows no lineage until then.
+  const mayRefuse = !isStrong && run.isOnDisk && !run.isClient && run.group.lineage === undefined
+  const work = (mayRefuse ? query : checkIsolation(sim, run, query, what, limits)).then(
     ({ result: seen, index }) => {
       const member = run.isClient ? `client of ${seen.lineage}` : run.memberId
       const reading = { run, key, isStrong, calledAt, endedAt: sim.moment(), index, seen, lineage: seen.lineage, member }

@@ -1,4 +1,4 @@
-import type { StoreContents, MemberInvariant, MemberRun } from '../world/members-sim.ts'
+import type { LeftStore, StoreContents, MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { LogMirror } from '../world/mirror.ts'
 
 /** After a crash, a store holds everything that it had confirmed, plus a prefix of the writes that were pending. */
@@ -21,7 +21,7 @@ export const durableFirst: MemberInvariant = {
  * - which of the pending snapshot saves and prunes have completed, in any combination;
  * - whether those saves and prunes took effect before or after the log writes.
  */
-function possible({ durable, pending }: MemberRun): StoreContents[] {
+function possible({ durable, pending }: LeftStore): StoreContents[] {
   const writes = [...pending].filter(({ isWrite }) => isWrite)
   const others = [...pending].filter(({ isWrite }) => !isWrite).slice(0, 4)
   const choices: StoreContents[] = []

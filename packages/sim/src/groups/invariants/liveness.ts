@@ -1,3 +1,4 @@
+import type { GroupsSim } from '../world/groups-sim.ts'
 import type { MemberRun, MembersSim } from '../world/members-sim.ts'
 
 /** A liveness goal: a condition that must eventually hold once all faults have healed. */
@@ -49,6 +50,19 @@ export const clientsServed: Goal = {
     const isServed = ({ group, plan }: MemberRun): boolean => group.isOnline && group.lineage === sim.runsOf(plan.index)[0]?.lineage
     const run = sim.runs.find((each) => each.isClient && each.isOpen && !isServed(each))
     return run && `${run.name} waits: ${run.group.status().missing}`
+  },
+}
+
+export const viewsClosed: Goal = {
+  name: 'views-are-closed',
+  rule: 'a view is open only during a transfer, and a machine only while its member runs (DiskStateMachine)',
+  missing: (sim) => {
+    for (const { name, proc, onDisk } of (sim as GroupsSim).runs) {
+      if (proc.state === 'crashed' || onDisk === undefined) continue
+      if (onDisk.views.size > 0) return `${name} has an open view`
+      if (proc.state === 'left' && onDisk.isOpen) return `${name} has left its machine open`
+    }
+    return undefined
   },
 }
 

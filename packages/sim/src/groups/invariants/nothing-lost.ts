@@ -16,7 +16,7 @@ interface LineageSwitch {
    * Ids of the commands that the member reported to its application when its lineage ended, in the `superseded` event.
    */
   readonly told: ReadonlySet<number>
-  /** Whether the `superseded` event included the state machine's whole state. */
+  /** Whether the `superseded` event included the state machine's whole state. For one on disk, it can only say that it is incomplete. */
   readonly hasState: boolean
   /**
    * Number of times that the disk of the member's machine had been replaced when the member switched lineages. A later
@@ -51,7 +51,7 @@ export const nothingLost: MemberInvariant = {
         if (event.type !== 'superseded') return
         const told = new Set(event.entries.map(({ command }) => (command as { readonly id: number }).id))
         const upTo = reached.get(run)?.get(event.lineage) ?? 0
-        const hasState = !event.complete && event.state !== undefined
+        const hasState = !event.complete && (event.state !== undefined || run.isOnDisk)
         passages.push({ run, from: event.lineage, to: event.by, upTo, told, hasState, wiped: run.proc.machine.wiped })
       },
       lacking: () => {

@@ -16,9 +16,17 @@ export const reads: RegisterInvariant = {
       // restart, so checking only queries would miss a mismatch at that moment.
       onEvent: (run) => {
         const { index } = run.group.position.value
-        if (run.isOpen && !run.mayFail && index < run.applied.index)
-          fail(`${run.name} reports log position ${index}, but its state is that of index ${run.applied.index}`)
+        if (!run.isOpen || run.mayFail || index >= run.applied.index) return
+        const problem = `${run.name} reports log position ${index}, but its state is that of index ${run.applied.index}`
+        if (!run.isOnDisk) return fail(problem)
+        // A machine on disk opens before the log is read, so its member must refuse queries meanwhile.
+        run.group.query(0, { consistency: 'weak' }).then(
+          () => fail(problem),
+          () => {},
+        )
       },
+      // A member that reopens its store may show an earlier state (docs/reference/groups.md, a failing disk).
+      onOpened: (run) => void newest.delete(run),
       onRead: ({ run, index, seen, member, lineage }) => {
         // Skip reads made while the member is in no lineage. The member is then between two identities (incarnations),
         // and still shows the state of the previous one.

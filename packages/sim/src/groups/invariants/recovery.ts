@@ -11,6 +11,7 @@ export const recovery: MemberInvariant = {
   watch: (sim, fail) => ({
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
+      if (run.oracle.isForced) return
       const { parent, lineage } = entry.data
       // This entry starts a child lineage, which continues a lineage (the parent) that has lost its majority. A member
       // must not do that while stopped voters with a log on disk could still return and restore the majority. The code

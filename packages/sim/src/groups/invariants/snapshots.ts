@@ -16,6 +16,7 @@ export const snapshots: RegisterInvariant = {
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
+        if (root === '' && run.isOnDisk) return // this only says where the log begins
         // Choose the lineage in which to look up the state that the snapshot should hold. Normally that is the lineage
         // that the snapshot names.
         //

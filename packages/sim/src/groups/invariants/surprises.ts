@@ -1,4 +1,4 @@
-import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
+import { isInjected, type MemberInvariant, type MemberRun } from '../world/members-sim.ts'
 
 /**
  * Checks that a member fails only if its state machine is broken or its disk is corrupt. It must never diverge from the
@@ -7,17 +7,19 @@ import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 export const surprises: MemberInvariant = {
   name: 'nobody-fails',
   rule: 'a group fails, a member diverges or a log is dropped silently only if a store or a state machine is faulty (docs/consistency.md, promises 5 and 8)',
-  watch: (_sim, fail) => {
+  watch: (sim, fail) => {
     const gaveWay = new WeakSet<MemberRun>()
     return {
       onEvent: (run, event) => {
-        if (event.type === 'failed' && run.isOpen && !run.mayFail)
+        if (event.type === 'failed' && run.isOpen && !run.mayFail && !isInjected(event.error))
           fail(`${run.name} has failed: ${event.error.stack ?? event.error.message}`)
         if (event.type === 'diverged') fail(`${run.name} reports that its state differs from the majority's at index ${event.index}`)
         if (event.type === 'superseded') gaveWay.add(run)
       },
       onReset: (run, dropped) => {
-        const isExpected = gaveWay.delete(run)
+        // With `replicas`, members that are too few to recover give up their lineage for another, and report that later.
+        const mayAbandon = run.isOnDisk && sim.runsOf(run.plan.index).some(({ lineage }) => (lineage ?? run.lineage) !== run.lineage)
+        const isExpected = gaveWay.delete(run) || mayAbandon
         if (!isExpected && dropped.length > 0)
           fail(`${run.name} restarted as a new incarnation and dropped ${dropped.length} entries without an event`)
       },

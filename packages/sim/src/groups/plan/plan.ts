@@ -1,5 +1,5 @@
-import type { Draw } from '../../draw.ts'
-import { usesGroupClients } from '../../form.ts'
+import { createDraw, type Draw } from '../../draw.ts'
+import { usesDiskMachine, usesGroupClients } from '../../form.ts'
 import { drawMembership, drawMembersPlan, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
 import { FAULTS } from './types.ts'
@@ -16,7 +16,28 @@ const SHAPE = {
 
 export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPlan {
   const plan = drawMembersPlan('groups', seed, SHAPE, limits)
-  return usesGroupClients(seed) ? withClients('groups', plan) : plan
+  const whole = usesGroupClients(seed) ? withClients('groups', plan) : plan
+  return usesDiskMachine(seed) ? withDiskMachines(whole) : whole
+}
+
+/** Gives every member a disk. The faults last longer and the logs are shorter, so that faults meet many transfers. */
+function withDiskMachines(plan: GroupsPlan): GroupsPlan {
+  const draw = createDraw(`groups ${plan.seed} on disk`)
+  const forcesRecovery = draw.chance(0.35)
+  const quorum = draw.chance(forcesRecovery ? 0.8 : 0.2) ? 1 : 2
+  return {
+    ...plan,
+    storage: 'durable',
+    nodes: plan.nodes.map((node) => ({ ...node, durable: node.client === undefined })),
+    groups: plan.groups.map((group) => ({
+      ...group,
+      maxVoters: Math.min(group.maxVoters, 5),
+      retention: draw.pick([3, 8, group.retention]),
+    })),
+    safetyMs: plan.safetyMs + (forcesRecovery ? 8_000 : 4_000),
+    faultEveryMs: 2 * plan.faultEveryMs,
+    onDisk: { replicas: 3, quorum, cuts: draw.pick([0.3, 1, 1]), errors: draw.pick([0, 1]), forcesRecovery },
+  }
 }
 
 function drawGroup(draw: Draw, index: number): GroupPlan {

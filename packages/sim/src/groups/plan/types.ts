@@ -68,6 +68,17 @@ export interface GroupPlan extends MembershipPlan {
 
 export interface GroupsPlan extends MembersPlan {
   readonly groups: readonly GroupPlan[]
+  readonly onDisk?: OnDiskPlan
+}
+
+/** The part of a plan for state machines on disk. */
+export interface OnDiskPlan {
+  readonly replicas: number
+  readonly quorum: number
+  /** Factors for the probabilities of power cuts and of errors at the machine's steps. */
+  readonly cuts: number
+  readonly errors: number
+  readonly forcesRecovery: boolean
 }
 
 export const FAULTS = [

@@ -1,5 +1,6 @@
 import { createGroups, type Group, groupKey, type Groups, type LineageId, type LogStore } from '@mosaik/raft'
 import type { InvariantSpec } from '../../watched-run.ts'
+import { DiskRegisterMachine, type ModelFile } from '../actors/disk-register.ts'
 import {
   type RegisterChange,
   RegisterMachine,
@@ -9,7 +10,8 @@ import {
 } from '../actors/register.ts'
 import type { GroupPlan, GroupsPlan } from '../plan/types.ts'
 import { consensusOf } from './consensus.ts'
-import { diskLog, followGroup, groupEventText } from './lifecycle.ts'
+import { DiskFaults } from './disk-faults.ts'
+import { diskLog, diskOf, followGroup, groupEventText } from './lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
 /** The callbacks through which an invariant observes members that run the simulation's register state machine. */
@@ -46,6 +48,8 @@ export class RegisterRun extends MemberRun {
   declare readonly plan: GroupPlan
   declare group: Group<RegisterChange, number, RegisterQueryResult, RegisterReply>
   readonly machine: RegisterMachine
+  /** The same machine in its file, if the plan has it on disk. */
+  readonly onDisk: DiskRegisterMachine | undefined
 
   constructor(sim: GroupsSim, proc: MemberProcess, plan: GroupPlan, inner: LogStore | undefined) {
     super(sim, proc, plan, inner)
@@ -55,6 +59,18 @@ export class RegisterRun extends MemberRun {
       taken: (state) => sim.notify((probe) => probe.onTaken?.(this, state)),
       installed: (state) => this.#onInstalled(sim, state),
     })
+    const { onDisk } = sim.plan
+    this.onDisk =
+      onDisk && new DiskRegisterMachine(this.machine, sim.fileOn(diskOf(proc.machine, plan.index)), new DiskFaults(sim, this, onDisk))
+  }
+
+  override get isOnDisk(): boolean {
+    return this.onDisk !== undefined
+  }
+
+  override get isReopening(): boolean {
+    const groups = this.proc.top as Groups
+    return this.isOnDisk && [groups.failures?.() ?? [], groups.describe()].every((list) => list.some(({ id }) => id === this.group.id))
   }
 
   get digest(): number {
@@ -72,10 +88,17 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   readonly plan: GroupsPlan
   readonly calls: RegisterCall[] = []
   readonly readings: RegisterReading[] = []
+  readonly #files = new Map<string, ModelFile>()
 
   constructor(plan: GroupsPlan, onLine?: (line: string) => void) {
     super(`groups ${plan.seed}`, plan, onLine)
     this.plan = plan
+  }
+
+  fileOn(disk: string): ModelFile {
+    const file = this.#files.get(disk) ?? {}
+    this.#files.set(disk, file)
+    return file
   }
 
   enter(proc: MemberProcess): Groups {
@@ -86,18 +109,20 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
 
   #join(groups: Groups, proc: MemberProcess, plan: GroupPlan): void {
     const run = new RegisterRun(this, proc, plan, diskLog(this, proc, plan.index))
+    const { onDisk } = this.plan
     const options = {
       key: groupKey(`registers ${plan.index}`),
-      machine: run.machine,
       consensus: consensusOf(plan),
       storage: run.store,
       preference: proc.machine.plan.preference,
       retention: { entries: plan.retention },
       resubmit: plan.resubmit,
+      ...(onDisk && { replicas: onDisk.replicas, quorum: onDisk.quorum, sync: { fetchBatchSize: 2 } }),
     }
     this.runs.push(run)
-    if (run.isClient) return void this.#followClient(run, groups.join({ ...options, copy: false }))
-    run.group = groups.join(options)
+    if (run.isClient) return void this.#followClient(run, groups.join({ ...options, machine: run.onDisk ?? run.machine, copy: false }))
+    run.group =
+      run.onDisk === undefined ? groups.join({ ...options, machine: run.machine }) : groups.join({ ...options, machine: run.onDisk })
     followGroup(this, run)
   }
 

@@ -39,7 +39,7 @@ export function followGroup(sim: MembersSim, run: MemberRun): void {
       if (!run.isOpen && run.proc.state !== 'leaving') return
       sim.log(`${run.name}: ${groupEventText(sim, event)}`)
       if (event.type === 'superseded') sim.seen.superseded += 1
-      if (event.type === 'failed') void repair(sim, run.proc)
+      if (event.type === 'failed' && !run.isReopening) void repair(sim, run.proc)
       sim.notify((probe) => probe.onEvent?.(run, event))
     }
   }
@@ -67,7 +67,7 @@ export function groupEventText(sim: MembersSim, event: GroupEvent): string {
   }
 }
 
-function diskOf(machine: MemberMachine, group: number): string {
+export function diskOf(machine: MemberMachine, group: number): string {
   return `${machine.plan.label}-${group}-${machine.wiped}`
 }
 
@@ -75,6 +75,7 @@ function diskOf(machine: MemberMachine, group: number): string {
 export function diskLog(sim: MembersSim, { machine, endpoint }: MemberProcess, group: number): LogStore | undefined {
   if (!machine.plan.durable) return undefined
   const disk = sim.world.disk(diskOf(machine, group)).mount({ clock: endpoint.clock, latency: { min: 0, max: sim.plan.diskMs } })
+  delete disk.realDirectory // the machines of this world have no real files
   return fileLog('/log', { disk, segmentBytes: SEGMENT_BYTES })
 }
 

@@ -133,8 +133,8 @@ export interface StrongRead {
  * its event happens.
  */
 export interface MemberProbe {
-  /** Called when a log store has been opened. `before` is the member that used the store before a restart. */
-  onOpened?(run: MemberRun, before: MemberRun | undefined): void
+  /** Called when a log store has been opened. `before` is how it was left. */
+  onOpened?(run: MemberRun, before: LeftStore | undefined): void
   /** A store was asked to append an entry. */
   onAppend?(run: MemberRun, entry: SeenEntry): void
   /**
@@ -189,6 +189,16 @@ export interface StoreContents {
   snapshot: SnapshotMeta | undefined
 }
 
+/** An error that the simulator has made a machine on disk throw. */
+export class InjectedError extends Error {}
+
+export function isInjected(error: unknown): boolean {
+  return error instanceof InjectedError || (error instanceof Error && isInjected(error.cause))
+}
+
+/** What a store had confirmed, and what it had not, when it was last used. */
+export type LeftStore = Pick<MemberRun, 'durable' | 'pending'>
+
 /** An operation that a store has been given but has not confirmed. */
 export interface Pending {
   /**
@@ -215,7 +225,7 @@ export abstract class MemberRun {
    */
   readonly asked: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   durable: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
-  readonly pending = new Set<Pending>()
+  pending = new Set<Pending>()
   /** Whether the simulated state machine is set to fail: it throws when it applies the next command. */
   isBroken = false
   #hasThrown = false
@@ -263,6 +273,16 @@ export abstract class MemberRun {
     return this.proc.machine.plan.client !== undefined
   }
 
+  /** Whether the state machine is on disk. */
+  get isOnDisk(): boolean {
+    return false
+  }
+
+  /** Whether the member has failed, and will start again by itself. */
+  get isReopening(): boolean {
+    return false
+  }
+
   /** Whether the member's handle can write. */
   get mayWrite(): boolean {
     return true
@@ -278,17 +298,20 @@ export abstract class MemberRun {
 
   #onOpened(store: LogStore, raw: readonly LogEntry[]): void {
     const state = store.hardState === undefined ? undefined : readStoredState(store.hardState)
-    const snapshot = store.snapshot === undefined ? undefined : readStoredSnapshot(store.snapshot).snapshot
+    const snapshot = store.snapshot === undefined || store.snapshot.at.index === 0 ? undefined : readStoredSnapshot(store.snapshot).snapshot
     if (state?.lineage !== undefined) this.oracle.learn(state.lineage)
     const index = store.first - 1
     const before = this.proc.machine.before.get(this.plan.index)
     const { log } = this.asked
-    if (index > 0) log.restart(boundaryOf(this.oracle, before?.durable.log, state, index))
+    // After a disk error, `before` is this member.
+    const left = before && { durable: before.durable, pending: before.pending, entries: before.asked.log.entries }
+    this.pending = new Set()
+    log.restart(index > 0 ? boundaryOf(this.oracle, left?.durable.log, state, index) : { index, term: 0, lineage: undefined })
     for (const entry of raw) {
       const { lineage: of, term } = log.last
       log.push(this.oracle.see(entry, of, term).entry)
     }
-    for (const entry of before?.asked.log.entries ?? []) {
+    for (const entry of left?.entries ?? []) {
       if (entry.index <= index || log.at(entry.index) === entry || !entry.askedOf.delete(this.proc.peerId)) continue
       if (entry.askedOf.size === 0) this.oracle.forget(entry)
     }
@@ -296,7 +319,7 @@ export abstract class MemberRun {
     for (const entry of log.entries) entry.holders.add(this.memberId)
     this.asked.snapshot = snapshot
     this.durable = { log: log.copy(), state, snapshot }
-    this.#sim.notify((probe) => probe.onOpened?.(this, before))
+    this.#sim.notify((probe) => probe.onOpened?.(this, left))
     this.proc.machine.before.set(this.plan.index, this)
     if (state !== undefined) this.markCommitted(state.commit)
   }
@@ -335,6 +358,7 @@ export abstract class MemberRun {
     if (!this.store.durable) for (const entry of added) entry.holders.add(holder)
     const done = this.#pend(true, (holding) => {
       if (reset !== undefined) holding.log.restart({ ...reset, lineage: undefined })
+      if (reset?.index === 0) holding.snapshot = undefined
       if (truncateFrom !== undefined) holding.log.cut(truncateFrom)
       for (const entry of added) holding.log.push(entry)
       if (state !== undefined) holding.state = state
@@ -473,6 +497,8 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   abstract readonly calls: MemberCall[]
   /** Counts how often rare situations occurred, to show that the simulations exercise them. */
   readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
+  /** Further such counts, by their names in the outcome. */
+  readonly counted: Record<string, number> = {}
   phase: 'safety' | 'healing' | 'farewell' = 'safety'
   readonly #callsById = new Map<number, MemberCall>()
   #moment = 0
@@ -499,6 +525,10 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   record(call: this['calls'][number]): void {
     this.calls.push(call)
     this.#callsById.set(call.change.id, call)
+  }
+
+  tally(name: string): void {
+    this.counted[name] = (this.counted[name] ?? 0) + 1
   }
 
   /** Returns the call that submitted the change with this id. */

@@ -32,10 +32,12 @@ export function observed(inner: LogStore, observer: LogObserver): LogStore {
 }
 
 class ObservedLog implements LogStore {
+  readonly location?: NonNullable<LogStore['location']>
   readonly #inner: LogStore
   readonly #observer: LogObserver
 
   constructor(inner: LogStore, observer: LogObserver) {
+    if (inner.location !== undefined) this.location = inner.location
     this.#inner = inner
     this.#observer = observer
   }
@@ -92,7 +94,7 @@ class ObservedLog implements LogStore {
   }
 
   async saveSnapshot(snapshot: NewSnapshot, also?: LogWrite): Promise<SnapshotMark> {
-    const done = this.#observer.saving(snapshot, also)
+    const done = snapshot.at.index === 0 && also !== undefined ? this.#observer.writing(also) : this.#observer.saving(snapshot, also)
     const mark = await this.#inner.saveSnapshot(snapshot, also)
     done()
     return mark

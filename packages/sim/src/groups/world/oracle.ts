@@ -83,6 +83,8 @@ export class GroupOracle {
    * lineage.
    */
   readonly refused = new Set<number>()
+  /** Whether the operator has called `recover()`. */
+  isForced = false
 
   /**
    * Whether the lineage contains the change with this id. It does if it has applied the change itself, or has merged
