@@ -26,6 +26,19 @@ function labelCells(md: MarkdownRenderer): void {
   })
 }
 
+const highlighted = new Map<string, string>()
+
+/** Keeps each highlighted block. VitePress renders a page and its search index for the client, and again for the server. */
+function highlightOnce({ options }: MarkdownRenderer): void {
+  const { highlight } = options
+  options.highlight = (...block) => {
+    const key = JSON.stringify(block)
+    const html = highlighted.get(key) ?? highlight?.(...block) ?? ''
+    highlighted.set(key, html)
+    return html
+  }
+}
+
 export default defineConfig({
   title: 'Mosaik',
   description: 'A library for self-organizing distributed systems in trusted networks, for Node',
@@ -41,6 +54,7 @@ export default defineConfig({
     attrs: { leftDelimiter: '{%', rightDelimiter: '%}' }, // only the API reference uses attributes, for its anchors
     config(md) {
       labelCells(md)
+      highlightOnce(md)
       md.renderer.rules.code_inline = (tokens, i) => `<code v-pre>${md.utils.escapeHtml(tokens[i]?.content ?? '')}</code>`
     },
     anchor: { slugify },
