@@ -144,8 +144,7 @@ describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
     const metrics = createMetrics()
     const endpoint = await startEndpoint(t, 'quic', metrics)
     const { ask } = await converse(endpoint, peer.address)
-    const end = performance.now() + 9000
-    while (performance.now() < end);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 9000)
     await ask()
     expect(metrics.text()).not.toMatch(/mosaik_network_connections_suspect\{[^}]*\} [1-9]/)
   })

@@ -16,8 +16,7 @@ process.send?.({ address: endpoint.addresses[0] })
 
 process.on('message', (message: { readonly block?: number; readonly close?: boolean }) => {
   if (message.block !== undefined) {
-    const end = performance.now() + message.block
-    while (performance.now() < end); // Block the event loop.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, message.block) // Block the event loop.
     process.send?.({ unblocked: true })
   }
   if (message.close === true) {
