@@ -49,9 +49,9 @@ describe('the tiers', () => {
     expect(fc.sample(fc.string(), 20)).toEqual(fc.sample(fc.string(), 20))
   })
 
-  it('are run by CI after the static checks, except the campaign', () => {
-    const steps = Array.from(read('.ci/run').matchAll(/^step \d+ npx -y pnpm@12 (?:run )?(\S+)$/gm), ([, script]) => script)
-    expect(steps).toEqual(['format:check', 'lint', 'typecheck', 'docs', 'test', 'test:system'])
+  it('are run by CI with the static checks, except the campaign', () => {
+    const steps = Array.from(read('.ci/run').matchAll(/^ *step .* pnpm@12 (?:run )?(\S+)(?:$| &)/gm), ([, script]) => script)
+    expect(steps).toEqual(['test', 'format:check', 'lint', 'typecheck', 'docs', 'test:system'])
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
   })
 })
