@@ -947,6 +947,10 @@ importers:
       '@mosaik/raft':
         specifier: workspace:^
         version: link:../raft
+    devDependencies:
+      '@mosaik/node':
+        specifier: workspace:^
+        version: link:../node
 
   packages/streams:
     dependencies:

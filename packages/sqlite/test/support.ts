@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -45,6 +45,8 @@ export function saved(view: CheckpointView): string {
   view.close()
   return path
 }
+
+export const fileIn = (dataDir: string): string => join(dataDir, globSync('**/state/*.db', { cwd: dataDir }).join())
 
 /** Reads everything but Mosaik's table from a file, with plain SQLite. Throws if the file is damaged. */
 export function contents(path: string): Record<string, unknown> {

@@ -24,6 +24,8 @@ export interface MemberArguments {
   readonly isObserver?: boolean
   /** Resubmits the commands of a superseded lineage. */
   readonly resubmit?: boolean
+  /** Path of another program that reads and prints the same lines. */
+  readonly program?: string
 }
 
 /** One line of a member's output. */
@@ -61,7 +63,7 @@ export class MemberProcess {
   #isOver = false
 
   constructor(args: MemberArguments) {
-    this.child = new ReportingProcess(args, (told) => this.#hear(told), join(import.meta.dirname, 'member.ts'))
+    this.child = new ReportingProcess(args, (told) => this.#hear(told), args.program ?? join(import.meta.dirname, 'member.ts'))
     void this.child.over.then(() => {
       this.#isOver = true
       for (const settle of this.#waiting.values()) settle('gone')
@@ -152,11 +154,11 @@ interface Home {
 /** Runs member processes on loopback, each with its own directory. Disposing of it kills them. */
 export class ProcessGroup implements AsyncDisposable {
   readonly members: MemberProcess[] = []
-  readonly #common: Pick<MemberArguments, 'network' | 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit'>
+  readonly #common: Pick<MemberArguments, 'network' | 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit' | 'program'>
   readonly #homes: Home[] = []
   #root = ''
 
-  constructor(options: Partial<Pick<MemberArguments, 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit'>> = {}) {
+  constructor(options: Partial<Pick<MemberArguments, 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit' | 'program'>> = {}) {
     this.#common = { network: randomId(), listen: '/ip4/127.0.0.1/udp/0/quic-v1', timeout: '60s', ...options }
   }
 
@@ -190,6 +192,10 @@ export class ProcessGroup implements AsyncDisposable {
     const member = new MemberProcess({ ...this.#common, ...home.character, name: `m${i}`, directory: home.directory, listen, bootstrap })
     this.members[i] = member
     return member
+  }
+
+  directoryOf(i: number): string {
+    return (this.#homes[i] as Home).directory
   }
 
   /** Returns each member's state. */

@@ -1,0 +1,77 @@
+import { spawnSync } from 'node:child_process'
+import { expect, it } from 'vitest'
+import { canRun } from '../../../tools/test/prerequisite.ts'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { manyRows, temporary } from './support.ts'
+
+const IMPORTS = `import assert from 'node:assert/strict'; import { sqliteMachine } from '@mosaik/sqlite'`
+// The volume is mounted in a private namespace, which disappears when the process exits.
+const ON_VOLUME = [
+  'unshare',
+  '--user',
+  '--map-root-user',
+  '--mount',
+  'sh',
+  '-c',
+  'mount -t tmpfs -o size=96m tmpfs /mnt && exec "$@"',
+  'sh',
+]
+const canMount = spawnSync(ON_VOLUME[0], [...ON_VOLUME.slice(1), 'true']).status === 0
+
+function run(program, { prefix = [], flags = [] }) {
+  const [command, ...words] = [
+    ...prefix,
+    process.execPath,
+    ...flags,
+    '--conditions=@mosaik/source',
+    '--input-type=module',
+    '-e',
+    `${IMPORTS}\n${program}`,
+  ]
+  const { status, stderr } = spawnSync(command, words, { cwd: import.meta.dirname, encoding: 'utf8', timeout: 25_000 * TIME_FACTOR })
+  return status === 0 ? 'ok' : stderr
+}
+
+it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tmpfs')).each([
+  ['a checkpoint', 1_000],
+  ['a command that swallows the error', 36_000],
+])('a disk that is full in %s is never a reply, and the member continues when there is room', (_, rows) => {
+  const program = `
+    import { rmSync, writeFileSync, statfsSync } from 'node:fs'
+    import { setTimeout } from 'node:timers/promises'
+    import { createNetwork, groupKey } from '@mosaik/node'
+    const machine = sqliteMachine({
+      name: 'full',
+      setup: (db) => db.exec('CREATE TABLE t (v)'),
+      apply(db, sql) { try { db.exec(sql) } catch { return 'swallowed' } },
+      query: (db) => db.prepare('SELECT count(*) AS n FROM t').get().n,
+    })
+    const full = Promise.withResolvers()
+    const note = (...words) => { console.error(...words); if (/database or disk is full/.test(words.join())) full.resolve() }
+    const logger = { debug() {}, info() {}, warn: note, error: note }
+    const network = await createNetwork('full', { dataDir: '/mnt/data', listen: ['127.0.0.1:0'], bootstrap: [], logger })
+    const group = network.groups.join({ key: groupKey('full'), machine, replicas: 1, consensus: 'fast' })
+    await group.execute('INSERT INTO t VALUES (0)')
+    const { bavail, bsize } = statfsSync('/mnt')
+    writeFileSync('/mnt/ballast', Buffer.alloc(bavail * bsize - 500_000))
+    const call = group.execute("${manyRows(rows)}").catch((error) => error)
+    await full.promise
+    rmSync('/mnt/ballast')
+    const { reply, code } = await call
+    assert(reply === undefined && code !== 'ERR_HANDLER_FAILED')
+    while (await group.backup({ to: ${JSON.stringify(`${temporary()}/backup.db`)} }).then(() => false, () => true)) await setTimeout(50)
+    assert.equal((await group.query(null)).result, ${rows + 1})
+    await network.close()`
+  expect(run(program, { prefix: ON_VOLUME })).toBe('ok')
+})
+
+it('one statement may change more than fits into the heap', () => {
+  const program = `
+    const setup = (db) => db.exec("CREATE TABLE t (v); ${manyRows(60_000)}")
+    sqliteMachine({ name: 'large', setup, apply() {}, query() {} }).recover(${JSON.stringify(temporary())})`
+  expect(run(program, { flags: ['--max-old-space-size=32'] })).toBe('ok')
+})
+
+it('the import says that a runtime lacks node:sqlite', () => {
+  expect(run('', { flags: ['--no-experimental-sqlite'] })).toContain('MosaikError: mosaik/sqlite needs node:sqlite')
+})
