@@ -132,7 +132,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    emitApply(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
-    seed: 4,
+    seed: 5,
   },
   {
     name: 'snapshot-without-sessions',

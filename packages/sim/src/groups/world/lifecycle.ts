@@ -135,6 +135,8 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
  * peers do not respond, closing the group's links takes another 2 s, and closing the node's links takes 2 s more.
  */
 const LEAVE_MS = 6_000
+/** The same after the partition of a forced recovery, which can keep a voter without a leader for the whole timeout of 5 s. */
+const LEAVE_FORCED_MS = 9_000
 /** Time that a close gives the running handlers of jobs, in ms. */
 const HANDLERS_MS = 4_000
 
@@ -146,7 +148,7 @@ export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise
   await proc.top.close()
   // The group begins to close when the running handlers have ended, or their time is over.
   const took = sim.now - since - Math.min(HANDLERS_MS, Math.max(0, proc.handledUntil - since))
-  if (took > LEAVE_MS)
+  if (took > (sim.oracles.some(({ isForced }) => isForced) ? LEAVE_FORCED_MS : LEAVE_MS))
     sim.fail(
       'everything-settles',
       'close() of a group waits at most two election timeouts for its removal, and is bounded (docs/reference/partitions.md, members)',

@@ -290,7 +290,8 @@ export abstract class MemberRun {
 
   /** Whether an injected fault gives the group a legitimate reason to fail on this node. */
   get mayFail(): boolean {
-    return this.#hasThrown || this.proc.machine.isCorrupt
+    // After a power cut within a machine's call, the process still runs to the end of its step, on a dead disk.
+    return this.#hasThrown || this.proc.machine.isCorrupt || (this.isOnDisk && this.proc.state === 'crashed')
   }
 
   /** A digest of the state machine's current state. Equal states have equal digests. */
