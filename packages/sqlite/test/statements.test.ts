@@ -93,6 +93,19 @@ it('a kept statement works only within calls, and an unfinished iterator ends wi
   expect(machine.run('DROP TABLE t')).toBeUndefined()
 })
 
+it.each(['CASCADE', 'SET NULL'])('rebuilding a table loses no rows to ON DELETE %s', (action) => {
+  const machine = opened(`CREATE TABLE parent (id PRIMARY KEY); CREATE TABLE child (id REFERENCES Parent ON DELETE ${action});
+    INSERT INTO parent VALUES (1); INSERT INTO child VALUES (1)`)
+  const copy = (table, columns) => `CREATE TABLE new_${table} (${columns}); INSERT INTO new_${table} SELECT * FROM ${table};`
+  const swap = (table) => `DROP TABLE ${table}; ALTER TABLE new_${table} RENAME TO ${table};`
+  const parent = copy('parent', 'id PRIMARY KEY NOT NULL')
+  expect(machine.run(parent + swap('parent')).message).toContain('would change the rows of child')
+  expect(
+    machine.run(parent + copy('child', `id REFERENCES new_parent ON DELETE ${action}`) + swap('child') + swap('parent')),
+  ).toBeUndefined()
+  expect(machine.query('SELECT id FROM child JOIN parent USING (id)')).toEqual([1])
+})
+
 it('a command cannot tell whether its member has restarted', () => {
   for (const restarts of [false, true]) {
     const machine = opened()

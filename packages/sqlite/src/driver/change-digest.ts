@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
 import { isNamed } from '../logic/parameters.ts'
-import { hasAutoincrement, withoutLayout } from '../logic/sql-text.ts'
+import { hasAutoincrement, quotedName, withoutLayout } from '../logic/sql-text.ts'
 
 /** The columns of `_mosaik_rows` for values. A wider row is recorded in several parts. */
 const SLOTS = ['a', 'b', 'c', 'd', 'e', 'f']
@@ -12,8 +12,6 @@ const SCHEMA = `SELECT name, sql, iif(type = 'table' AND rootpage = 0, 'virtual'
   ORDER BY name, type`
 /** After the last id, SQLite would report a full disk on every member. */
 const LAST_ID = `SELECT RAISE(ABORT, 'AUTOINCREMENT has reached its last id; use smaller ids') WHERE new._rowid_ = 9223372036854775807;`
-
-const quotedName = (name: unknown): string => `"${String(name).replaceAll('"', '""')}"`
 
 function rowChecksum(values: readonly unknown[], sum = 0): number {
   for (const value of values) {

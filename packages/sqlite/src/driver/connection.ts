@@ -2,7 +2,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
 import { splitStatements, statementKind, type StatementKind, withoutDeferredKeys, withoutRollbacks } from '../logic/sql-text.ts'
 import { ChangeDigest } from './change-digest.ts'
-import { actionRefusal, guardFunctions, refused, writeInQuery } from './refusals.ts'
+import { actionRefusal, checkDrop, guardFunctions, refused, writeInQuery } from './refusals.ts'
 import { localFailure, sqlite } from './runtime.ts'
 
 const MAX_CACHED_STATEMENTS = 256
@@ -31,6 +31,8 @@ export class GuardedConnection {
   #isGuarding = false
   #hasChangedSchema = false
   #writesVirtualTable = false
+  /** The tables that the statement being compiled would drop. */
+  #dropped: string[] = []
   #refusal: Error | undefined
   #failure: Error | undefined
 
@@ -39,11 +41,12 @@ export class GuardedConnection {
     this.#path = path
     this.changes = new ChangeDigest(db)
     guardFunctions(db, () => this.#mode === 'query')
-    const { SQLITE_OK, SQLITE_DENY, SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE } = sqlite.constants
+    const { SQLITE_OK, SQLITE_DENY, SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_DROP_TABLE } = sqlite.constants
     db.setAuthorizer((action, ...names) => {
       if (!this.#isGuarding || names[3]?.startsWith('_mosaik ') === true) return SQLITE_OK
       const isDirectWrite = [SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE].includes(action) && names[3] === null
       this.#writesVirtualTable ||= isDirectWrite && this.changes.virtualTables.has(`${names[0]}`)
+      if (action === SQLITE_DROP_TABLE) this.#dropped.push(`${names[0]}`)
       const refusal = actionRefusal(action, names, this.#mode === 'query')
       this.#refusal ??= refusal
       return refusal === undefined ? SQLITE_OK : SQLITE_DENY
@@ -151,7 +154,9 @@ export class GuardedConnection {
     if (kind === 'schema') this.#forgetSchema()
     else if (this.#mode === 'apply') this.changes.watch()
     this.#writesVirtualTable = false
+    this.#dropped = []
     const statement = this.#guarded(() => this.#db.prepare(text))
+    for (const table of this.#dropped) checkDrop(this.#db, table)
     return { statement, kind, writesVirtualTable: kind === 'write' && this.#writesVirtualTable }
   }
 

@@ -6,7 +6,7 @@ import { PageView } from './page-view.ts'
 import { sqlite } from './runtime.ts'
 
 const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;
-  PRAGMA journal_size_limit = ${32 * 2 ** 20}; PRAGMA cache_size = -32768; PRAGMA temp.auto_vacuum = FULL`
+  PRAGMA journal_size_limit = ${32 * 2 ** 20}; PRAGMA cache_size = -8192; PRAGMA temp.auto_vacuum = FULL`
 // The format of the write-ahead log: https://sqlite.org/fileformat2.html#the_write_ahead_log
 const WAL_HEADER_BYTES = 32
 const FRAME_HEADER_BYTES = 24

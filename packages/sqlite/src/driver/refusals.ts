@@ -1,5 +1,6 @@
 import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
+import { quotedName } from '../logic/sql-text.ts'
 import { sqlite } from './runtime.ts'
 
 export const refused = (what: string, advice: string): MosaikError => new MosaikError('ERR_UNSUPPORTED', `${what} is refused: ${advice}`)
@@ -41,6 +42,23 @@ export function actionRefusal(action: number, [first, second, schema]: (string |
     return refused('TEMP', 'a restart would lose the object; create an ordinary one')
   const own = [first, second].find((name) => /^_mosaik/i.test(`${name}`))
   return own === undefined ? undefined : refused(`changing ${own}`, 'names that begin with _mosaik belong to Mosaik; use another')
+}
+
+const CHILD_TABLES = `SELECT child.name FROM sqlite_schema AS child, pragma_foreign_key_list(child.name) AS reference
+  WHERE child.type = 'table' AND child.name != :table AND reference."table" = :table COLLATE NOCASE AND on_delete NOT IN ('NO ACTION', 'RESTRICT')`
+
+/** The usual way to rebuild a table drops it while foreign keys are off. They are on here, so that would delete its children's rows. */
+export function checkDrop(db: DatabaseSync, table: string): void {
+  const hasRows = (name: unknown): boolean => db.prepare(`SELECT 1 FROM ${quotedName(name)} LIMIT 1`).get() !== undefined
+  const child = db
+    .prepare(CHILD_TABLES)
+    .all({ table })
+    .find(({ name }) => hasRows(name))
+  if (child !== undefined && hasRows(table))
+    throw refused(
+      `DROP TABLE ${table}`,
+      `ON DELETE would change the rows of ${String(child['name'])}; rebuild that table too, and drop the old one first`,
+    )
 }
 
 const VARYING_FUNCTIONS = [

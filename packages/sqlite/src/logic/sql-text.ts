@@ -43,3 +43,5 @@ export function statementKind(statement: string): StatementKind {
 export function withoutLayout(sql: string): string {
   return sql.replace(COMMENT_OR_QUOTED, (text) => (/^[-/]/.test(text) ? '' : text.slice(1, -1))).replace(/\s/g, '')
 }
+
+export const quotedName = (name: unknown): string => `"${String(name).replaceAll('"', '""')}"`
