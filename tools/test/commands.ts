@@ -55,6 +55,10 @@ export const COMMANDS: readonly Command[] = [
   { command: 'npx -y pnpm@12 start examples/tutorials/groups/member.ts bob', prints: /^bob.* counted to \d+$/m },
   { command: 'npx -y pnpm@12 start examples/tutorials/groups/member.ts eve', prints: /^eve.* counted to \d+$/m },
   { command: 'npx -y pnpm@12 start examples/tutorials/groups/client.ts', prints: /^a client counted to \d{3,}$/m, ends: true },
+  ...[
+    ...['member.ts a', 'member.ts b', 'member.ts c', 'client.ts'].map((program) => `start examples/tutorials/sqlite/${program}`),
+    ...['group bank upgrade', 'backup bank.db'].map((verb) => `mosaik ${verb} --network-id bank --group-secret 'first key'`),
+  ].map((script) => ({ command: `npx -y pnpm@12 ${script}`, elsewhere: 'examples/sqlite.process.test.ts' })),
   { command: 'npx -y pnpm@12 start examples/recipes/one-task.ts', times: 3, prints: / is ready$/m },
   { command: 'npx -y pnpm@12 start examples/tutorials/queue/worker.ts', times: 2, prints: / does \w+/ },
   { command: "npx -y pnpm@12 start examples/tutorials/queue/add.ts sweep cook 'wash up'", ends: true },
