@@ -499,6 +499,9 @@ importers:
       '@mosaik/node':
         specifier: workspace:^
         version: link:../packages/node
+      '@mosaik/sqlite':
+        specifier: workspace:^
+        version: link:../packages/sqlite
       nats:
         specifier: 'catalog:'
         version: 2.29.3

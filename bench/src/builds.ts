@@ -32,6 +32,7 @@ async function buildRoles(dist: string): Promise<Build> {
   const paths = {
     '@mosaik/node': built('index.js'),
     '@mosaik/libp2p': built('libp2p.js'),
+    '@mosaik/sqlite': built('sqlite.js'),
     '@mosaik/adapters/bullmq': built('adapters-bullmq.js'),
   }
   await build({

@@ -16,6 +16,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   shop: () => import('./roles/shop.ts'),
   service: () => import('./roles/service.ts'),
   'large-state': () => import('./roles/large-state.ts'),
+  sqlite: () => import('./roles/sqlite.ts'),
   machine: () => import('./roles/machine.ts'),
   'function-handler': () => import('./roles/function-handler.ts'),
   'function-caller': () => import('./roles/function-caller.ts'),
