@@ -1,0 +1,45 @@
+import { sleep } from '@mosaik/core'
+import { fileLog, groupKey } from '@mosaik/node'
+import { expect, it } from 'vitest'
+import { sqliteMachine } from '../../../../packages/sqlite/src/index.ts'
+import { decodeBackup } from '../../src/data/backup/file.ts'
+import { simulate } from './simulated.ts'
+
+const BYTES = 6_000_000
+
+async function member({ node }, world, label, name = 'files') {
+  const network = await node(label)
+  const setup = (db) => db.exec('CREATE TABLE files (data)')
+  const apply = (db, bytes) => db.exec(`INSERT INTO files VALUES (zeroblob(${bytes}))`)
+  const storage = fileLog('/log', { disk: world.disk(label).mount({ clock: network.discovery.endpoint.clock }) })
+  const machine = sqliteMachine({ name, setup, apply, query() {} })
+  const group = network.groups.join({ key: groupKey('sesame'), machine, storage, replicas: 1 })
+  const gauge = (metric) => Number(new RegExp(`^mosaik_groups_${metric}_bytes\\S* (\\d+)`, 'm').exec(network.metrics.text())?.[1] ?? 0)
+  return { network, group, gauge }
+}
+
+async function until(world, holds) {
+  while (!holds()) await sleep(world.clock, 100)
+}
+
+it('mosaik group and the metrics show the size of a file and the progress of its transfer', () =>
+  simulate(async (scene, world) => {
+    const ann = await member(scene, world, 'ann')
+    await ann.group.execute(BYTES)
+    await until(world, () => ann.gauge('state') > BYTES)
+    const bob = await member(scene, world, 'bob')
+    await until(world, () => bob.gauge('transfer_received') > 0)
+    expect(bob.gauge('transfer_size')).toBe(ann.gauge('state'))
+    const [{ members }] = await scene.mosaik('group files')
+    const transfer = { received: expect.toSatisfy((bytes) => bytes > 0 && bytes < BYTES), total: ann.gauge('state') }
+    expect(members).toMatchObject([{ stateBytes: ann.gauge('state') }, { transfer }])
+    await until(world, () => bob.gauge('transfer_size') === 0 && bob.gauge('state') > BYTES)
+  }))
+
+it('a state on disk shares no backup with other data, and mosaik restore names the way for its file', async () => {
+  await simulate(async (scene, world) => {
+    for (const label of ['ann', 'bob']) await (await member(scene, world, label, label)).group.execute(1)
+    await expect(scene.mosaik('backup all.gz --group-secret sesame')).rejects.toThrow('save it alone with --only')
+  })
+  await expect(decodeBackup(Buffer.from('SQLite format 3\0'.padEnd(512)), 'bank.db')).rejects.toThrow('restore: { from: path }')
+})
