@@ -7,6 +7,7 @@ import { OutgoingTransfers } from '../../src/driver/checkpoint/outgoing.ts'
 import { decodeStoredState, encodeStoredState } from '../../src/driver/store.ts'
 import { groupIdOf } from '../../src/group-id.ts'
 import { fileLog, groupKey, readGroupState } from '../../src/index.ts'
+import { advanceReadiness, NOT_READY } from '../../src/logic/lineage/readiness.ts'
 import { simGroup } from '../../src/testing/index.ts'
 import { decodeSnapshotFrame, encodeSnapshotFrame } from '../../src/wire/snapshot-frames.ts'
 
@@ -133,6 +134,19 @@ describe('a transfer', () => {
     expect(shares.filter((share) => share > 0 && share < 1).length).toBeGreaterThan(3)
     expect([file.installs, groups.describe()[0].transfer, ...rig.all.map((each) => each.file.views)]).toEqual([1, undefined, 0, 0, 0])
     expect(rig.logged).toEqual([])
+  })
+
+  // Applying takes no virtual time, so this test sets the positions itself.
+  it.each([
+    ['behind', { applied: 100, commit: 100, leaderCommit: Infinity }],
+    ['behind', { applied: 200, commit: 200, leaderCommit: 80_000 }],
+    ['behind', { applied: 20_000, commit: 80_000, leaderCommit: 80_000 }],
+    ['ready', { applied: 79_000, commit: 80_000, leaderCommit: 80_000 }],
+  ])('leaves a member %s, by the writes that were made meanwhile: %o', (phase, position) => {
+    const log = { termAt: () => 1, lastIndex: position.commit, configuration: { voters: [] } }
+    const options = { quorum: 1, limits: { hasCheckpoints: true } }
+    const state = { ...position, log, options, term: 1, leader: 'ann', peers: new Map(), refused: [] }
+    expect(advanceReadiness({ ...NOT_READY, target: 100 }, state, { now: 0, unbonded: [] }).phase).toBe(phase)
   })
 
   it('starts over from another member if its source cannot read its state', async () => {

@@ -8,6 +8,9 @@ import { standingOf, type State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
 import { peerAhead } from './recovery.ts'
 
+/** Most committed entries that a machine on disk may have yet to apply when its member becomes ready. */
+const MAX_BACKLOG = 2_048
+
 /**
  * Why a member waits for a peer:
  * - `joining`: the peer belongs to another lineage, and may move to this one.
@@ -78,13 +81,18 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   // A merge adds entries until the last awaited peer is done, and the member must apply those too.
   const wasMerging = before.phase === 'merging' && before.awaited.size > 0
   const target = wasMerging ? reached : Math.min(before.target ?? reached, reached)
-  if (s.applied < target) return { ...next, target }
+  if (s.applied < target || (!wasReady && hasBacklog(s))) return { ...next, target }
   const { caughtUpAt = around.now } = before
   const isSeatDue = awaitsSeat(s) && around.now - caughtUpAt < s.options.timing.memberGrace
   const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver || isSeatDue)
   return isMerging
     ? { ...next, target, caughtUpAt, phase: 'merging' }
     : { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
+}
+
+/** The transfer of a state on disk takes minutes. Calls would time out behind the writes of that time, which `target` lacks. */
+function hasBacklog({ options, leading, commit, leaderCommit, applied }: State): boolean {
+  return options.limits.hasCheckpoints === true && leading === undefined && Math.max(commit, leaderCommit) - applied > MAX_BACKLOG
 }
 
 /** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */
