@@ -38,7 +38,7 @@ function stateOf({ leader, term, start, last, applied, peers, refused }) {
     peers: new Map(Object.entries(peers)),
     bootstrap: {},
     refused: new Set(refused),
-    options: { quorum: 1, timing: { electionTimeout: TIMEOUT } },
+    options: { limits: {}, quorum: 1, timing: { electionTimeout: TIMEOUT } },
   }
 }
 
