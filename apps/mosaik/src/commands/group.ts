@@ -7,7 +7,7 @@ import { steerGroup } from '@mosaik/raft'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { definitionFor, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { joinCollection, openCollection } from '../data/collections/open.ts'
-import { validatorsOf } from '../data/collections/tickets.ts'
+import { retryEarlyTicket, validatorsOf, withTicketAdvice } from '../data/collections/tickets.ts'
 import { invalidOption } from '../errors.ts'
 import { describeRules } from '../monitor/advice.ts'
 import { groupAdvice, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
@@ -221,7 +221,7 @@ async function upgradeGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
  */
 async function askMember(
   { options, signal }: Run<GroupFlags>,
-  { network }: NetworkClient,
+  client: NetworkClient,
   state: GroupState,
   to: PeerId | undefined,
   key: ReturnType<typeof groupKey> | undefined = options.groupSecret === undefined ? undefined : groupKey(options.groupSecret),
@@ -235,12 +235,8 @@ async function askMember(
   const member = present.find(({ isLeader }) => isLeader) ?? present.find(({ standing }) => standing === 'voter') ?? present[0]
   if (member === undefined) throw new MosaikError('ERR_UNREACHABLE', `no member of ${nameOrId(state)} can be reached; start one of them`)
   const action = options.action === 'show' ? 'transfer' : options.action
-  await steerGroup(network.discovery.endpoint, {
-    member: member.peerId,
-    group: state.id,
-    key,
-    action,
-    to,
-    signal,
+  const request = { member: member.peerId, group: state.id, key, action, to, signal }
+  await retryEarlyTicket(client, signal, () => steerGroup(client.network.discovery.endpoint, request)).catch((error: unknown) => {
+    throw withTicketAdvice(error)
   })
 }

@@ -11,6 +11,8 @@ export function options(name: string): DatabaseOptions | undefined {
   return ['shop', 'orders'].includes(name) ? { requireTicket } : undefined
 }
 
-export function start({ discovery, local }: Network): void {
-  discovery.addTicket(issueJwt({ key, peer: local.id, expiresIn: '1h' }))
+/** The issuer's clock is `ahead` ms ahead. */
+export function start({ discovery, local }: Network, ahead: number = Number(process.env['ISSUER_AHEAD_MS'] ?? 0)): void {
+  const issuedAt = discovery.endpoint.clock.now() + ahead
+  discovery.addTicket(issueJwt({ key, peer: local.id, issuedAt, ...(ahead > 0 && { notBefore: issuedAt }), expiresIn: '1h' }))
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger } from '@mosaik/core'
 import { createNetwork, defineMap, groupKey } from '@mosaik/node'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { createScene } from '../commands/scene.ts'
 import { requireTicket, start } from './setup.ts'
 
@@ -67,4 +67,23 @@ it('mosaik backup saves the groups whose keys it is given, and new groups start 
   writeFileSync(file, await west.backup())
   expect(await mosaik(['restore', file, '--check'])).toMatchObject([{ name: 'west', kind: 'group' }])
   await expect(mosaik(['restore', file])).rejects.toThrow('the option restore')
+})
+
+it('commands wait for a ticket from an issuer whose clock is ahead', async () => {
+  const { ann, mosaik, file } = await service()
+  await ann.groups.join({ key: groupKey('e'), machine: counter(), requireTicket }).execute(3)
+  await ann.database('shop', { requireTicket }).writer(Orders).insert('a', 1)
+  const recover = ['group', 'counter', 'recover', '--group-secret', 'e']
+  await expect(mosaik(recover)).rejects.toThrow('give --setup')
+
+  vi.stubEnv('ISSUER_AHEAD_MS', '4000')
+  onTestFinished(() => vi.unstubAllEnvs())
+  const commands = [
+    ['backup', file, '--only', 'orders'],
+    ['backup', `${file}.2`, '--only', 'counter', '--group-secret', 'e'],
+    ['map', 'orders', 'get', 'a'],
+    recover,
+  ]
+  const printed = await Promise.all(commands.map((command) => mosaik([...command, ...SETUP])))
+  expect(printed.flat()).toMatchObject([{ name: 'orders' }, { name: 'counter' }, 1, { leader: ann.local.id }])
 })

@@ -9,6 +9,7 @@ import { locateCollection } from '../../src/data/collections/find.ts'
 import { openFound } from '../../src/data/collections/open.ts'
 import { VISITOR } from '../../src/monitor/index.ts'
 import { inWorld } from '../backup/rig.ts'
+import * as setup from '../backup/setup.ts'
 import { createScene } from './scene.ts'
 import { simulate } from './simulated.ts'
 
@@ -93,3 +94,18 @@ it('without a majority, a command fails at once, and a stale backup still works'
     await expect(mosaik('map orders get 0')).rejects.toThrow('no majority')
     expect((await save({ stale: true, only: ['orders'] })).collections).toMatchObject([{ entries: 1, isStale: true }])
   }))
+
+it.each([
+  [40_000, 'opened'],
+  [600_000, 'not-yet-valid'],
+])('a command waits a minute for its ticket, which is %i ms early', (ahead, outcome) =>
+  simulate(async ({ node }, world) => {
+    const ann = await node('ann')
+    setup.start(ann)
+    await ann.database('shop', setup.options('shop')).writer(defineMap('orders')).insert(0, 0)
+    using client = { ...(await visitorOf(world, ann)), setup: { module: setup, names: ['shop'] } }
+    setup.start(client.network, ahead)
+    const found = await locateCollection(client, { name: 'orders', kind: 'map' }, signal)
+    expect(await openFound(client, found, { signal }).then(() => 'opened', String)).toContain(outcome)
+  }),
+)

@@ -7,7 +7,7 @@ import type { CollectionState, GroupState, Overview } from '../../monitor/index.
 import { quoted } from '../../terminal/text.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn, firstOf } from '../collections/copy.ts'
 import { calledIn, isCalled } from '../collections/find.ts'
-import { isWrongKey, withTicketAdvice } from '../collections/tickets.ts'
+import { isWrongKey, retryEarlyTicket, withTicketAdvice } from '../collections/tickets.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedGroup, type SavedKind } from './file.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select, withoutSlash } from './selection.ts'
 
@@ -262,7 +262,7 @@ interface GroupCopy {
 async function copyGroup(client: NetworkClient, state: GroupState, options: GroupCopyOptions): Promise<GroupCopy> {
   for (const secret of options.secrets) {
     try {
-      return await copyWith(client, state, secret, options)
+      return await retryEarlyTicket(client, options.signal, () => copyWith(client, state, secret, options))
     } catch (error) {
       if (!isWrongKey(error)) throw withTicketAdvice(error)
     }

@@ -15,7 +15,7 @@ import { type GroupStateCopy, readGroupState, type ReadStateOptions } from '@mos
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
 import { sanitize } from '../../terminal/text.ts'
-import { isWrongKey, withTicketAdvice } from './tickets.ts'
+import { isWrongKey, retryEarlyTicket, withTicketAdvice } from './tickets.ts'
 
 /**
  * Maximum number of replicas that are asked for a copy, one after the other. If all of them fail, the collection counts
@@ -132,7 +132,7 @@ async function fromReplica<T extends { readonly index: number }>(
   const { hasSecret } = collection.definition
   for (const secret of hasSecret ? options.secrets : [undefined]) {
     try {
-      return await copyWith(client, collection, secret, options, read)
+      return await retryEarlyTicket(client, options.signal, () => copyWith(client, collection, secret, options, read))
     } catch (error) {
       if (!hasSecret || !isWrongKey(error)) throw withTicketAdvice(error)
     }

@@ -5,7 +5,7 @@ import type { Collection, Collections, Database, Definition } from '@mosaik/node
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { definitionFor, isCalled, nameOrIdOf } from './find.ts'
-import { otherGroup, validatorsOf } from './tickets.ts'
+import { otherGroup, retryEarlyTicket, validatorsOf } from './tickets.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
@@ -116,7 +116,7 @@ async function untilOnline(
     )
   const online = (ms: number): Promise<void> => deadline(client.network.discovery.endpoint.clock, ms, wait, late, { signal })
   try {
-    await online(ONLINE_MS).catch((error: unknown) => {
+    await retryEarlyTicket(client, signal, () => online(ONLINE_MS)).catch((error: unknown) => {
       if (!MosaikError.is(error, 'ERR_OFFLINE') || handle.group.leader === undefined) throw error
       return online(FETCH_MS)
     })

@@ -1,11 +1,14 @@
 import { storeIdOf } from '@mosaik/collections/internal'
-import { validateTickets } from '@mosaik/core'
+import { sleep, validateTickets } from '@mosaik/core'
 import { type DatabaseOptions, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { plural } from '../../terminal/units.ts'
 
 const GIVE_TICKET = 'give --setup a module whose start(network) adds a valid ticket'
+/** Time for which a command waits for its ticket to become valid, ms. */
+const EARLY_TICKET_MS = 60_000
+const RETRY_MS = 1_000
 
 /**
  * Returns the option `requireTicket` with which this program opens a collection or its database. The validators are part
@@ -27,7 +30,8 @@ export function validatorsOf({ setup, network }: NetworkClient, found: Collectio
   try {
     validateTickets(requireTicket, me.tickets, { peerId: endpoint.id, networkId: endpoint.networkId, now: endpoint.clock.now() })
   } catch (cause) {
-    throw new MosaikError('ERR_NOT_ALLOWED', `this program would be refused: ${(cause as Error).message}; ${GIVE_TICKET}`, { cause })
+    if (!isEarly(cause))
+      throw new MosaikError('ERR_NOT_ALLOWED', `this program would be refused: ${(cause as Error).message}; ${GIVE_TICKET}`, { cause })
   }
   return { requireTicket }
 }
@@ -48,5 +52,26 @@ export function isWrongKey(error: unknown): boolean {
 
 export function withTicketAdvice(cause: unknown): unknown {
   if (!MosaikError.is(cause, 'ERR_NOT_ALLOWED') || isWrongKey(cause)) return cause
-  return new MosaikError('ERR_NOT_ALLOWED', `${cause.message}; ${GIVE_TICKET}`, { cause })
+  const advice = isEarly(cause) ? "correct the clocks of the issuer and the members, or raise their validator's leeway" : GIVE_TICKET
+  return new MosaikError('ERR_NOT_ALLOWED', `${cause.message}; ${advice}`, { cause })
+}
+
+/** Repeats a request until its JWT has become valid. Repeating the command would not help, because each run gets a new token. */
+export async function retryEarlyTicket<T>({ network, logger }: NetworkClient, signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+  const { clock } = network.discovery.endpoint
+  const end = clock.monotonic() + EARLY_TICKET_MS
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      return await request()
+    } catch (error) {
+      if (!isEarly(error) || clock.monotonic() >= end) throw error
+      if (isFirst) logger.warn("waiting up to a minute for a ticket to become valid; to avoid that, raise the validator's leeway")
+      await sleep(clock, RETRY_MS, { signal })
+    }
+  }
+}
+
+/** Whether a JWT was refused for a reason that an issuer's clock causes if it is ahead. Members send only the text. */
+function isEarly(error: unknown): boolean {
+  return error instanceof Error && /JWT refused \((not-yet-valid|issued-in-future|lifetime-too-long)\)/.test(error.message)
 }
