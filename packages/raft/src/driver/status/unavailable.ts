@@ -62,7 +62,7 @@ function explainBootstrap(s: State): string {
   if (absent > 0)
     return `waiting for ${absent} more ${absent === 1 ? 'member' : 'members'} (${option}: ${minMembers}); do all members use the same group key?`
   if (s.options.hasBackup === true && s.bootstrap.wasDeclined)
-    return 'waiting for the other members to agree on a start from the backup; stop those before release 0.8 until the group runs'
+    return 'waiting for another member to install the backup, or to agree that this one does'
   const left = s.bootstrap.startedAt + timing.bootstrapDelay - s.now
   const when = left > 0 ? `starts in ${seconds(left)} at the earliest` : 'is starting now'
   return `no existing group was found, so a new one ${when}; ${connected(s)}`
