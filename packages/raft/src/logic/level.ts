@@ -7,7 +7,7 @@ import type { PeerId } from '@mosaik/core'
  * A release that adds a command gets the next level. The announced protocol version, the kind of the `upgrade` entry
  * and the sections of a snapshot all follow from it.
  */
-export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2 } as const
+export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2, '0.9': 2 } as const
 /** The values of `compatibleWith`. */
 export const RELEASES = Object.keys(LEVEL_OF_RELEASE) as readonly (keyof typeof LEVEL_OF_RELEASE)[]
 export const MAX_LEVEL: number = Math.max(...Object.values(LEVEL_OF_RELEASE))
