@@ -1,9 +1,11 @@
+import fs from 'node:fs'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemDisk } from '@mosaik/core/system'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { FileGuard } from '../src/system/file-guard.ts'
+import { inPool } from '../src/system/file-threads.ts'
 
 let top: string
 beforeEach(async () => {
@@ -85,4 +87,9 @@ it('a lock ends also when the name of its holder cannot be removed', async () =>
   await lock.unlock()
   const again = await systemDisk.lock(path)
   await again.unlock()
+})
+
+it('a callback without arguments means success, as on Deno', async () => {
+  using _ = vi.spyOn(fs, 'unlink').mockImplementation((_path, done) => done())
+  await expect(inPool('unlink', 'segment')).resolves.toBeUndefined()
 })

@@ -128,7 +128,8 @@ async function startThread(): Promise<void> {
 export const inPool: FileCall = <Result>(name: Name, ...args: unknown[]) =>
   new Promise<Result>((resolve, reject) => {
     const call = fs[name] as (...all: unknown[]) => void
-    call(...args, (error: Error | null, result: Result) => (error === null ? resolve(result) : reject(error)))
+    // Deno's `unlink` reports success with no argument at all.
+    call(...args, (error: Error | null | undefined, result: Result) => (error ? reject(error) : resolve(result)))
   })
 
 /**

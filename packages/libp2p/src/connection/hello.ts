@@ -140,7 +140,7 @@ export function deriveKeys(secrets: NetworkSecrets, networkId: NetworkId): Promi
   const salt = Buffer.concat([Buffer.from('mosaik network secret'), toBytes(networkId)])
   const derive = (secret: Uint8Array): Promise<KeyObject> =>
     new Promise((resolve, reject) => {
-      scrypt(secret, salt, KEY_BYTES, SCRYPT, (error, key) => (error === null ? resolve(createSecretKey(key)) : reject(error)))
+      scrypt(secret, salt, KEY_BYTES, SCRYPT, (error, key) => (error ? reject(error) : resolve(createSecretKey(key))))
     })
   return Promise.all(secrets.values().map(derive))
 }

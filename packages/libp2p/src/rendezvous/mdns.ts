@@ -184,7 +184,7 @@ export async function openMulticast(
     try {
       socket.setMulticastInterface(address)
       await new Promise<void>((resolve, reject) => {
-        socket.send(packet, PORT, GROUP, (error) => (error === null ? resolve() : reject(error)))
+        socket.send(packet, PORT, GROUP, (error) => (error ? reject(error) : resolve()))
       })
     } catch (error) {
       logger.debug('cannot send mDNS multicast packets from %s: %s', address, (error as Error).message)

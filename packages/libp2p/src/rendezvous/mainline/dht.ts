@@ -62,7 +62,7 @@ export async function openMainlineDht(
   dht.on('error', onFailure).on('warning', onFailure)
 
   const query = async <T>(ask: (done: (error: Error | null, answer: T) => void) => void): Promise<T> => {
-    const answer = (): Promise<T> => new Promise((resolve, reject) => ask((error, got) => (error === null ? resolve(got) : reject(error))))
+    const answer = (): Promise<T> => new Promise((resolve, reject) => ask((error, got) => (error ? reject(error) : resolve(got))))
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `a query to the Mainline DHT took more than ${QUERY_MS} ms`)
     const got = await deadline(clock, QUERY_MS, answer, late, closed)
     if (dht.nodes.toArray().length > 0) return got
@@ -150,7 +150,7 @@ class ReadOnlySocket extends EventEmitter {
     if (this.#isClosed) return
     const parts = [packet.subarray(0, -TAIL_BYTES), READ_ONLY, packet.subarray(-TAIL_BYTES)]
     try {
-      this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
+      this.#socket.send(parts, port, host, (error) => void (error && this.emit('error', error)))
     } catch (error) {
       // Emit the error instead of throwing it. The DHT library also calls `send` from its timers, where nothing would
       // catch an exception.
