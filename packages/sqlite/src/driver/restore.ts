@@ -16,7 +16,12 @@ const isSmall = (path: string): boolean => !hasWal(path) && fileBytes(path) <= S
 function openUnchanged(path: string): DatabaseSync {
   // Even a reader would create the log of a closed database in WAL mode, which a read-only disk does not allow.
   const isClosed = fileBytes(`${realpathSync(path)}-shm`) === 0 && !hasWal(path) && withFile(path, 'r', (fd) => readAt(fd, 18, 1)[0] === 2)
-  return new sqlite.DatabaseSync(`${pathToFileURL(path).href}?immutable=${Number(isClosed)}`, { readOnly: true })
+  try {
+    if (isClosed) return new sqlite.DatabaseSync(`${pathToFileURL(path).href}?immutable=1`, { readOnly: true })
+  } catch {
+    // Deno takes no URI. Any other error recurs below.
+  }
+  return new sqlite.DatabaseSync(path, { readOnly: true })
 }
 
 /** Checks that `path` is a SQLite database, and returns its note. */
