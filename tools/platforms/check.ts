@@ -14,9 +14,12 @@ const ORDERS = 8
 /** Runs the check once in a project that has `mosaik`. Resolves with the platform as a node reports it, and each step's time. */
 export async function checkPlatform(platform: Platform, project: Project): Promise<string> {
   // Stripping the types at each start would take an emulator several seconds.
-  for (const name of ['stream', 'threads', 'replica']) {
+  for (const name of ['stream', 'threads', 'replica', 'sqlite']) {
     const source = readFileSync(join(import.meta.dirname, `programs/${name}.ts`), 'utf8')
-    writeFileSync(join(project.path, `${name}.js`), transformSync(`${name}.ts`, source).code.replace('@mosaik/node', 'mosaik'))
+    writeFileSync(
+      join(project.path, `${name}.js`),
+      transformSync(`${name}.ts`, source).code.replace('@mosaik/node', 'mosaik').replace('@mosaik/', 'mosaik/'),
+    )
   }
   await using processes = createProcesses(platform, project.path)
   const shop = new Shop(processes)
@@ -25,6 +28,7 @@ export async function checkPlatform(platform: Platform, project: Project): Promi
     stream: async () => (reported = await stream(processes, '127.0.0.1:0')),
     quic: () => stream(processes, '/ip4/127.0.0.1/udp/0/quic-v1'),
     threads: async () => assert.match(await processes.start('threads.js').exits(0), /^49$/m),
+    sqlite: () => sqlite(processes),
     async database() {
       await shop.start(REPLICAS)
       await shop.order(0)
@@ -69,6 +73,19 @@ async function stream(processes: Processes, address: string): Promise<string> {
   await consumer.exits(0)
   await producer.kill('SIGKILL')
   return consumer.prints(/^\w+ \w+, \w+ [\d.]+$/m)
+}
+
+/** Starts a group, restarts it after a kill, and starts another from its backup, which two members then fetch. */
+async function sqlite(processes: Processes): Promise<void> {
+  const run = async (rows: number, directory: string, ...args: readonly string[]): Promise<void> => {
+    const members = REPLICAS.map((member) => processes.start('sqlite.js', `${directory}-${member}`, ...args))
+    await Promise.all(members.map((member) => member.prints(new RegExp(`^${rows} rows`, 'm'))))
+    await Promise.all(members.map((member) => member.kill('SIGKILL')))
+  }
+  const secret = randomUUID()
+  await run(3, 'notes', secret)
+  await run(6, 'notes', secret)
+  await run(9, 'restored', randomUUID(), 'notes-0.db')
 }
 
 /** The replicas of `programs/replica.ts`, and the number of orders that they have acknowledged. */
