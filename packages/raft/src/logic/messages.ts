@@ -86,6 +86,11 @@ export interface RoundTrip {
   readonly ms: number
 }
 
+/** Returns the announced round trip to a peer in ms, or 0 if there is none. */
+export function roundTripTo(trips: readonly RoundTrip[] | undefined, to: PeerId): number {
+  return trips?.find(({ peerId }) => peerId === to)?.ms ?? 0
+}
+
 /** Raft's RequestVote, sent only to voters. With `pre` it is a pre-vote, which changes no state (Raft thesis, 9.6). */
 export interface VoteRequest {
   readonly type: 'vote'

@@ -2,7 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import { majorityOf } from '../configuration.ts'
 import { fitSuccessors, offerLeadership, transferLeadership } from './leader-transfer.ts'
 import { missingVoters } from '../membership/reachability.ts'
-import type { RoundTrip } from '../messages.ts'
+import { type RoundTrip, roundTripTo } from '../messages.ts'
 import { type Leadership, standingOf, type State } from '../state.ts'
 
 // This file moves the leadership to the middle of the voters. A commit takes the leader's round trip to a majority, so
@@ -28,7 +28,7 @@ export function changedRoundTrips(s: Readonly<State>, measured: (peerId: PeerId)
     return { peerId, ms: isMissing ? UNREACHABLE_MS : Math.round(measured(peerId) ?? 0) }
   })
   const hasChanged = ({ peerId, ms }: RoundTrip): boolean => {
-    const before = announced(s.roundTrips, peerId)
+    const before = roundTripTo(s.roundTrips, peerId)
     return Math.abs(ms - before) > Math.max(NOISE.ms, NOISE.share * before)
   }
   return trips.some(hasChanged) ? trips.filter(({ ms }) => ms > 0) : undefined
@@ -85,14 +85,10 @@ function nearerVoters(s: State): PeerId[] {
   // A member of release 0.6 announces no round trips.
   if (present.some((peerId) => tripsOf(peerId) === undefined)) return []
   const toMajority = (from: PeerId): number => {
-    const trips = present.map((to) => Math.max(announced(tripsOf(from), to), announced(tripsOf(to), from)))
+    const trips = present.map((to) => Math.max(roundTripTo(tripsOf(from), to), roundTripTo(tripsOf(to), from)))
     return trips.sort((a, b) => a - b)[majorityOf(configuration) - 1] ?? Infinity
   }
   const own = toMajority(me.peerId)
   const isNearer = (ms: number): boolean => ms < GAIN.share * own && ms <= own - GAIN.ms
   return present.filter((peerId) => isNearer(toMajority(peerId))).sort((a, b) => toMajority(a) - toMajority(b))
-}
-
-function announced(trips: readonly RoundTrip[] | undefined, to: PeerId): number {
-  return trips?.find(({ peerId }) => peerId === to)?.ms ?? 0
 }

@@ -1,4 +1,5 @@
 import { majorityOf, sameMember, type Voter, withoutVoter } from '../configuration.ts'
+import { roundTripTo } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication/replication.ts'
 import type { State } from '../state.ts'
@@ -28,9 +29,15 @@ export function isSilent(s: State, peer: Peer): boolean {
   //
   // The case applies while the peer has acknowledged no entry (`match === 0`) and the leader is waiting for its
   // response (`isProbed`).
-  const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
+  const ofBond = peer.progress?.match === 0 && peer.isProbed ? bondSilence(s, peer) : 0
   const heardAt = Math.max(peer.lastContactAt, peer.idleBeat?.ackedAt ?? -Infinity)
   return Math.max(s.now - heardAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
+}
+
+/** Returns how long a peer's bond has been silent, in ms. `s.heard` also counts the round trip of the last beat. */
+function bondSilence(s: State, { id, introduction }: Peer): number {
+  const roundTrip = Math.max(roundTripTo(s.roundTrips, id.peerId), roundTripTo(introduction?.roundTrips, s.options.me.peerId))
+  return (s.heard?.get(id.peerId) ?? 0) - roundTrip
 }
 
 /**
