@@ -199,7 +199,11 @@ class BullmqWorkload implements KindWorkload<Entries> {
       return (result?.[0] as JobJson | null) ?? undefined
     } catch (error) {
       if (fate !== undefined && 'code' in (error as Error)) fate.possibleCompletions--
-      return excused(error)
+      // As on Redis, children are checked before the lock. So this also refuses a job that a merge has replaced by its twin.
+      if (!/pending dependencies/.test((error as Error).message)) return excused(error)
+      const lost = await worker.extendLocks([job.id], [token], WORKER.lockDuration).catch(excused)
+      if (lost?.length === 0) run.violate('parents-wait', `${member.name} holds ${job.data}, which has unfinished children`)
+      return undefined
     }
   }
 
