@@ -46,11 +46,11 @@ export const PLAY: Readonly<Record<EpisodeName, (stage: Stage) => Promise<void>>
 
 /**
  * The volume that docs/sizing.md asks for `dataBytes` of data, without the reserve. Its fixed parts are scaled down from a `retention` of 8 MiB,
- * except 1 MiB for the results of writes in flight, which snapshots hold too.
+ * except 1 MiB for the results of writes in flight, which the stored snapshot and the next one both hold.
  */
 function volumeFor({ plan }: PressureRun, dataBytes: number): number {
   const { retentionBytes, segmentBytes, isDatabase } = plan.service
-  return 3 * dataBytes + MEBIBYTE + 16 * retentionBytes + (isDatabase ? 1 : 3) * (8 * retentionBytes + 2 * segmentBytes)
+  return 3 * dataBytes + 2 * MEBIBYTE + 16 * retentionBytes + (isDatabase ? 1 : 3) * (8 * retentionBytes + 2 * segmentBytes)
 }
 
 function anyOf({ run }: Stage, replicas: readonly RunningReplica[]): PressureProcess {
