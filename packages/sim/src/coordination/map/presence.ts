@@ -49,7 +49,9 @@ export class PresenceFeature implements MapFeature {
     if (reader === undefined) return
     for (const [key, { owner, value, changedAt }] of this.#keys) {
       const shown = reader.handle.get(key)
-      if (shown !== undefined && owner.isLeaseOverdue) this.#run.violate('leases-end', `${key} is there, although its owner has ended`)
+      // A write of unknown outcome may have landed under a lease that the owner has lost. A close ends only the current lease.
+      const isOverdue = owner.isLeaseOverdue && (value !== 'open' || !owner.mayLoseLease || interruptions.isLeaseOverdue(owner.endedAt))
+      if (shown !== undefined && isOverdue) this.#run.violate('leases-end', `${key} is there, although its owner has ended`)
       if (!owner.isServed || value === 'open' || shown === value || !interruptions.isOverdue(changedAt, 0)) continue
       if (interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(0))
         this.#run.violate('owners-keep-entries', `${key} is ${shown}, but its owner has set it to ${value}`)
