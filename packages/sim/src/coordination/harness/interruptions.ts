@@ -39,6 +39,8 @@ export class Interruptions {
   readonly #machines: (MachineClock & { readonly place: number; replacedAt: number })[] = []
   readonly #run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
+  /** The periods in which renewals have waited in the log behind a write of megabytes. */
+  readonly #largeWrites: Pick<Interruption, 'from' | 'to' | 'hasForked'>[] = []
   #faultsEndAt = 0
   /** The period in which all processes were stopped, after a steady one. */
   #downtime = { from: 0, to: 0 }
@@ -121,11 +123,19 @@ export class Interruptions {
   /** Whether an interruption explains that a running process loses its lease now. */
   mayCostLease(): boolean {
     const { now, plan } = this.#run
-    return this.#all.some(
+    return [...this.#all, ...this.#largeWrites].some(
       ({ from, to, hasForked }) =>
         (hasForked || Math.min(to, now) - from + this.slackMs >= plan.leaseMs / 2) &&
         (to === Infinity || this.#ledSince(to) <= this.#allowance(1.5 * plan.leaseMs)),
     )
+  }
+
+  /** Records that the log carries a large write. That excuses only a lease, and only if it takes as long as an interruption must. */
+  waitBehind(write: Promise<unknown>): void {
+    const period = { from: this.#run.now, to: Infinity, hasForked: false }
+    this.#largeWrites.push(period)
+    const end = (): void => void (period.to = this.#run.now)
+    write.then(end, end)
   }
 
   /** Records a fault that begins now and lasts for `ms`. */
