@@ -43,7 +43,7 @@ export async function checkPlatform(platform: Platform, project: Project): Promi
     },
     async restart() {
       await shop.kill(REPLICAS, 'SIGKILL')
-      assert.notDeepEqual(globSync('data-*/groups/*/*snap*', { cwd: project.path }), [], 'no snapshot was written')
+      assert.notDeepEqual(globSync('data-?/groups/*/*snap*', { cwd: project.path }), [], 'no snapshot was written')
       await shop.start(REPLICAS)
       await shop.verify()
     },
@@ -83,9 +83,9 @@ async function sqlite(processes: Processes): Promise<void> {
     await Promise.all(members.map((member) => member.kill('SIGKILL')))
   }
   const secret = randomUUID()
-  await run(3, 'notes', secret)
-  await run(6, 'notes', secret)
-  await run(9, 'restored', randomUUID(), 'notes-0.db')
+  await run(3, 'data-notes', secret)
+  await run(6, 'data-notes', secret)
+  await run(9, 'data-restored', randomUUID(), 'data-notes-0.db')
 }
 
 /** The replicas of `programs/replica.ts`, and the number of orders that they have acknowledged. */
