@@ -16,7 +16,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: '(this.#lost < settings.attempts && !this.#hasItems)',
     replacement: 'this.#lost < settings.attempts',
     invariant: 'results-keep-order',
-    seed: 5,
+    seed: 14,
   },
   {
     name: 'hedge-beyond-attempts',
@@ -96,7 +96,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: "for (const run of [...this.#runs.values()]) run.stop('lost')",
     replacement: '',
     invariant: 'nothing-leaks',
-    seed: 6,
+    seed: 14,
   },
   {
     name: 'room-never-reported',

@@ -228,7 +228,7 @@ export const FLEET_FAULTS: readonly Fault[] = [
     find: '  noteIdleBeats(s, leading, elapsed)\n',
     replacement: '',
     invariant: 'voters-come-to-rest',
-    seed: 558,
+    seed: 1046,
     from: 558,
   },
   {
