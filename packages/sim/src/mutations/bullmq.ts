@@ -42,7 +42,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'if (this.#markers.join() !== expected)',
     replacement: 'if (false)',
     invariant: 'derived-entries',
-    seed: 45,
+    seed: 6010,
   },
   {
     name: 'bullmq-repair-leaves-stale-places',
