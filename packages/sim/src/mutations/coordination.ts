@@ -191,7 +191,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: "registration.giveBack(job, 'closing')",
     replacement: 'return',
     invariant: 'leases-end',
-    seed: 3,
+    seed: 10,
   },
   {
     name: 'blocking-job-moves-on',
