@@ -6,6 +6,8 @@ export const CHECK_MS = 100
 const LATE_MS = 1_000
 /** Time without a leader after which a new leader may measure that time by the wall clocks, in ms. */
 const ABSENCE_MS = 3_000
+/** The default timeout of a write, in ms. The write of a killed process may never settle. */
+const WRITE_MS = 15_000
 
 /** The error of a machine's wall clock at the time 0 in ms, and the speed of its clocks. */
 export interface MachineClock {
@@ -132,7 +134,7 @@ export class Interruptions {
 
   /** Records that the log carries a large write. That excuses only a lease, and only if it takes as long as an interruption must. */
   waitBehind(write: Promise<unknown>): void {
-    const period = { from: this.#run.now, to: Infinity, hasForked: false }
+    const period = { from: this.#run.now, to: this.#run.now + WRITE_MS, hasForked: false }
     this.#largeWrites.push(period)
     const end = (): void => void (period.to = this.#run.now)
     write.then(end, end)
