@@ -500,7 +500,8 @@ export class ConnectionManager {
   #onClosed(conn: PeerConnection, error: Error | undefined): void {
     if (conn.state === 'closed') return
     const why = error ?? new Error('the connection was lost')
-    if (conn.usable) this.#init.logger.debug('connection to %s ended: %s', conn.peer, why.message)
+    // A peer answers a goodbye by hanging up, which a relayed connection reports as a reset.
+    if (conn.usable && !conn.hasSentBye) this.#init.logger.debug('connection to %s ended: %s', conn.peer, why.message)
     this.#conns.delete(conn.key)
     this.#unverified.delete(conn)
     this.#departed.start(conn.peer)

@@ -38,6 +38,8 @@ describeInLab('two nodes that connect through a relay', () => {
         }),
       )
     }
+    // The relayed connections that were replaced have not failed.
+    expect(peers.flatMap(({ lines }) => lines).filter((line) => line.endsWith('ended: The stream has been reset'))).toEqual([])
   })
 
   test('connect at the punched port of the dialer if only that port is reachable', { timeout: 60_000 * TIME_FACTOR }, async () => {
