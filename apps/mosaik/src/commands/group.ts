@@ -188,7 +188,7 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const isRecovery = options.action === 'recover'
   await using handle = await (isRecovery ? joinCollection(client, definition) : openCollection(client, definition, run))
   signal.throwIfAborted()
-  await abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal)
+  await retryEarlyTicket(client, signal, () => abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal))
 }
 
 /** Asks a member with the newest rules to switch the group to them, and prints what that waits for. */

@@ -1,6 +1,7 @@
 import { sleep } from '@mosaik/core'
 import { defineCell, defineLocks, defineMap, defineTopic, defineWorkQueue } from '@mosaik/node'
-import { expect, it } from 'vitest'
+import { fileURLToPath } from 'node:url'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { withMonitor } from '../../src/connect.ts'
 import { restoreCollections } from '../../src/data/backup/restore.ts'
 import { saveCollections } from '../../src/data/backup/save.ts'
@@ -109,3 +110,14 @@ it.each([
     expect(await openFound(client, found, { signal }).then(() => 'opened', String)).toContain(outcome)
   }),
 )
+
+it('a recovery waits for its ticket too', () =>
+  simulate(async ({ node, mosaik }) => {
+    const ann = await node('ann')
+    setup.start(ann)
+    await ann.collections.writer(defineMap('orders', undefined, { consensus: 'fast', ...setup.options('orders') })).insert(0, 0)
+    vi.stubEnv('ISSUER_AHEAD_MS', '50000')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const file = fileURLToPath(new URL('../backup/setup.ts', import.meta.url))
+    expect(await mosaik(['group', 'orders', 'recover', '--setup', file])).toMatchObject([{ leader: ann.local.id }])
+  }))

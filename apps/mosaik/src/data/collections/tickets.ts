@@ -6,6 +6,7 @@ import type { CollectionState } from '../../monitor/index.ts'
 import { plural } from '../../terminal/units.ts'
 
 const GIVE_TICKET = 'give --setup a module whose start(network) adds a valid ticket'
+const CORRECT_TIMES = "check the token's times and the clocks of the issuer and the members, or raise their validator's leeway"
 /** Time for which a command waits for its ticket to become valid, ms. */
 const EARLY_TICKET_MS = 60_000
 const RETRY_MS = 1_000
@@ -52,7 +53,7 @@ export function isWrongKey(error: unknown): boolean {
 
 export function withTicketAdvice(cause: unknown): unknown {
   if (!MosaikError.is(cause, 'ERR_NOT_ALLOWED') || isWrongKey(cause)) return cause
-  const advice = isEarly(cause) ? "correct the clocks of the issuer and the members, or raise their validator's leeway" : GIVE_TICKET
+  const advice = isEarly(cause) ? CORRECT_TIMES : GIVE_TICKET
   return new MosaikError('ERR_NOT_ALLOWED', `${cause.message}; ${advice}`, { cause })
 }
 
