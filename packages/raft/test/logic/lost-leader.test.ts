@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
+import { isSilent } from '../../src/logic/membership/follower-health.ts'
 import { Cluster } from './cluster.ts'
 import type { Node } from './cluster.ts'
 
@@ -71,4 +72,20 @@ test('a candidate waits for votes for the full timeout, since disks may be slow'
     cluster.stabilize()
   }
   expect(cluster.leader()).toBe(candidates[0])
+})
+
+test.each([
+  [0, true],
+  [0.5, false],
+])('a new leader subtracts a round trip of %d election timeouts from the silence of a bond', (share, expected) => {
+  const { electionTimeout } = leader.options.timing
+  const far = others.at(-1) as Node
+  for (const { name } of others) cluster.blocked.add(`${far.name}>${name}`)
+  cluster.crash(leader.name)
+  pass()
+  const next = cluster.leader() as Node
+  cluster.step(next, { type: 'round-trips', trips: [{ peerId: far.name, ms: share * electionTimeout }] })
+  cluster.step(next, { type: 'tick', elapsed: 1, heard: new Map([[far.name, electionTimeout]]) })
+  const { state } = next.core
+  expect(isSilent(state, state.peers.get(far.name))).toBe(expected)
 })
