@@ -200,11 +200,13 @@ export type GroupEvent =
    *
    * If `parent` is set, the new lineage continues the log of that earlier lineage, which has lost its majority. The new
    * lineage may lack some of the parent's writes: those that were stored only on the members that went missing.
+   * It has inherited the entries up to `fork`. Those after `shared` were not known to be committed, so the parent may have
+   * replaced them. `shared` is absent if there are none.
    *
    * When a member restarts from its store, it emits this event once for each ancestor lineage that the store still
    * records, and then once for its own lineage.
    */
-  | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
+  | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index; readonly shared?: Index }
   /**
    * This member's lineage (one history of the group) has ended, and the member has moved to the lineage `by`.
    *

@@ -90,7 +90,7 @@ export class GroupLog extends GatheringLog implements CollectionLog {
 
   async #followLineages(events: AsyncIterable<GroupEvent>): Promise<void> {
     for await (const event of events) {
-      if (event.type === 'lineage') this.#lineages.entered(event.lineage, event.parent, event.fork)
+      if (event.type === 'lineage') this.#lineages.entered(event.lineage, event.parent, event.shared ?? event.fork)
       if (event.type === 'lineage' || event.type === 'leader') this.#wake()
     }
   }

@@ -83,8 +83,8 @@ export interface CollectionConditions {
    *
    * `version` may come from an earlier lineage (an earlier history of the group). The outcome then depends on what
    * became of that lineage:
-   * - If the current lineage has inherited its log at least up to the version's index, the call resolves as usual.
-   * - If the current lineage has not inherited that much, the call rejects with `ERR_SUPERSEDED`.
+   * - If the current lineage continues it, and the survivors knew the version to be committed, the call resolves as usual.
+   * - If they did not, the call rejects with `ERR_SUPERSEDED`. The write may or may not have survived.
    * - If it was absorbed by another lineage in a merge, the call also rejects with `ERR_SUPERSEDED`.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>

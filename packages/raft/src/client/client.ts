@@ -62,6 +62,9 @@ export interface ClientInit extends LinkTarget {
   readonly onEnd: () => void
 }
 
+/** What a lineage continues, as in the event `lineage`. */
+type LineageOrigin = Pick<GroupEvent & { type: 'lineage' }, 'parent' | 'fork' | 'shared'>
+
 /**
  * Uses a group through one of its members. See `link/feed.ts`. Calls wait in `ClientCalls`. `#flush` sends them at the end of
  * the iteration, and the member's `ServedClient` answers.
@@ -74,6 +77,7 @@ export class GroupClient {
   readonly when: GroupConditions
   /** The lineage of the changes that the sink receives. `view.lineage` follows when the sink is current. */
   feedLineage: LineageId | undefined
+  origin: LineageOrigin = {}
   readonly #init: ClientInit
   readonly #ending = new AbortController()
   readonly #closing = createClosing()
@@ -150,11 +154,6 @@ export class GroupClient {
   /** Whether the replica refuses writes that add data. */
   get isFull(): boolean {
     return this.#known?.isFull === true
-  }
-  /** The lineage that `view.lineage` continues, and the last index that they share. */
-  get origin(): { readonly parent?: LineageId; readonly fork?: Index } {
-    const { parent = null, fork = null } = this.#known ?? {}
-    return parent === null || fork === null ? {} : { parent, fork }
   }
   get ended(): Error | undefined {
     return this.#ending.signal.reason as Error | undefined
@@ -444,9 +443,13 @@ export class GroupClient {
         this.#choice.served(this.#lastReplica as PeerId)
         this.#failures = 0
       }
-      const isContinued = lineage === view.lineage || (status.parent === view.lineage && (status.fork ?? 0) >= view.position.value.index)
-      if (!isContinued && this.#init.host.merging === undefined) this.#lanes[0].retireSession()
-      if (lineage !== view.lineage) view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
+      if (lineage !== view.lineage) {
+        this.origin = originOf(status, view)
+        const { parent, fork = -1, shared = fork } = this.origin
+        const isContinued = parent === view.lineage && shared >= view.position.value.index
+        if (!isContinued && this.#init.host.merging === undefined) this.#lanes[0].retireSession()
+        view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
+      }
       if (!sameMembers(members, view.members.value)) {
         view.members.set(members)
         view.events.publish({ type: 'membership', members })
@@ -498,4 +501,13 @@ export class GroupClient {
     else if (this.#shouldAvoid(link, this.leader)) link.end(Moved)
     else if (this.#ticks % REVIEW_TICKS === 0 && this.leader !== undefined && this.#isAtRest) void this.#review(link, this.leader)
   }
+}
+
+/** Returns the origin of a replica's lineage, for a client that is about to enter it. */
+function originOf({ parent, fork, uncommitted }: ReplicaStatus, { lineage, position }: MemberView): LineageOrigin {
+  if (parent === null || fork === null) return {}
+  const [known, forkTerm] = uncommitted ?? [fork]
+  // If one leader wrote both the client's last entry and the last inherited one, their logs match up to the earlier of the two.
+  const shared = lineage === parent && position.value.term === forkTerm ? Math.max(known, position.value.index) : known
+  return { parent, fork, ...(shared < fork && { shared }) }
 }

@@ -75,6 +75,8 @@ export interface ReplicaStatus {
   readonly lineage: LineageId | null
   readonly parent: LineageId | null
   readonly fork: Index | null
+  /** Present if the lineage has inherited entries that were not known to be committed. See `Lineage`. */
+  readonly uncommitted?: readonly [shared: Index, forkTerm: Term]
   /** Null while the replica cannot complete calls. `missing` then says why. */
   readonly leader: PeerId | null
   readonly missing: string | null

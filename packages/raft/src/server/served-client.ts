@@ -163,8 +163,8 @@ export class ServedClient implements CallingClient, FeedClient {
       const isSame = lineage === view.lineage
       if (!isSame && lineage !== null && !mayLeave) return this.drop(OTHER_LINEAGE)
       this.#lineage = view.lineage
-      const { parent, fork } = this.#member.state?.lineage ?? {}
-      const shared = isSame ? view.position.value.index : parent === lineage ? (fork?.index ?? -1) : -1
+      const own = this.#member.state?.lineage
+      const shared = isSame ? view.position.value.index : own?.parent === lineage ? (own.shared ?? -1) : -1
       const from = index !== null && count(index, 'index') <= shared ? index : undefined
       this.#subscription = this.#source.subscribe(this, feed, from)
       if (isSame) this.#sender.send([], true) // renewals need not wait for the first frame, which may be large
@@ -301,10 +301,12 @@ export class ServedClient implements CallingClient, FeedClient {
     const key = [this.#lineage, leader, term, gate.level, isFull, view.members.value, rulesVersion]
     if (leader !== undefined && key.every((each, i) => each === this.#sent.key[i])) return null
     this.#sent.key = key
+    const { parent = null, fork, shared = Infinity } = state?.lineage ?? {}
     return {
       lineage: this.#lineage ?? null,
-      parent: state?.lineage?.parent ?? null,
-      fork: state?.lineage?.fork?.index ?? null,
+      parent,
+      fork: fork?.index ?? null,
+      ...(fork !== undefined && shared < fork.index && { uncommitted: [shared, fork.term] }),
       leader: leader ?? null,
       missing: leader === undefined ? (obstacle ?? member.missing()) : null,
       ...{ term, level: gate.level, isFull, members: view.members.value },

@@ -211,8 +211,8 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
     this.#wasComplete ||= this.missing === undefined
     if (this.#arrivals !== this.#shown[4]) this.#client.unblock()
     const shown = [lineage, applied, leader, term, this.#arrivals, this.isCaughtUp]
-    if (lineage !== undefined && lineage !== this.#shown[0])
-      this.#lineages.entered(lineage, this.#client.origin.parent, this.#client.origin.fork)
+    const { origin } = this.#client
+    if (lineage !== undefined && lineage !== this.#shown[0]) this.#lineages.entered(lineage, origin.parent, origin.shared ?? origin.fork)
     if (this.#init.machine.state.touched.size === 0 && shown.every((each, i) => each === this.#shown[i])) return
     this.#shown = shown
     this.wakeups.set(this.wakeups.value + 1)

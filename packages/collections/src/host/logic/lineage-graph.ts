@@ -9,7 +9,7 @@ const MAX_KNOWN = 1_024
 
 interface Origin {
   readonly parent: LineageId
-  /** Index of the last entry that a lineage shares with its parent. */
+  /** Index of the last entry that a lineage is known to share with its parent. */
   readonly fork: Index
 }
 
@@ -39,7 +39,7 @@ export class LineageGraph {
    * Checks whether a replica at the log position `here` includes the version `wanted`. Returns:
    * - `reached` if it does.
    * - `ahead` if that version is still ahead of the replica, which may reach it later.
-   * - `never` if the replica's lineage does not continue from that version.
+   * - `never` if the replica's lineage does not continue from that version, or cannot know whether it does.
    */
   compare(wanted: Version, here: { readonly lineage: LineageId | undefined; readonly index: Index }): 'reached' | 'ahead' | 'never' {
     if (wanted.index <= 0) return 'reached'

@@ -5,8 +5,9 @@ import type { LineageId, Term } from '../../logic/types.ts'
 import type { GroupEvent, GroupTransition } from '../../types.ts'
 import type { MemberEnvironment } from '../context.ts'
 
-export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {
-  return { type: 'lineage', lineage: id, ...(parent !== undefined && { parent }), ...(fork !== undefined && { fork: fork.index }) }
+export function lineageEvent({ id, parent, fork, shared = Infinity }: Lineage): GroupEvent {
+  const inherited = fork && { fork: fork.index, ...(shared < fork.index && { shared }) }
+  return { type: 'lineage', lineage: id, ...(parent !== undefined && { parent }), ...inherited }
 }
 
 /**

@@ -29,3 +29,11 @@ export function isPast({ oracle }: CollectionRun, wanted: Version, here: Version
   const write = writeAt(oracle, wanted)
   return write !== undefined && here.index >= wanted.index && oracle.isCommittedIn(here.lineage, write.entry)
 }
+
+/** Whether a lineage between `wanted` and `here` has inherited the index of `wanted` without knowing it to be committed. */
+export function isInDoubt({ oracle }: CollectionRun, wanted: Version, here: Version): boolean {
+  let at = oracle.lineages.get(here.lineage)
+  for (; at?.parent !== undefined && at.id !== wanted.lineage; at = oracle.lineages.get(at.parent))
+    if (wanted.index > (at.shared ?? Infinity)) return true
+  return false
+}

@@ -3,7 +3,7 @@ import type { Range } from '../models/queue.ts'
 import type { CollectionInvariant } from '../world/collections-sim.ts'
 import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
-import { inWords, isPast, writeAt } from './states.ts'
+import { inWords, isInDoubt, isPast, writeAt } from './states.ts'
 
 export const asWritten: CollectionInvariant = {
   name: 'applied-as-written',
@@ -44,11 +44,11 @@ export const ownWrites: CollectionInvariant = {
 
 export const reaching: CollectionInvariant = {
   name: 'versions-are-reached',
-  rule: '`when.reaches` resolves when the version is reached, and rejects with ERR_SUPERSEDED if it never will be (CollectionConditions)',
+  rule: '`when.reaches` resolves when the version is reached, and rejects with ERR_SUPERSEDED if it never will be or a fork has left that in doubt (CollectionConditions)',
   watch: (_sim, fail) => ({
     onReached: (wanted, isThere, { run, version }) => {
       const is = isPast(run, wanted, version)
-      if (is !== isThere)
+      if (isThere ? !is : is && !isInDoubt(run, wanted, version))
         fail(
           `${run.name} reports that version ${inWords(wanted)} ${isThere ? 'is reached' : 'will never be reached'}, but its handle is at version ${inWords(version)}`,
         )

@@ -140,8 +140,7 @@ export class GroupOracle {
   ): { readonly entry: SeenEntry; readonly isNew: boolean } {
     const isFounding = raw.bytes[0] === 1
     const data = isFounding ? readStoredEntry(raw) : undefined
-    if (data?.kind === 'founding')
-      this.learn({ id: data.lineage, ...(data.parent && { parent: data.parent }), ...(data.fork && { fork: data.fork }) })
+    if (data?.kind === 'founding') this.learn({ ...data, id: data.lineage })
     const lineage = data?.kind === 'founding' ? data.lineage : before
     if (lineage === undefined) throw new Error(`the log entry at index ${raw.index} does not belong to any known lineage`)
     const history = this.learn({ id: lineage })
