@@ -9,6 +9,7 @@ import { groupIdOf } from '../../src/group-id.ts'
 import { fileLog, groupKey, readGroupState } from '../../src/index.ts'
 import { advanceReadiness, NOT_READY } from '../../src/logic/lineage/readiness.ts'
 import { simGroup } from '../../src/testing/index.ts'
+import { decodeNote, encodeHead, sealPart } from '../../src/wire/checkpoint.ts'
 import { decodeSnapshotFrame, encodeSnapshotFrame } from '../../src/wire/snapshot-frames.ts'
 
 const keyOf = (number) => Buffer.from(number.toString().padStart(8, '0'))
@@ -177,6 +178,41 @@ describe('a transfer', () => {
     expect(transfers.part('peer', 1, 0).toString()).toContain('child')
   })
 
+  it.each([
+    ['has halted', { halted: 'its state differs' }, 5],
+    ['has only an earlier checkpoint', {}, 6],
+  ])('is refused by a member that %s', (_, more, index) => {
+    const env = { clock: { monotonic: () => 0, after: () => () => {} }, settings: { sync: {} } }
+    const machine = { bytes: 0, view: () => new Promise(() => {}) }
+    const serving = (state) => new OutgoingTransfers({ env, state, newId: () => 'id' }, machine, () => ({ meta: { index: 5 } }))
+    const state = { lineage: { id: 'own' }, term: 1 }
+    expect(serving(state).part('peer', 5, 0)).toBeDefined()
+    expect(serving({ ...state, ...more }).part('peer', index, 0)).toBeUndefined()
+  })
+
+  it('is accepted only from the expected lineage', async () => {
+    await using rig = await start()
+    await rig.saved()
+    const { group, file } = rig.leader
+    const { meta, replaces: id } = decodeNote(file.saved.note)
+    const head = sealPart('', 0, encodeHead({ id, meta, lineage: group.lineage, term: 1, bytes: 0 }))
+    const verdictIn = (lineage) => new IncomingTransfer(lineage, {}, () => {}).verify(0, head, 'peer')
+    expect(verdictIn(group.lineage)).toBeInstanceOf(Uint8Array)
+    expect(verdictIn('another')).toBe('gone')
+  })
+
+  it('stops at its head if the state does not fit on the disk', async () => {
+    await using rig = await start({ ...SLOW, more: { bytes: 2 ** 32 } })
+    await rig.write(100).then(() => rig.saved())
+    const storage = ({ disk, endpoint }) => {
+      disk.shape({ size: 2 ** 30 })
+      return fileLog('/log', { disk: disk.mount({ clock: endpoint.clock }) })
+    }
+    const late = await rig.add({ storage })
+    await rig.cluster.until(() => late.failure !== undefined, 'the refusal')
+    expect([late.failure.message, late.file.installs]).toEqual([expect.stringContaining('does not fit on the disk'), 0])
+  })
+
   it('requests a damaged part again', async ({ onTestFinished }) => {
     const { verify } = IncomingTransfer.prototype
     onTestFinished(() => void (IncomingTransfer.prototype.verify = verify))
@@ -340,4 +376,58 @@ it('a streamed backup has the command that was acknowledged just before it', asy
   )
   expect(text).toBe('line 0line 1')
   await cluster.until(() => follower.file.views === 0, 'the view to close')
+})
+
+it('a backup survives a power cut right after its call', async () => {
+  const storage = ({ disk, endpoint }) => fileLog('/log', { disk: { ...disk.mount({ clock: endpoint.clock }), realFiles: undefined } })
+  await using rig = await start({ more: { openBackup() {} }, storage })
+  const { cluster, leader } = rig
+  await rig.write(3_000)
+  await cluster.run(leader.group.backup({ to: '/log/backup' }))
+  for (let seed = 0; seed < 10; seed++) {
+    const disk = leader.disk.copy(seed)
+    disk.cutPower()
+    expect(Buffer.from(disk.read('/log/backup')).toString()).toBe(rig.written.join(''))
+  }
+})
+
+it('a backup with later rules is refused', async () => {
+  await using rig = await start({ more: { rulesVersion: 2 } })
+  const { cluster, leader } = rig
+  await cluster.until(() => leader.file.saved?.lines.length === 2, 'a checkpoint')
+  const machine = journal({}, { rulesVersion: 1, openBackup: () => ({ note: leader.file.saved.note }) })
+  const options = { key: groupKey('other'), machine, replicas: 3, storage: fileLog('/other', { disk: leader.disk.mount() }) }
+  expect(() => leader.groups.join({ ...options, restore: { from: 'file' } })).toThrow('file has rulesVersion 2')
+})
+
+it('a member that is killed after it has started over does not continue from its old state', async () => {
+  await using rig = await start()
+  const { cluster, follower } = rig
+  follower.file.twist = '!'
+  await rig.write(1)
+  await cluster.until(() => follower.events.some(({ type }) => type === 'diverged'), 'the comparison')
+  cluster.partition(follower)
+  await cluster.pass('1s')
+  await cluster.restart(follower)
+  for (const other of rig.all) if (other !== follower) cluster.crash(other)
+  await cluster.pass('1s')
+  expect([follower.file.saved.lines, follower.machine.query()]).toEqual([['line 0!'], []])
+})
+
+it('a member ends the links of its clients when it replaces its state', async () => {
+  await using rig = await start()
+  const { cluster, follower } = rig
+  const outsider = await cluster.add({ key: groupKey('other') })
+  const client = outsider.groups.join({ key: groupKey('simulated group'), machine: journal({}), consensus: 'fast', copy: false })
+  for (const other of rig.all) if (other !== follower) cluster.partition(outsider, other)
+  const clients = () => follower.groups.describe()[0].clients
+  const events = follower.group.events()
+  follower.file.twist = '!'
+  await cluster.run(client.execute('first'))
+  expect(clients()).toBeDefined()
+  await cluster.run(async () => {
+    for await (const { type } of events) if (type === 'diverged') break
+    expect(clients()).toBeUndefined()
+  })
+  expect((await cluster.run(client.execute('second'))).reply).toBe(2)
 })
