@@ -252,9 +252,9 @@ export interface CallOptions extends WaitOptions {
 /**
  * A handle on this node's member of a group. Calls reject with the signal's reason, or with one of these errors:
  * - `ERR_OFFLINE`: nothing was sent. `error.commands` has the commands.
- * - `ERR_UNKNOWN`: the commands may or may not be applied.
+ * - `ERR_UNKNOWN`: the commands may or may not be applied, or they were applied and a reply does not fit its codec.
  * - `ERR_TOO_LARGE`: the commands exceed 16 MiB. `error.commands` has them.
- * - `ERR_INVALID_DATUM`: a command cannot be encoded, or it was applied and its reply cannot be.
+ * - `ERR_INVALID_DATUM`: nothing was sent, because a command cannot be encoded.
  * - `ERR_FULL`: nothing was sent, because the machine gives no complete snapshot, and the log has reached its limit.
  * - `ERR_HANDLER_FAILED`: a machine on disk has refused the command. `error.cause` has the `name` and `code` of its error.
  * - `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED` or `ERR_STORAGE`.

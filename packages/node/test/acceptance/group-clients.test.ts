@@ -61,7 +61,7 @@ it('a bad command, reply or query fails only its call', () =>
       [client.execute(5), 'ERR_INVALID_DATUM', 'was not applied'],
       [client.executeMany(['a', 5]), 'ERR_INVALID_DATUM', 'expected string'],
       [client.executeMany([]), 'ERR_INVALID_OPTION', 'empty list'],
-      [client.execute('lossy'), 'ERR_INVALID_DATUM', 'reply.home is a URL'],
+      [client.execute('lossy'), 'ERR_UNKNOWN', 'reply.home is a URL'],
       [client.query('throws'), 'ERR_HANDLER_FAILED', 'broken'],
       [client.query('rejects'), 'ERR_HANDLER_FAILED', 'no such order'],
       [client.query('lossy'), 'ERR_INVALID_DATUM', 'home is a URL'],

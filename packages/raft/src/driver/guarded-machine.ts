@@ -1,5 +1,5 @@
 import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
-import { diskTroubleOf, encodeCompatibly, type Loss, Unfinished, withoutCopies } from '@mosaik/core/internal'
+import { diskTroubleOf, encodeCompatibly, type Loss, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
 import { isOnDisk } from '../disk-machine.ts'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
@@ -317,7 +317,8 @@ export class GuardedMachine {
     this.#queries.encode(query)
     if (this.disk?.isReadable === false)
       throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await group.when.online(), or make a strong query')
-    return this.#machine.query(query)
+    const type = this.#machine.codecs?.query
+    return this.#machine.query(type !== undefined && '~standard' in type ? validateDatum(type, query) : query)
   }
 
   /** Encodes a client's query. Throws `ERR_INVALID_DATUM`. */
@@ -349,15 +350,22 @@ export class GuardedMachine {
     return NO_REPLY.equals(bytes) ? new FailedReply('its codec has refused it') : new KeptReply(bytes)
   }
 
-  /** Converts a stored reply to a fresh copy for the caller. `offset` is its position in a batch of `count`. Throws `ERR_INVALID_DATUM` and `ERR_HANDLER_FAILED`. */
+  /** Converts a stored reply to a fresh copy for the caller. `offset` is its position in a batch of `count`. Throws `ERR_UNKNOWN` and `ERR_HANDLER_FAILED`. */
   openReply(kept: unknown, offset: number = 0, count: number = 1): unknown {
     const rejection = this.disk !== undefined && kept instanceof KeptReply ? rejectionIn(kept.bytes, offset, count) : undefined
     if (rejection !== undefined) throw rejection
-    if (kept instanceof FailedReply) {
-      const message = `the command was applied, but the reply of the state machine '${this.name}' cannot be encoded: ${kept.reason}. Do not repeat the command; make apply() return data that fits the reply's codec`
-      throw new MosaikError('ERR_INVALID_DATUM', message)
+    if (kept instanceof FailedReply) throw this.#lostReply(`encoded: ${kept.reason}`)
+    try {
+      return kept instanceof KeptReply ? this.#replies.decode(kept.bytes) : kept
+    } catch (cause) {
+      throw this.#lostReply(`decoded: ${messageOf(cause)}`, { cause })
     }
-    return kept instanceof KeptReply ? this.#replies.decode(kept.bytes) : kept
+  }
+
+  /** A codec's own code, `ERR_INVALID_DATUM`, would tell the caller that nothing was written. */
+  #lostReply(why: string, options?: ErrorOptions): MosaikError {
+    const message = `the command was applied, but the reply of the state machine '${this.name}' cannot be ${why}. Do not repeat the command; make apply() return data that fits the reply's codec`
+    return new MosaikError('ERR_UNKNOWN', message, options)
   }
 
   /**
