@@ -237,6 +237,10 @@ class DiscoveryHandle implements Discovery {
     return this.advertise({ consumed: id })
   }
 
+  advertiseEmptyGroup(id: UniqueId): () => void {
+    return this.advertise({ emptyGroup: id })
+  }
+
   advertise(what: Advertised): () => void {
     const id = advertisedId(what)
     if (!isUniqueId(id))

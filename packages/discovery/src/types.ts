@@ -134,6 +134,8 @@ export interface PeerEntry {
   readonly functions?: ReadonlySet<FunctionId>
   /** @internal The streams that the node consumes. Missing if there are none. */
   readonly consumed?: ReadonlySet<StreamId>
+  /** @internal The groups whose data the node says that it lacks. Missing if there are none. */
+  readonly emptyGroups?: ReadonlySet<GroupId>
   readonly tickets: readonly Ticket[]
   /**
    * Human-readable information about the node: its label, its software versions, and the names of its streams and
@@ -384,6 +386,8 @@ export interface Discovery extends AsyncDisposable {
   advertiseFunction?(id: FunctionId): () => void
   /** @internal Like `advertise`, for a stream that this node consumes. */
   advertiseConsumer?(id: StreamId): () => void
+  /** @internal Like `advertise`, for a joined group whose data this node lacks. */
+  advertiseEmptyGroup?(id: GroupId): () => void
   /**
    * Resolves to the round-trip time to a peer, in ms. If no measurement exists yet, it probes the peer now, and
    * resolves to undefined if there is no reply within 1 s. At most one probe per peer is in flight.

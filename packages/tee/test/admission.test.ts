@@ -106,19 +106,17 @@ it('a group and a map admit only guests with equal measurements', () =>
     await using _other = await show(other, createMockTee({ now: world.clock.now(), vendor: host.vendor, measurements: THEIRS }))
     const requireTicket = validator()
     const Prices = defineMap<string, number>('prices', undefined, { requireTicket })
-    const [writer, reader] = [one.collections.writer(Prices), two.collections.reader(Prices)]
+    const [writer, reader, refused] = [one.collections.writer(Prices), two.collections.reader(Prices), other.collections.reader(Prices)]
     const { version } = await writer.insert('ETH', 3200)
-    const refused = other.collections.reader(Prices)
     await reader.when.reaches(version)
     expect(reader.get('ETH')).toBe(3200)
 
     const join = ({ groups }: Network) => groups.join({ key: groupKey('equal guests'), machine: counter(), requireTicket })
-    const [here, there] = [join(one), join(two)]
+    const [here, there, outside] = [join(one), join(two), join(other)]
     await here.members.until((members) => members.length === 2)
     await there.execute(2)
-    const outside = join(other)
     expect((await here.query('')).result).toBe(2)
     await world.run('5m')
     expect([refused.isOnline, refused.size]).toEqual([false, 0])
-    expect([here.members.value.length, outside.members.value.length]).toEqual([2, 0])
+    expect([here.members.value.length, outside.members.value.length]).toEqual([2, 1])
   }))

@@ -39,6 +39,8 @@ const DOMAIN = uniqueId('mosaik/discovery/details/1')
 const FUNCTIONS = uniqueId('mosaik/functions')
 /** The class of the ticket that lists the streams that a node consumes. */
 const CONSUMED = uniqueId('mosaik/consumed')
+/** The class of the ticket that lists the groups whose data a node lacks. */
+const EMPTY_GROUPS = uniqueId('mosaik/empty-groups')
 const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
@@ -125,7 +127,11 @@ export function encodeDetails(details: Details): EncodedDetails {
   const about = ifItFits(details, details.about && aboutTicket(details.about, details))
   const ids = details.consumed && joinIds(details.consumed.values().take(MAX_ENTRY_STREAMS))
   const consumed = ifItFits({ ...details, tickets: [...details.tickets, ...about] }, ids && createTicket(CONSUMED, ids))
-  const tickets = [...details.tickets, ...functions, ...about, ...consumed].sort(byId)
+  const empty = ifItFits(
+    { ...details, tickets: [...details.tickets, ...about, ...consumed] },
+    details.emptyGroups && createTicket(EMPTY_GROUPS, joinIds(details.emptyGroups)),
+  )
+  const tickets = [...details.tickets, ...functions, ...about, ...consumed, ...empty].sort(byId)
   const hints = details.hints.size === 0 ? [] : [joinHints(details)]
   const bytes = canonical([
     [...details.addresses],
@@ -158,7 +164,8 @@ export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails
     hints: hints === undefined ? [] : splitHints(asFixed(hints, 'hints', groupIds.length * HINT_BYTES), groupIds),
     functions: readIds(all, FUNCTIONS),
     consumed: readIds(all, CONSUMED),
-    tickets: all.filter((ticket) => ![ABOUT, FUNCTIONS, CONSUMED].includes(ticket.class)),
+    emptyGroups: readIds(all, EMPTY_GROUPS),
+    tickets: all.filter((ticket) => ![ABOUT, FUNCTIONS, CONSUMED, EMPTY_GROUPS].includes(ticket.class)),
     about: about && readAbout(about.data, { streams: new Set(streamIds), groups: new Set(groupIds) }),
   })
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })

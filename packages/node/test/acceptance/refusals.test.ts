@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import { generateJwtKey, issueJwt, jwtValidator } from '@mosaik/core/jwt'
-import { defineFunction, defineMap, definePubSub, defineStream, groupKey } from '@mosaik/node'
+import { defineFunction, defineMap, definePubSub, defineStream, fileLog, groupKey, secretKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { stage } from './support.ts'
 
@@ -104,7 +104,8 @@ describe('nodes that cannot join a running group', () => {
 
   it('delay a first start only while they are as many as the quorum', () =>
     stage('strangers', async (scene) => {
-      const strangers = await members(scene, 2, NEW, [NEW])
+      const strangers = await members(scene, 2, NEW, [NEW], { replicas: 2 })
+      await Promise.all(strangers.map(({ node }) => node.ready()))
       const own = await members(scene, 3, OLD, [OLD, NEW])
       await scene.pass(30_000)
       expect(own.some(({ node }) => node.isReady)).toBe(false)
@@ -123,6 +124,68 @@ describe('nodes that cannot join a running group', () => {
       await scene.pass(400_000)
       expect([leader.group.isLeader, withdrawn.group.leader]).toEqual([true, undefined])
     }))
+})
+
+describe('a first start beside a refused node', () => {
+  const guarded = () => defineMap('prices', undefined, { requireTicket: policy(OLD) })
+  const TICKETS = {
+    missing: () => {},
+    expired: (node) => addTicket(node, OLD, { expiresIn: 1_000 }),
+    wrong: (node) => addTicket(node, NEW),
+  }
+
+  it.each(
+    Object.keys(TICKETS).flatMap((ticket) => [
+      [ticket, 'reader', 0],
+      [ticket, 'writer', 0],
+      [ticket, 'writer', 60_000],
+    ]),
+  )('takes no longer if the ticket is %s, for a %s that is %i ms early', (ticket, role, lead) =>
+    stage(ticket, async (scene) => {
+      const [stranger, ...own] = await scene.nodes(3, { logger: false })
+      TICKETS[ticket](stranger)
+      for (const node of own) addTicket(node, OLD)
+      await scene.pass(10_000)
+      const outside = stranger.collections[role](guarded())
+      if (lead > 0) await Promise.all([outside.set('own', 1), scene.pass(lead)])
+      const timeOf = async (definition) => {
+        const began = scene.world.now
+        await Promise.all(own.map((node) => node.collections.writer(definition).set('tea', 3)))
+        return scene.world.now - began
+      }
+      const control = defineMap('control', undefined, { requireTicket: policy(OLD) })
+      expect(await timeOf(guarded())).toBeLessThan((await timeOf(control)) + 100)
+      await scene.pass(10_000)
+      expect(outside.has('tea')).toBe(false)
+    }),
+  )
+
+  it.each([
+    { ticket: 'never', restarts: true, starts: true },
+    { ticket: 'before', restarts: true, starts: false },
+    { ticket: 'before', restarts: false, starts: false },
+    { ticket: 'after', restarts: false, starts: false },
+  ])('waits only for a founder that has had a ticket: %j', ({ ticket, restarts, starts }) =>
+    stage(ticket, async (scene) => {
+      const fresh = await scene.node({ logger: false })
+      addTicket(fresh, OLD)
+      const storage = (id) => fileLog(`/data/${id}`, { disk: scene.world.disk('founder').mount() })
+      const start = () => scene.node({ logger: false, secretKey: secretKey('identity of the founder'), groups: { storage } })
+      const founder = await start()
+      if (ticket === 'before') addTicket(founder, OLD, { expiresIn: 20_000 })
+      await founder.collections.writer(guarded()).set('tea', 3)
+      if (ticket === 'after') addTicket(founder, OLD, { expiresIn: 20_000 })
+      if (restarts) {
+        await founder.close()
+        const restarted = await start()
+        expect(await restarted.collections.writer(guarded()).fetch('tea')).toBe(3)
+      }
+      await scene.pass(30_000)
+      const map = fresh.collections.writer(guarded())
+      await scene.pass(30_000)
+      expect(map.isOnline).toBe(starts)
+    }),
+  )
 })
 
 describe.each([{}, { where: { kind: 'even' } }])('a consumer with %j', (options) => {

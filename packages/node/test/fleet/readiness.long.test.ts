@@ -132,7 +132,7 @@ it('a node without a ticket does not keep the founders unready', async () => {
   await using world = simWorld({ seed: 1 })
   const ticket = createTicket('club', Uint8Array.of(1))
   const requireTicket = { class: ticket.class, signature: uniqueId('club'), validate: () => 'never' as const }
-  const Guarded = defineMap<number, string>('guarded', undefined, { requireTicket, quorum: 2 })
+  const Guarded = defineMap<number, string>('guarded', undefined, { requireTicket })
   const outsider = await world.node('shop')
   outsider.collections.reader(Guarded)
   const fresh = [await world.node('shop', beside(outsider)), await world.node('shop', beside(outsider))]

@@ -4,6 +4,7 @@ import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
 import { BondNode } from './driver/node.ts'
 import { LocalGroup } from './driver/local-group.ts'
+import { OwnTickets } from './driver/own-tickets.ts'
 import type { Bond, BondingOptions, Bonds, BondsOptions, GroupTransport, Refuser } from './types.ts'
 import { GroupCloseReasons, MAX_BULK_BYTES, MAX_GROUP_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
 
@@ -53,11 +54,13 @@ class NodeBonds implements Bonds {
 class BondedGroupTransport implements GroupTransport {
   readonly #node: BondNode
   readonly #group: LocalGroup
+  readonly #ownTickets: OwnTickets
   #leaving: Promise<void> | undefined
 
   constructor(node: BondNode, group: LocalGroup) {
     this.#node = node
     this.#group = group
+    this.#ownTickets = new OwnTickets(node.context, group)
   }
 
   get groupId(): GroupId {
@@ -123,6 +126,14 @@ class BondedGroupTransport implements GroupTransport {
 
   refuserOf(peer: PeerId): Refuser | undefined {
     return this.#group.refuserOf(peer)
+  }
+
+  refusesItself(): boolean {
+    return this.#ownTickets.areRefused()
+  }
+
+  setEmpty(isEmpty: boolean): void {
+    if (this.#group.validators.length > 0 && !this.#group.left) this.#node.setEmpty(this.#group, isEmpty)
   }
 
   refusals(): readonly string[] {

@@ -150,12 +150,17 @@ export interface GroupTransport {
   /**
    * Returns true if this node has a link (bond) to every known node that advertises the group. Always returns false
    * during this node's first `ms` milliseconds in the network, because it may not have discovered all nodes yet.
+   * A refused node that lacks the group's data does not count.
    */
   isBondedWithAll(ms: number): boolean
   /** Returns the catalog entries of the nodes that advertise the group but have no link (bond) to this node. */
   unbonded(): readonly PeerEntry[]
   /** Returns the side that refused the last attempt to bond with `peer`, if either did. */
   refuserOf(peer: PeerId): Refuser | undefined
+  /** Whether the group's validators on this node refuse this node's own tickets. */
+  refusesItself(): boolean
+  /** Sets whether this node's catalog entry says that it lacks the group's data. Only a group with validators says so. */
+  setEmpty(isEmpty: boolean): void
   /** Describes a few of the refusals of tickets that keep this node and other members apart. */
   refusals(): readonly string[]
   /**

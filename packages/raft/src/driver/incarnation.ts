@@ -29,6 +29,7 @@ import type { CallLanes } from './calls/call-lanes.ts'
 import type { DriverContext, Incarnation } from './context.ts'
 import type { EffectExecutor } from './effect-executor.ts'
 import type { Contributor } from './lineage/contributor.ts'
+import { DataClaim } from './lineage/data-claim.ts'
 import { LogWriter } from './log-writer.ts'
 import { type MemberLeadership, NOTE_FRAME } from './leadership.ts'
 import { ProcessWatch } from './process-watch.ts'
@@ -107,6 +108,7 @@ class RunningIncarnation implements Incarnation {
     },
     (peerId) => this.#context.env.catalog.value.get(peerId)?.about?.mosaik,
   )
+  readonly #claim: DataClaim
   readonly #processes: ProcessWatch
   #lastAppend: { readonly message: Message & AppendRequest; readonly bytes: Uint8Array } | undefined
   #tickedAt: number
@@ -167,17 +169,24 @@ class RunningIncarnation implements Incarnation {
       calls: context.calls,
       intercept: (event) => proposals.intercept(event),
       perform: (effect) => executor.execute(effect, this),
-      onStep: () => context.onStep(this.core.state),
+      onStep: () => this.#onStep(),
       onActivity: () => context.wake(),
       onError: (error) => context.fail(fault(error)),
     })
     this.membership = this.#bond()
+    this.#claim = new DataClaim(this.membership)
+    this.#claim.update(this.core.state)
     this.#tickedAt = clock.monotonic()
     this.#gatherUntil = this.#tickedAt + GATHER_MS
     this.#cancelGather = clock.after(this.#waitsForNobody() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
     // The only voter has no election timeout, and must not wait for the first regular tick either.
     if (this.core.state.randomizedElectionTimeout === 0) this.tickIn(0)
     if (context.env.memory().use > 0 || context.snapshots.room.use > 0) this.reportMemory()
+  }
+
+  #onStep(): void {
+    this.#claim.update(this.core.state)
+    this.#context.onStep(this.core.state)
   }
 
   async stop(reason?: CloseReason): Promise<void> {
@@ -253,6 +262,7 @@ class RunningIncarnation implements Incarnation {
     this.#admission.tick(now, heard)
     const { state } = this.core
     this.#checkHealth(now)
+    this.#claim.update(state)
     if (state.roundTrip > 0 || heard.values().some((ms) => 2 * ms > this.#baseTimeout)) this.#adaptElectionTimeout()
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
     if (state.isQuiescent && !knowsOtherLineage(state)) {
@@ -313,14 +323,20 @@ class RunningIncarnation implements Incarnation {
       heard,
       isContactPending: this.#isContactPending(),
       refusals: this.#countRefusals(),
+      refusesItself: this.#refusesItself(),
     })
     this.#tickedAt = now
+  }
+
+  #refusesItself(): boolean {
+    return this.core.state.lineage === undefined && !this.#isObserver && this.membership.refusesItself()
   }
 
   #countRefusals(): number {
     if (this.core.state.lineage !== undefined) return 0
     const reachable = this.membership.unbonded().filter(({ unreachableSince }) => unreachableSince === undefined)
-    return reachable.filter(({ peerId }) => this.membership.refuserOf(peerId) !== undefined).length
+    const holders = reachable.filter(({ emptyGroups }) => emptyGroups?.has(this.membership.groupId) !== true)
+    return holders.filter(({ peerId }) => this.membership.refuserOf(peerId) !== undefined).length
   }
 
   /** Whether this node is still trying to reach a bootstrap node or a member, which may know an existing lineage. */
@@ -363,6 +379,7 @@ class RunningIncarnation implements Incarnation {
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer') return
+    if (bootstrap.refusesItself !== this.#refusesItself()) this.#passNow()
     if (this.#waitsForNobody()) return this.runner.submit({ type: 'all-met' })
     if (now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return

@@ -20,7 +20,7 @@ export type Event =
    *   groups of a node may share one map.
    * - `isContactPending`: whether this member is still trying to reach a node that may already have started the group.
    *   If so, this member should not start the group itself yet, because that could create a second lineage.
-   * - `refusals`: the new value of `BootstrapState.refusals`.
+   * - `refusals`, `refusesItself`: the new values of these fields of `BootstrapState`.
    */
   | {
       readonly type: 'tick'
@@ -28,6 +28,7 @@ export type Event =
       readonly heard?: ReadonlyMap<PeerId, number>
       readonly isContactPending?: boolean
       readonly refusals?: number
+      readonly refusesItself?: boolean
     }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
   /** A message arrived that only a later version understands. The core counts it and does nothing else. */

@@ -34,7 +34,9 @@ const MAX_INTERVALS = 4
  * Otherwise, after this process has been paused, its peers would seem to have been silent for the whole pause and would
  * look dead.
  */
-export function onTick(s: State, { elapsed, heard, isContactPending = false, refusals = 0 }: Extract<Event, { type: 'tick' }>): void {
+export function onTick(s: State, tick: Extract<Event, { type: 'tick' }>): void {
+  const { elapsed, heard, isContactPending = false, refusals = 0, refusesItself = false } = tick
+  s.bootstrap.refusesItself = refusesItself
   s.bootstrap.refusals = refusals
   s.bootstrap.isContactPending = isContactPending
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)

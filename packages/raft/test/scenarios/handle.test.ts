@@ -204,10 +204,9 @@ describe('admission', () => {
       },
     }
     await using world = new GroupWorld('tickets')
-    const host = await world.node({ requireTicket: Pass })
+    const [host, guest] = [await world.node({ requireTicket: Pass }), await world.node({ requireTicket: Pass, preference: 'observer' })]
     host.discovery.addTicket(createTicket('pass', 'ok'))
     await world.run(host.group.execute('secret'))
-    const guest = await world.node({ requireTicket: Pass, preference: 'observer' })
     guest.discovery.addTicket(createTicket('pass', 'wrong'))
     await world.run(world.pass(20_000))
     expect([guest.group.isOnline, guest.journal.lines]).toEqual([false, []])

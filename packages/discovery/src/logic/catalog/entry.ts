@@ -16,7 +16,7 @@ interface EntryParts {
  * too.
  */
 export function createEntry(parts: EntryParts, details: Details): PeerEntry {
-  const { addresses, tags, streams, groups, hints, functions, consumed, tickets, about } = details
+  const { addresses, tags, streams, groups, hints, functions, consumed, emptyGroups, tickets, about } = details
   return Object.freeze({
     peerId: parts.peerId,
     networkId: parts.networkId,
@@ -27,6 +27,7 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
     ...(hints.size > 0 && { hints }),
     ...(functions !== undefined && { functions }),
     ...(consumed !== undefined && { consumed }),
+    ...(emptyGroups !== undefined && { emptyGroups }),
     tickets,
     ...(about !== undefined && { about }),
     startedAt: parts.startedAt,
@@ -58,6 +59,7 @@ export function freezeDetails(parts: {
   readonly hints?: Iterable<readonly [UniqueId, string]>
   readonly functions?: ReadonlySet<UniqueId>
   readonly consumed?: ReadonlySet<UniqueId>
+  readonly emptyGroups?: ReadonlySet<UniqueId>
   readonly tickets: Iterable<Details['tickets'][number]>
   readonly about?: About | undefined
 }): Details {
@@ -69,6 +71,7 @@ export function freezeDetails(parts: {
     hints: new Map(parts.hints),
     ...(parts.functions !== undefined && parts.functions.size > 0 && { functions: parts.functions }),
     ...(parts.consumed !== undefined && parts.consumed.size > 0 && { consumed: parts.consumed }),
+    ...(parts.emptyGroups !== undefined && parts.emptyGroups.size > 0 && { emptyGroups: parts.emptyGroups }),
     tickets: Object.freeze([...parts.tickets]),
     ...(parts.about !== undefined && { about: parts.about }),
   })

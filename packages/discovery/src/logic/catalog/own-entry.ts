@@ -18,7 +18,11 @@ import type { Details } from './statement.ts'
 const MAX_LEAD_MS = 1000
 
 /** A stream, group or function that an entry lists. */
-export type Advertised = Advertisement | { readonly function: FunctionId } | { readonly consumed: UniqueId }
+export type Advertised =
+  | Advertisement
+  | { readonly function: FunctionId }
+  | { readonly consumed: UniqueId }
+  | { readonly emptyGroup: GroupId }
 
 export interface OwnIdentity {
   readonly peerId: PeerId
@@ -57,6 +61,7 @@ export class OwnEntry {
   readonly #groups = new Map<GroupId, number>()
   readonly #functions = new Map<FunctionId, number>()
   readonly #consumed = new Map<UniqueId, number>()
+  readonly #emptyGroups = new Map<GroupId, number>()
   #details: Details
   #updatedAt: number
   /** Whether the current version of this node's entry has been signed, so that peers may have received it. */
@@ -172,12 +177,15 @@ export class OwnEntry {
 
   #countsOf(what: Advertised): Map<UniqueId, number> {
     if ('consumed' in what) return this.#consumed
+    if ('emptyGroup' in what) return this.#emptyGroups
     return 'stream' in what ? this.#streams : 'function' in what ? this.#functions : this.#groups
   }
 
   #changeAdvertised(what: Advertised, isOffered: boolean, now: number): boolean {
     if ('function' in what) return this.#change({ functions: withOrWithout(this.#details.functions ?? [], what.function, isOffered) }, now)
     if ('consumed' in what) return this.#change({ consumed: withOrWithout(this.#details.consumed ?? [], what.consumed, isOffered) }, now)
+    if ('emptyGroup' in what)
+      return this.#change({ emptyGroups: withOrWithout(this.#details.emptyGroups ?? [], what.emptyGroup, isOffered) }, now)
     const isNamed = isOffered && what.name !== undefined && this.#rules.names !== false
     const kind = 'stream' in what ? 'stream' : aboutText(what.kind ?? 'group', MAX_KIND)
     const name = isNamed ? Object.freeze({ kind, name: aboutText(what.name) }) : undefined
@@ -222,6 +230,7 @@ export class OwnEntry {
 
 export function advertisedId(what: Advertised): UniqueId {
   if ('consumed' in what) return what.consumed
+  if ('emptyGroup' in what) return what.emptyGroup
   return 'stream' in what ? what.stream : 'function' in what ? what.function : what.group
 }
 

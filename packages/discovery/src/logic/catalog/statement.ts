@@ -21,6 +21,8 @@ export interface Details {
   readonly functions?: ReadonlySet<FunctionId>
   /** The streams that the node consumes. Missing if there are none. */
   readonly consumed?: ReadonlySet<StreamId>
+  /** The groups whose data the node says that it lacks. Missing if there are none. */
+  readonly emptyGroups?: ReadonlySet<GroupId>
   readonly tickets: readonly Ticket[]
   readonly about?: About
 }

@@ -57,7 +57,9 @@ class KnownMembers {
   isBondedWithAll(group: LocalGroup, ms: number): boolean {
     this.#noteFirstPeer()
     if (this.#context.clock.monotonic() - this.#since < ms) return false
-    return this.unbonded(group).length === 0
+    return this.unbonded(group).every(
+      ({ peerId, emptyGroups }) => emptyGroups?.has(group.groupId) === true && group.refuserOf(peerId) !== undefined,
+    )
   }
 
   unbonded({ groupId, bonds }: LocalGroup): PeerEntry[] {
@@ -132,6 +134,8 @@ export class BondNode implements PeerStateHost, PeerFollower {
   readonly #scope: Scope
   readonly #roster: PeerRoster
   readonly #groups = new Map<GroupId, { readonly group: LocalGroup; readonly withdraw: () => void }>()
+  /** For each group that this node's entry lists as empty, the function that ends that. */
+  readonly #emptyGroups = new Map<LocalGroup, (() => void) | undefined>()
   readonly #peerStates = new Map<PeerId, PeerState>()
   readonly #leaving = new Set<Promise<void>>()
   readonly #configMismatches: ConfigMismatchDetector
@@ -180,11 +184,21 @@ export class BondNode implements PeerStateHost, PeerFollower {
     const withdraw = (): void => {
       unsubscribe()
       unlist()
+      this.setEmpty(group, false)
     }
     this.#groups.set(group.groupId, { group, withdraw })
     for (const entry of [...this.#roster.entries]) {
       if (entry.groups.has(group.groupId)) this.ensurePeer(entry.peerId).consider(group, true)
       else this.#configMismatches.check(group, entry, (id) => this.#groups.has(id as GroupId))
+    }
+  }
+
+  setEmpty(group: LocalGroup, isEmpty: boolean): void {
+    if (isEmpty === this.#emptyGroups.has(group)) return
+    if (isEmpty) this.#emptyGroups.set(group, this.context.discovery.advertiseEmptyGroup?.(group.groupId))
+    else {
+      this.#emptyGroups.get(group)?.()
+      this.#emptyGroups.delete(group)
     }
   }
 

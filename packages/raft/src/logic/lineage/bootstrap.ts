@@ -20,6 +20,11 @@ import { initialMergeState } from './state.ts'
 
 const NONCE_BYTES = 16
 /**
+ * The end of the id of a lineage whose founder's own validators refused the founder. As part of the id, the mark
+ * survives a restart, and every release can store it.
+ */
+const REFUSED_MARK = '0'.repeat(16)
+/**
  * How long a member waits after granting a peer's bootstrap request, in election timeouts. The wait gives the peer time
  * to create the lineage. Meanwhile the member does not bootstrap one itself.
  */
@@ -52,6 +57,10 @@ export function tickBootstrap(s: State): void {
  */
 export function onAllMet(s: State): void {
   if (!isBootstrapBlocked(s) && s.bootstrap.ask === undefined) requestBootstrap(s)
+}
+
+export function wasFoundedRefused({ id }: Lineage): boolean {
+  return id.endsWith(REFUSED_MARK)
 }
 
 function hasJustJoined(s: State): boolean {
@@ -148,7 +157,8 @@ function requestBootstrap(s: State): void {
   if (peers.some((peer) => peer.introduction === undefined && s.now - peer.since < heartbeatInterval)) return
   const asked = peers.filter(canBootstrap).map((peer) => peer.id.peerId)
   if (1 + asked.length < s.options.minMembers) return
-  const lineageToBe = newLineageId(s, '')
+  const id = newLineageId(s, '')
+  const lineageToBe = s.bootstrap.refusesItself ? ((id.slice(0, -REFUSED_MARK.length) + REFUSED_MARK) as LineageId) : id
   s.bootstrap.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
   for (const peerId of asked) s.out.send(peerId, { type: 'founding', lineageToBe, parent: undefined, last: s.log.last })
   concludeBootstrap(s, false)

@@ -30,12 +30,23 @@ export interface BootstrapState {
    * group. Such peers are the bootstrap nodes and the group members that discovery has found.
    */
   isContactPending: boolean
-  /** Number of reachable nodes that advertise the group, and whose tickets this node refuses or that refuse its tickets. */
+  /** Number of reachable nodes that may have the group's data, and whose tickets this node refuses or that refuse its tickets. */
   refusals: number
+  /** Whether this member's validators refuse its own tickets. */
+  refusesItself: boolean
 }
 
 export function initialBootstrapState(): BootstrapState {
-  return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false, isContactPending: false, refusals: 0 }
+  return {
+    startedAt: 0,
+    ask: undefined,
+    granted: undefined,
+    retryAt: 0,
+    wasDeclined: false,
+    isContactPending: false,
+    refusals: 0,
+    refusesItself: false,
+  }
 }
 
 /** This member's progress in recovering a lineage that has lost its majority. */
