@@ -37,7 +37,7 @@ export interface ExecutorContext extends DriverContext {
 /** The effects that do not depend on the machine's state. Any other one makes an unloaded member reload that state. */
 const STATELESS: ReadonlySet<Effect['type']> = new Set([
   'persist', 'accepted', 'refused', 'read-refused', 'tick-in', 'role', 'leader', 'membership', 'store-stalled', 'fatal', 'departed',
-  'upgrade-refused', 'snapshot-settled', 'prune',
+  'upgrade-refused', 'snapshot-settled', 'prune', 'applies-slowly',
 ]) // prettier-ignore
 
 /** Number of entries after which a slice ends, even on a simulated clock, which stands still. */
@@ -45,6 +45,8 @@ const STEP_ENTRIES = 1_024
 /** Number of a long command's steps after which a slice ends, likewise. */
 const COMMAND_STEPS = 8
 const STALLED = 'the store has not completed a write for %d ms; check the disk. If it stops altogether, this member gives up its leadership'
+const SLOW =
+  'this member has yet to apply %d log entries that another has applied, and is not ready until it catches up; check its CPU limit and its disk'
 const MOVED = 'this node transfers leadership to %s, which is nearer to the other voters'
 const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
 const DISPUTED =
@@ -109,9 +111,9 @@ export class EffectExecutor {
       case 'need-backup':
         return context.restorer.install(incarnation)
       case 'store-stalled':
-        return env.logger.warn(STALLED, Math.round(effect.ms))
+      case 'applies-slowly':
       case 'relieved':
-        return effect.cause === 'stalls' ? env.logger.warn(RELIEVED, effect.by) : env.logger.info(MOVED, effect.by)
+        return this.#logSlowness(effect)
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':
@@ -144,6 +146,14 @@ export class EffectExecutor {
     this.#context.incarnation?.runner.withdraw()
     for (const waiting of [calls, resubmission, reads]) waiting.leaderChanged(leader !== undefined)
     contributor.wake()
+  }
+
+  #logSlowness(effect: Extract<Effect, { type: 'store-stalled' | 'applies-slowly' | 'relieved' }>): void {
+    const { logger } = this.#context.env
+    if (effect.type === 'store-stalled') logger.warn(STALLED, Math.round(effect.ms))
+    else if (effect.type === 'applies-slowly') logger.warn(SLOW, effect.entries)
+    else if (effect.cause === 'stalls') logger.warn(RELIEVED, effect.by)
+    else logger.info(MOVED, effect.by)
   }
 
   #persist(effect: PersistEffect, { core, writer }: Incarnation): void {

@@ -92,6 +92,8 @@ export type Effect =
   | { readonly type: 'tick-in'; readonly ms: number }
   /** A write to the store has been pending for `ms` milliseconds. */
   | { readonly type: 'store-stalled'; readonly ms: number }
+  /** This member has fallen too far behind a voter in applying the log. */
+  | { readonly type: 'applies-slowly'; readonly entries: number }
   /** This leader hands over to a voter, because its own event loop keeps stalling or that voter is nearer to a majority. */
   | { readonly type: 'relieved'; readonly by: PeerId; readonly cause: 'stalls' | 'distance' }
   /** An unrecoverable error has occurred: stop the group on this node. */

@@ -15,7 +15,7 @@ function isLed(s: State): boolean {
 }
 
 /** Sends a `hello` message, which describes this member and its log, to a peer. */
-export function sendHello(s: State, to: PeerId): void {
+export function sendHello(s: State, to: PeerId, progress?: Pick<HelloMessage, 'asksApplied' | 'applied'>): void {
   const { preference, durable, existing = false, hasBackup = false } = s.options
   const origin = factsOf(s)
   const { last, configuration } = s.log
@@ -27,7 +27,7 @@ export function sendHello(s: State, to: PeerId): void {
     ...(hasBackup && { hasBackup }),
     ...(s.peers.get(to)?.version !== undefined && placementOf(s)),
   }
-  s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more })
+  s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more, ...progress })
 }
 
 /** Returns the facts by which a leader chooses the voters and its successor, and decides on a `rules` entry. */

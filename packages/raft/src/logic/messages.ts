@@ -79,6 +79,9 @@ export interface HelloMessage {
   readonly pinnedFor?: number
   /** The `rulesVersion` of the sender's machine. Default 0. */
   readonly rulesVersion?: number
+  /** Whether the receiver should respond with a `hello` that has its `applied` index. Release 0.9 does not respond. */
+  readonly asksApplied?: boolean
+  readonly applied?: Index
 }
 
 export interface RoundTrip {

@@ -114,7 +114,9 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   // A new member may be handed the leadership before it has bonds with enough voters.
   if (s.role === 'candidate' && peer.introduction === undefined && !s.votes.has(peer.id.peerId)) requestVote(s, peer)
+  peer.applied = m.applied ?? (m.lineage === peer.introduction?.lineage ? peer.applied : 0)
   peer.introduction = m
+  if (m.asksApplied === true) sendHello(s, peer.id.peerId, { applied: s.applied })
   s.pinnedFor = Math.max(s.pinnedFor, m.pinnedFor ?? 0)
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
   // A peer without a leader wakes a quiescent group. If that peer was the leader, it evidently no longer leads.

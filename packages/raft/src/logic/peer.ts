@@ -51,6 +51,8 @@ export class Peer {
   /** When this leader last found the peer caught up. */
   caughtUpAt: number = -Infinity
   introduction: Introduction | undefined
+  /** The applied index that the peer has last reported. See `HelloMessage.asksApplied`. */
+  applied = 0
   /** The replication progress of the peer. Set only while this member is the leader. */
   progress: Progress | undefined
   /** The highest ReadIndex round that the peer has confirmed to this leader. */

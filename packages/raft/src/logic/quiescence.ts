@@ -65,7 +65,7 @@ export function tryQuiesce(s: State): void {
  */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
-  if (knowsOtherLineage(s)) return false
+  if (s.applied < s.commit || knowsOtherLineage(s)) return false
   const isOnTime = (peerId: PeerId): boolean => (heard.get(peerId) ?? Infinity) < ms
   if (s.leading === undefined) return s.leader !== undefined && isOnTime(s.leader)
   for (const peerId of s.peers.keys()) if (!isOnTime(peerId)) return false

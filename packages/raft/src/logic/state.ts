@@ -129,6 +129,8 @@ export interface State {
   /** Highest log index that has been passed to the state machine. */
   applying: Index
   applied: Index
+  /** Absent until the first tick. */
+  applyLag?: ApplyLag
   leading: Leadership | undefined
   readonly votes: Map<PeerId, VoteVerdict>
   /** The election that this pre-candidate has neither won nor lost within its timeout. Late votes can still decide it. */
@@ -321,4 +323,13 @@ export interface ReadState {
 
 export function initialReadState(): ReadState {
   return { waiting: [], waitingRemote: [], round: undefined, rounds: 0, asked: undefined, tickets: 0, positioned: [] }
+}
+
+/** The state of `checkApplyLag`. Times are values of `State.uptime`. */
+interface ApplyLag {
+  /** The commit index at the last check. */
+  checked: { readonly at: number; readonly index: Index }
+  /** The indexes that a voter has applied and this member has not, oldest first. */
+  marks: { readonly at: number; readonly index: Index }[]
+  isLate: boolean
 }

@@ -16,6 +16,7 @@ import { isSettled, reviewMembership } from './membership/reconfiguration.ts'
 import { ageVacancy } from './membership/vacancy.ts'
 import { noteBondActivity, noteIdleBeats, isFullyReplicated, unquiesce } from './quiescence.ts'
 import { retryReads } from './read-index.ts'
+import { checkApplyLag } from './replication/apply-lag.ts'
 import { sendHeartbeats, tickReplication } from './replication/replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
 import { tickDeparted } from './rules.ts'
@@ -54,6 +55,7 @@ export function onTick(s: State, tick: Extract<Event, { type: 'tick' }>): void {
   retryReads(s)
   expireDivergenceCheck(s)
   checkStore(s)
+  checkApplyLag(s)
   tickPlacement(s, elapsed)
   remindLeader(s)
 }

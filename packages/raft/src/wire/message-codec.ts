@@ -116,6 +116,8 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     roundTrips: optional(listOf(struct<RoundTrip>({ peerId: peerIdShape, ms: count }), MAX_VOTERS)),
     pinnedFor: optional(count),
     rulesVersion: optional(count),
+    asksApplied: optional(flag),
+    applied: optional(count),
   }),
   vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
   'vote-answer': struct<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),

@@ -27,6 +27,7 @@ const SKIPPED = new Set([
   'storedAt',
   'writeMs',
   'leaderCommit',
+  'applyLag',
   'writes',
   'mustSendHello',
   'mustReplicate',

@@ -1,5 +1,6 @@
 import type { State } from '../state.ts'
 import type { Index } from '../types.ts'
+import { explainApplyLag } from './apply-lag.ts'
 
 // This file measures how far a follower is behind, in *rounds* (Raft thesis, 4.2.1). A round ends when the follower has
 // received the entries that were committed at its start. It thus lasts as long as a call on this follower would.
@@ -41,11 +42,11 @@ export function advanceLag(before: Lag | undefined, s: Readonly<State>, now: num
   return { ...next, isLate, warning: isLate && missing >= before.missing ? falling(before.missing, missing, ms) : undefined }
 }
 
-/** Returns why a follower is too far behind to complete calls, or undefined if it is not. */
+/** Returns why a member is too far behind to complete calls, or undefined if it is not. */
 export function explainLag(lag: Lag | undefined, s: Readonly<State>): string | undefined {
   const missing = missingEntries(s)
   if (missing === Infinity) return `this member is fetching a snapshot${s.installing ? ` up to index ${s.installing.index}` : ''}`
-  return missing > 0 && lag?.isLate === true ? `this member is ${missing} log entries behind the leader` : undefined
+  return missing > 0 && lag?.isLate === true ? `this member is ${missing} log entries behind the leader` : explainApplyLag(s)
 }
 
 /** Returns `Infinity` while the member needs a snapshot. */

@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest'
+import { key, Reports } from './busy-group.ts'
+import { stage } from './support.ts'
+
+async function service(scene, replicas = 3) {
+  const members = (await scene.nodes(replicas, { logger: false })).map((node) => {
+    const machine = new Reports(scene, node)
+    return { node, machine, group: node.groups.join({ key, machine, replicas }) }
+  })
+  await Promise.all(members.map(({ node }) => node.ready()))
+  const node = await scene.node({ logger: false })
+  const client = node.groups.join({ key, machine: new Reports(scene, node), copy: false })
+  await client.execute(0)
+  const serving = () => members.filter((each) => each.node.groups.describe()[0]?.clients !== undefined)
+  const [replica] = serving()
+  const runs = () => members.reduce((sum, { machine }) => sum + machine.runs, 0)
+  return { members, node, client, replica, others: members.filter((each) => each !== replica), serving, runs }
+}
+
+const times = (length, call) => Promise.all(Array.from({ length }, call))
+
+it.each(['follower', 'leader'])('a %s that is slow to apply is not ready until it has caught up, and its client leaves', (role) =>
+  stage(1, async (scene) => {
+    const { client, replica, others, serving } = await service(scene)
+    await replica.group.transferLeadership((role === 'leader' ? replica : others[0]).node.local.id)
+    replica.machine.applyMs = 10
+    await times(3_000, () => others[0].group.execute(1))
+    await scene.pass(9_000)
+    expect(replica.node.isReady).toBe(true)
+    await scene.pass(4_500)
+    expect(replica.node.whyNotReady()).toEqual([expect.stringContaining('applies them more slowly')])
+    expect((await client.query(0, { timeout: '3s' })).result).toBe(3_000)
+    await scene.pass(500)
+    expect(serving()).not.toContain(replica)
+    await replica.node.ready()
+    expect(replica.machine.total).toBe(3_000)
+  }),
+)
+
+it('members that are all slow to apply stay ready', () =>
+  stage(2, async (scene) => {
+    const { members, replica } = await service(scene)
+    for (const [i, { machine }] of members.entries()) machine.applyMs = 10 + i
+    const writes = times(3_000, () => replica.group.execute(1, { timeout: '2m' }))
+    while (members.some(({ machine }) => machine.total < 3_000)) {
+      expect(members.flatMap(({ node }) => node.whyNotReady())).toEqual([])
+      await scene.pass(250)
+    }
+    await writes
+  }))
