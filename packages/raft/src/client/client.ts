@@ -41,8 +41,6 @@ const WARN_MS = 10_000
 const MAX_FRAME_BYTES = 2 ** 30
 const CLOSE_MS = 500
 const TIMEOUT = { default: 15_000 }
-/** What a client must have in common with its replicas. */
-const [OF_GROUP, OF_DATABASE] = ['key, machine, consensus, sync', 'name, secret']
 const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to another replica' }
 
 /**
@@ -123,7 +121,7 @@ export class GroupClient {
     this.view = new MemberView(clock)
     const waiting = { view: this.view, logger: init.logger, ended: () => this.ended, missing: () => this.missing() }
     this.when = conditionsOf(waiting, this.#ending.signal)
-    this.#choice = new ReplicaChoice(init.peers.discovery, init.group, init.host.merging === undefined ? OF_GROUP : OF_DATABASE)
+    this.#choice = new ReplicaChoice(init.peers.discovery, init.group, init.sink.sharedOptions)
     this.#freshness = new Freshness(clock)
     const noop = (): Uint8Array[] => (init.sink.noop === undefined ? [] : this.#encode([init.sink.noop]))
     const context = { clock, prng, noop, wake: () => this.wake(), missing: () => this.missing() }
@@ -447,7 +445,7 @@ export class GroupClient {
         this.origin = originOf(status, view)
         const { parent, fork = -1, shared = fork } = this.origin
         const isContinued = parent === view.lineage && shared >= view.position.value.index
-        if (!isContinued && this.#init.host.merging === undefined) this.#lanes[0].retireSession()
+        if (!isContinued && !this.#init.sink.mergesStates) this.#lanes[0].retireSession()
         view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
       }
       if (!sameMembers(members, view.members.value)) {

@@ -8,6 +8,9 @@ import type { GroupClient } from './client.ts'
 
 /** The end of a `machineFeed`, which has no changes. */
 export const NO_COPY: FeedSink = {
+  sharedOptions: 'key, machine, consensus, sync',
+  mergesStates: false,
+  reportsReadiness: false,
   prefersFollower: false,
   isCurrent: true,
   isLoading: false,

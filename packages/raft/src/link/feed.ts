@@ -50,6 +50,12 @@ export interface FeedSubscription {
  * @internal
  */
 export interface FeedSink {
+  /** The options that the client must have in common with its replicas, as a message lists them. */
+  readonly sharedOptions: string
+  /** Whether a merge of two lineages combines their states. Otherwise it resubmits or discards the commands of one. */
+  readonly mergesStates: boolean
+  /** Whether the sink's owner reports the client's readiness. Otherwise the groups service does. */
+  readonly reportsReadiness: boolean
   /** Whether the client receives so much that the leader should not be its replica. */
   readonly prefersFollower: boolean
   /** Whether the state includes all changes that have arrived. Until then, replies wait. */

@@ -96,6 +96,9 @@ class HeldSlot implements LocalPart {
  * - A copy that loads for the first time holds up only those who ask `arrival`.
  */
 export class ClientHoldings implements FeedSink {
+  readonly sharedOptions = 'name, secret'
+  readonly mergesStates = true
+  readonly reportsReadiness = true
   readonly noop: unknown = { method: '~renew', args: [[]] }
   readonly #state: DatabaseState
   readonly #memory: MemoryBudget
