@@ -48,3 +48,21 @@ it('members that are all slow to apply stay ready', () =>
     }
     await writes
   }))
+
+it.each(['a client', 'many clients', 'the leader'])('a burst of queries from %s delays no write, and causes no election', (source) =>
+  stage(3, async (scene) => {
+    const { node, client, replica, others, runs } = await service(scene)
+    const join = () => node.groups.join({ key, machine: new Reports(scene, node), copy: false })
+    const callers = source === 'many clients' ? await times(50, join) : [source === 'a client' ? client : replica.group]
+    await replica.group.transferLeadership(replica.node.local.id)
+    await scene.pass(1_000)
+    const { term } = replica.group
+    const burst = times(400, (_, i) => callers[i % callers.length].query(10))
+    await scene.pass(200)
+    const began = scene.world.now
+    await others[0].group.execute(1)
+    expect(scene.world.now - began).toBeLessThan(400)
+    await burst
+    expect([runs(), others[0].group.term]).toEqual([400, term])
+  }),
+)

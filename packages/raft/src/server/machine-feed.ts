@@ -12,7 +12,9 @@ const QUERY_MS = 600_000
 export function machineFeed(member: GroupMember): FeedSource {
   const { host } = member.env
   return {
-    isSettled: true,
+    get isSettled() {
+      return !member.life.isUnloaded
+    },
     isFull: false,
     admit(command, isFirstAttempt) {
       if (isFirstAttempt) member.snapshots.skips.checkRoom()

@@ -1,5 +1,5 @@
 import { type CanonicalValue, type CloseReason, CloseReasons, type Link, MosaikError, type PeerId } from '@mosaik/core'
-import { Alarm } from '@mosaik/core/internal'
+import { Alarm, timeSlice } from '@mosaik/core/internal'
 import type { CallOutcome } from '../driver/calls/call.ts'
 import type { CallingClient, ForwardedSession } from '../driver/calls/forwarded-calls.ts'
 import type { GroupMember } from '../driver/member.ts'
@@ -50,6 +50,7 @@ export class ServedClient implements CallingClient, FeedClient {
   #lineage: LineageId | undefined
   #phase: 'new' | 'greeted' | 'confirmed' = 'new'
   #isFlushDue = false
+  #awaitsSlice = false
   /** The last frame's index, and the status as of the last frame. */
   #sent = { index: 0, key: [] as readonly unknown[] }
   #largestFrame = 0
@@ -246,14 +247,30 @@ export class ServedClient implements CallingClient, FeedClient {
     if (this.#ending.signal.aborted) return
     if (this.#lineage !== undefined && this.#lineage !== this.#member.view.lineage) return this.drop('its Raft log (lineage) has ended')
     try {
-      let done = 0
-      while (done < this.#due.length && this.#phase === 'confirmed' && this.#hasRoom && !this.#ending.signal.aborted) this.#due[done++]?.()
-      this.#due.splice(0, done)
+      this.#runDue()
       this.#send(isBeat)
     } catch (error) {
       this.end({ ...CloseReasons.ProtocolViolation, detail: failureOf(error)[1] })
     }
     this.#alarm.ringBy(this.#member.env.clock.monotonic() + (this.#due.length > 0 && !this.#source.isSettled ? GATHER_MS : BEAT_MS))
+  }
+
+  /** Runs the waiting requests within the time slice that all clients and groups of this node share. */
+  #runDue(): void {
+    const slice = timeSlice(this.#member.env.clock)
+    let done = 0
+    while (done < this.#due.length && this.#phase === 'confirmed' && this.#hasRoom && !this.#awaitsSlice && !this.#ending.signal.aborted) {
+      if (slice.isOver) void this.#flushAfter(slice.next())
+      else this.#due[done++]?.()
+    }
+    this.#due.splice(0, done)
+  }
+
+  async #flushAfter(slice: Promise<void>): Promise<void> {
+    this.#awaitsSlice = true
+    await slice
+    this.#awaitsSlice = false
+    this.#flush(false)
   }
 
   #send(isBeat: boolean): void {

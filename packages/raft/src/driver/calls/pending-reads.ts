@@ -1,5 +1,5 @@
 import { type Clock, MosaikError } from '@mosaik/core'
-import { AbortTracker, explained, type Waiter } from '@mosaik/core/internal'
+import { AbortTracker, explained, timeSlice, type Waiter } from '@mosaik/core/internal'
 import type { DriverContext } from '../context.ts'
 import type { CallLimits } from './call.ts'
 
@@ -74,6 +74,8 @@ interface Batch {
    * Whether the batch's ReadIndex request has been submitted to the Raft core. If false, the batch waits for a leader.
    */
   isAsked: boolean
+  /** Whether the read index is applied, so that the remaining reads only wait for a time slice. */
+  isConfirmed: boolean
 }
 
 /**
@@ -146,7 +148,7 @@ export class PendingReads {
   }
 
   #begin(): Batch {
-    const batch: Batch = { id: this.#next++, reads: [], waiting: 0, abandoned: 0, isAsked: false }
+    const batch: Batch = { id: this.#next++, reads: [], waiting: 0, abandoned: 0, isAsked: false, isConfirmed: false }
     this.#batches.set(batch.id, batch)
     this.#context.env.metrics.reads.begin(batch.id)
     if (!this.#isFlushDue) this.#context.env.afterCalls(this.flush)
@@ -172,12 +174,19 @@ export class PendingReads {
   ready(id: number): void {
     const batch = this.#batches.get(id)
     if (batch === undefined) return
-    this.#batches.delete(id)
+    batch.isConfirmed = true
     this.#context.env.metrics.reads.completed(id)
     if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
-    // Empty the batch with `splice`, so that its reads can be garbage-collected even if the batch cannot. The batch has
-    // been deleted from `#batches`, but an old internal hash table of that Map may still refer to it.
-    for (const read of batch.reads.splice(0)) {
+    this.#run(batch)
+  }
+
+  /** Runs the queries of a confirmed batch. All groups of the node share one time slice, so a burst causes no election. */
+  #run(batch: Batch): void {
+    const slice = timeSlice(this.#clock)
+    let done = 0
+    for (const read of batch.reads) {
+      if (slice.isOver) break
+      done++
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue
       this.#end(read)
@@ -187,6 +196,17 @@ export class PendingReads {
         read.reject(error)
       }
     }
+    // An old internal hash table of `#batches` may still refer to a deleted batch, which must not keep its reads alive.
+    batch.reads.splice(0, done)
+    if (batch.waiting === 0) this.#batches.delete(batch.id)
+    else void slice.next().then(() => this.#resume(batch))
+  }
+
+  /** A batch needs a new read index if the state may have been dropped while it waited. */
+  #resume(batch: Batch): void {
+    if (!batch.isConfirmed) return
+    if (this.#context.state?.installing === undefined) this.#run(batch)
+    else batch.isAsked = batch.isConfirmed = false
   }
 
   refused(id: number): void {
@@ -217,7 +237,7 @@ export class PendingReads {
    */
   restart(): void {
     this.#hasLeader = false
-    for (const batch of this.#batches.values()) batch.isAsked = false
+    for (const batch of this.#batches.values()) batch.isAsked = batch.isConfirmed = false
   }
 
   #ask(batch: Batch): void {
