@@ -66,3 +66,64 @@ it.each(['a client', 'many clients', 'the leader'])('a burst of queries from %s 
     expect([runs(), others[0].group.term]).toEqual([400, term])
   }),
 )
+
+const BLOCKED = { code: 'ERR_OFFLINE', message: expect.stringContaining('may have blocked its member') }
+
+it.each([1, 3])('a slow query runs once among %d members, and its link is closed afterwards', (replicas) =>
+  stage(4, async (scene) => {
+    const { members, client, runs } = await service(scene, replicas)
+    await client.query(6_000)
+    await client.execute(1)
+    await scene.pass(1_000)
+    expect([runs(), members.flatMap(({ node }) => node.groups.describe()[0].clients ?? []).length]).toEqual([1, 1])
+  }),
+)
+
+it.each(['5s', '1h'])('an endless query with the timeout %s blocks one member, and other calls move on', (timeout) =>
+  stage(5, async (scene) => {
+    const { client, replica, others, runs } = await service(scene)
+    await replica.group.transferLeadership(others[0].node.local.id)
+    const began = scene.world.now
+    const failed = expect(client.query(1e6, { timeout })).rejects.toMatchObject(BLOCKED)
+    await scene.pass(200)
+    await client.execute(1, { timeout: '2s' })
+    expect((await client.query(0)).result).toBe(1)
+    await failed
+    expect([runs(), scene.world.now - began < 20_000]).toEqual([2, true])
+  }),
+)
+
+it('a query moves at once from a vanished host', () =>
+  stage(6, async (scene) => {
+    const { client, replica, others } = await service(scene)
+    await replica.group.transferLeadership(others[0].node.local.id)
+    scene.world.crash(replica.node)
+    await client.query(0, { timeout: 1_400 })
+  }))
+
+it('a query is sent once more after a lost connection, and an orderly move does not count', () =>
+  stage(7, async (scene) => {
+    const { members, node, client } = await service(scene, 5)
+    const asked = []
+    for (const member of members) member.machine.query = () => new Promise(() => asked.push(member))
+    const failed = expect(client.query(0, { timeout: '1m' })).rejects.toMatchObject(BLOCKED)
+    const lose = (member) => scene.world.breakConnection(node, member.node)
+    for (const [i, end] of [lose, ({ group }) => group.close(), lose].entries()) {
+      while (asked.length <= i) await scene.pass(100)
+      await end(asked[i])
+    }
+    await failed
+    expect(asked).toHaveLength(3)
+  }))
+
+it('a query moves from a replica that was silent and then has no leader', () =>
+  stage(8, async (scene) => {
+    const { client, replica, others, runs } = await service(scene)
+    scene.world.partition(
+      replica.node,
+      others.map(({ node }) => node),
+    )
+    replica.machine.query(3_000)
+    await client.query(0)
+    expect(runs()).toBe(2)
+  }))

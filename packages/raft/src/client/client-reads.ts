@@ -2,13 +2,22 @@ import { type CanonicalValue, type Clock, MosaikError } from '@mosaik/core'
 import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/internal'
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
+import type { ReplicaLink } from '../link/replica-link.ts'
 import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type Request, WINDOW } from '../link/wire.ts'
 
 const MAX_READS = 65_536
 /** A large question travels alone, so it may fill a message. */
 const MAX_ASKED_BYTES = MAX_REQUEST_BYTES - WINDOW.callBytes
 
-interface Read extends Waiter<Read>, PromiseWithResolvers<CanonicalValue> {
+export interface ReadTerms {
+  /** Whether the read may block the member that runs it. If so, it stays on its link until that ends. Otherwise it moves with the client. */
+  readonly mayBlock: boolean
+}
+
+/** How a link has ended: by either side's choice, with its connection or host, or after a silence that a read may have caused. */
+export type LinkEnding = 'orderly' | 'lost' | 'blocked'
+
+interface Read extends ReadTerms, Waiter<Read>, PromiseWithResolvers<CanonicalValue> {
   readonly id: number
   readonly question: CanonicalValue
   readonly signal: AbortSignal | undefined
@@ -16,9 +25,13 @@ interface Read extends Waiter<Read>, PromiseWithResolvers<CanonicalValue> {
   readonly bytes: number
   /** Number up to which the abandoned calls must be settled before this read is sent. */
   readonly after: number
+  /** The link on which a read that may block awaits its answer. */
+  link?: ReplicaLink | undefined
+  /** Whether such a link was lost before. */
+  wasLost?: boolean
 }
 
-/** The strong reads of a client. They are safe to repeat, so each new link gets all of them again. */
+/** The strong reads of a client. They are safe to repeat, so each new link gets those that do not wait on an earlier one. */
 export class ClientReads {
   readonly #clock: Clock
   readonly #aborts: AbortTracker<Read>
@@ -40,7 +53,7 @@ export class ClientReads {
     return this.#unsent.size > 0
   }
 
-  ask(question: CanonicalValue, { timeout, signal }: CallLimits): Promise<CanonicalValue> {
+  ask(question: CanonicalValue, { timeout, signal }: CallLimits, { mayBlock }: ReadTerms): Promise<CanonicalValue> {
     signal?.throwIfAborted()
     if (this.#reads.size >= MAX_READS)
       throw new MosaikError(
@@ -54,14 +67,14 @@ export class ClientReads {
         `the keys of the read have ${length} bytes, and a client sends at most ${MAX_ASKED_BYTES}; fetch fewer keys in one call`,
       )
     const terms = { signal, deadline: this.#clock.monotonic() + timeout, bytes: length + WINDOW.callBytes, after: this.#abandoned.highest }
-    const read: Read = { ...Promise.withResolvers(), id: this.#next++, question, ...terms, earlier: undefined, later: undefined }
+    const read: Read = { ...Promise.withResolvers(), id: this.#next++, question, mayBlock, ...terms, earlier: undefined, later: undefined }
     this.#reads.set(read.id, read)
     this.#unsent.add(read)
     if (signal !== undefined) this.#aborts.add(signal, read)
     return read.promise
   }
 
-  requests(): Request[] {
+  requests(link: ReplicaLink): Request[] {
     if (this.#unsent.size === 0) return []
     const { settledUpTo } = this.#abandoned
     const requests: Request[] = []
@@ -70,6 +83,7 @@ export class ClientReads {
       this.#unsent.delete(read)
       this.#inFlight.set(read.id, read.bytes)
       this.#inFlightBytes += read.bytes
+      if (read.mayBlock) read.link = link
       requests.push(['ask', read.id, read.question])
     }
     return requests
@@ -86,15 +100,46 @@ export class ClientReads {
     else read.reject(new MosaikError(failure[0] as `ERR_${string}`, failure[1]))
   }
 
+  /** Takes an answer from a link that the client has left. A read that has moved gets its answer on the present link. */
+  receiveLate(link: ReplicaLink, answer: Outcome & { 0: 'answer' }): void {
+    if (this.#reads.get(answer[2])?.link === link) this.receive(answer)
+  }
+
+  waitsOn(link: ReplicaLink): boolean {
+    return this.#reads.values().some((read) => read.link === link)
+  }
+
+  /** Fails the reads that have waited on an ended link, or lets them be sent again. */
+  release(link: ReplicaLink, ending: LinkEnding): void {
+    for (const read of this.#reads.values()) {
+      if (read.link !== link) continue
+      if (ending === 'blocked') this.#end(read).reject(suspected(`the link to ${link.peerId} has ended after a silence`))
+      else if (ending === 'lost' && read.wasLost === true)
+        this.#end(read).reject(suspected(`its second replica, ${link.peerId}, was lost too`))
+      read.link = undefined
+      read.wasLost ||= ending === 'lost'
+    }
+    this.#refill()
+  }
+
+  /** Called when the client has left its link, which may stay open for the reads that wait on it. */
   linkEnded(): void {
     this.#inFlight.clear()
     this.#inFlightBytes = 0
-    this.#unsent = new Set(this.#reads.values())
+    this.#refill()
+  }
+
+  #refill(): void {
+    this.#unsent = new Set(this.#reads.values().filter(({ id, link }) => link === undefined && !this.#inFlight.has(id)))
   }
 
   tick(now: number, missing: () => string): void {
-    for (const read of this.#reads.values())
-      if (now >= read.deadline) this.#end(read).reject(new MosaikError('ERR_OFFLINE', `the query timed out: ${missing()}`))
+    for (const read of this.#reads.values()) {
+      if (now < read.deadline) continue
+      const former = this.#inFlight.has(read.id) ? undefined : read.link
+      const why = former === undefined ? missing() : `it may have blocked its member ${former.peerId}, so it was not sent to another`
+      this.#end(read).reject(new MosaikError('ERR_OFFLINE', `the query timed out: ${why}`))
+    }
   }
 
   fail(error: Error): void {
@@ -107,4 +152,11 @@ export class ClientReads {
     if (read.signal !== undefined) this.#aborts.release(read.signal, read)
     return read
   }
+}
+
+function suspected(why: string): MosaikError {
+  return new MosaikError(
+    'ERR_OFFLINE',
+    `the query may have blocked its member, so it is not sent again: ${why}; check the query before you repeat it`,
+  )
 }

@@ -15,12 +15,13 @@ import type { ProcedureRouter } from '../procedures/types.ts'
 import { steerGroup } from '../steer.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, JoinOptions } from '../types.ts'
 import { type CallTerms, ClientCalls } from './client-calls.ts'
-import { ClientReads } from './client-reads.ts'
+import { ClientReads, type ReadTerms } from './client-reads.ts'
+import { endingOf, FormerLinks } from './former-links.ts'
 import { Freshness } from './freshness.ts'
 import { ReplicaChoice } from './replica-choice.ts'
 import { type LinkTarget, ReplicaLink } from '../link/replica-link.ts'
 import type { FeedSink } from '../link/feed.ts'
-import { FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, REVISION, URGENT_LANE } from '../link/wire.ts'
+import { BEAT_MS, FeedEnded, type ReplicaFrame, type Outcome, type ReplicaStatus, REVISION, URGENT_LANE } from '../link/wire.ts'
 
 const TICK_MS = 250
 /** Silence after which a client leaves its replica, ms. Each further failure in a row doubles it, for slow links. */
@@ -41,6 +42,8 @@ const WARN_MS = 10_000
 const MAX_FRAME_BYTES = 2 ** 30
 const CLOSE_MS = 500
 const TIMEOUT = { default: 15_000 }
+const QUICK: ReadTerms = { mayBlock: false }
+const Silent: CloseReason = { ...CloseReasons.Timeout, detail: 'it does not respond' }
 const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to another replica' }
 
 /**
@@ -82,11 +85,14 @@ export class GroupClient {
   readonly #choice: ReplicaChoice
   readonly #lanes: readonly [ClientCalls, ClientCalls]
   readonly #reads: ClientReads
+  readonly #former: FormerLinks
   readonly #alarm: Alarm
   readonly #one = this.#method((index, [reply]) => ({ index, reply }))
   readonly #many = this.#method((index, replies) => ({ index, replies }))
   readonly #freshness: Freshness
   #link: ReplicaLink | undefined
+  /** Makes the client continue without `#link`. */
+  #onLeft: ((reason: CloseReason) => void) | undefined
   /** The member for which the client has ended its link. */
   #target: PeerEntry | undefined
   /** The last status that any link has brought after its feed had begun, and the last one of this link. */
@@ -127,6 +133,7 @@ export class GroupClient {
     const context = { clock, prng, noop, wake: () => this.wake(), missing: () => this.missing() }
     this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT_LANE)]
     this.#reads = new ClientReads(clock, this.#lanes[0].abandoned)
+    this.#former = new FormerLinks(this.#reads, () => this.wake())
     this.#alarm = new Alarm(clock, this.#ending.signal, () => this.#tick())
     this.#alarm.ringBy(clock.monotonic() + TICK_MS)
     // The caller opens its collections first, and they decide which member suits the client.
@@ -218,10 +225,10 @@ export class GroupClient {
   }
 
   /** A strong read. Resolves with the result of `FeedSubscription.answer`, or with null if `question` is null. */
-  async ask(question: CanonicalValue, options: CallOptions | undefined): Promise<CanonicalValue> {
+  async ask(question: CanonicalValue, options: CallOptions | undefined, terms: ReadTerms = QUICK): Promise<CanonicalValue> {
     const limits = this.#check(options)
     this.#lanes[0].noteAborts()
-    const answer = this.#reads.ask(question, limits)
+    const answer = this.#reads.ask(question, limits, terms)
     this.wake()
     return await explained(answer, limits.signal, () => `waited for the result of a query; ${this.missing()}`)
   }
@@ -274,6 +281,7 @@ export class GroupClient {
     this.#ending.abort(error)
     if (!this.#closing.hasBegun) this.#link?.end(CloseReasons.Cancelled)
     for (const calls of [...this.#lanes, this.#reads]) calls.fail(error)
+    this.#former.close()
     this.view.close(error)
     this.#init.onEnd()
   }
@@ -298,7 +306,7 @@ export class GroupClient {
     for (const notice of this.#init.sink.notices()) link.send([['tell', notice]])
     const isServed = this.#isFed && this.#status?.leader !== null
     if (this.#isFed ? isServed : this.#hasHeardControl) link.send(this.#lanes[URGENT_LANE].requests(), true)
-    if (isServed) for (const calls of [this.#reads, this.#lanes[0]]) link.send(calls.requests())
+    if (isServed) for (const calls of [this.#reads, this.#lanes[0]]) link.send(calls.requests(link))
   }
 
   async #stayConnected(): Promise<void> {
@@ -318,13 +326,17 @@ export class GroupClient {
           if (target === undefined && this.#shouldAvoid(link, named)) link.end(Moved)
           else this.#greet(link)
         },
-        received: (frame) => this.#receive(frame),
-        receivedControl: (outcomes) => this.#receiveControl(outcomes),
-        watchesHost: () => this.#isFed && this.view.members.value.length > 1,
+        received: (frame) => (this.#former.has(link) ? this.#former.receive(link, frame) : this.#receive(frame)),
+        receivedControl: (outcomes) => (this.#former.has(link) ? undefined : this.#receiveControl(outcomes)),
+        watchesHost: () => sink.runsQueries || (this.#isFed && this.view.members.value.length > 1),
       })
       this.#link = link
       this.#leaderlessTicks = 0
-      const reason = await link.ended
+      const reason = await new Promise<CloseReason>((resolve) => {
+        this.#onLeft = resolve
+        void link.ended.then(resolve)
+      })
+      if (!this.#former.has(link)) this.#reads.release(link, endingOf(reason, false))
       const hasServed = this.leader !== undefined
       leader = this.leader ?? leader
       if (reason === Moved && link.peerId === leader) this.#choice.leftLeader(link.peerId)
@@ -346,7 +358,15 @@ export class GroupClient {
 
   #moveTo(target: PeerEntry): void {
     this.#target = target
-    this.#link?.end(Moved)
+    this.#leave(Moved)
+  }
+
+  /** Leaves a replica that may be running a query. That query stays there, and all other calls move. */
+  #leave(reason: CloseReason): void {
+    const link = this.#link
+    if (link === undefined || !this.#reads.waitsOn(link)) return link?.end(reason)
+    this.#former.keep(link, reason === Silent)
+    this.#onLeft?.(reason)
   }
 
   async #review(link: ReplicaLink, leader: PeerId): Promise<void> {
@@ -479,6 +499,7 @@ export class GroupClient {
     if (link !== undefined && (++this.#ticks % PING_TICKS === 0 || wasStale)) this.#ping(link)
     for (const calls of this.#lanes) calls.tick(now)
     this.#reads.tick(now, () => this.missing())
+    this.#former.tick(now - SILENT_MS.min)
     this.#flush()
     if (this.leader === undefined && this.view.leaderless >= WARN_MS && !this.#hasWarned) {
       this.#hasWarned = true
@@ -489,14 +510,16 @@ export class GroupClient {
     const doublings = this.#init.peers.endpoint.connections.value.has(link.peerId) ? Math.max(0, this.#failures - 2) : 0
     const limit = ({ min, max }: typeof SILENT_MS): number => Math.min(max, min * 2 ** doublings)
     this.#leaderlessTicks = this.#status?.leader === null ? this.#leaderlessTicks + 1 : 0
-    if (++link.silentTicks > GRACE_TICKS && now - link.heardAt > limit(SILENT_MS))
-      link.end({ ...CloseReasons.Timeout, detail: 'it does not respond' })
+    if (++link.silentTicks > GRACE_TICKS && now - link.heardAt > limit(SILENT_MS)) this.#leave(Silent)
     else if (
       this.#leaderlessTicks > limit(LEADERLESS_TICKS) ||
       (this.#leaderlessTicks > LEADERLESS_TICKS.min && this.#choice.hasNewConnection)
-    )
-      link.end({ ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' })
-    else if (this.#shouldAvoid(link, this.leader)) link.end(Moved)
+    ) {
+      const reason = { ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' }
+      // A replica whose heartbeat is overdue may have found a leader and begun a query.
+      if (now - link.heardAt > BEAT_MS + TICK_MS) this.#leave(reason)
+      else link.end(reason)
+    } else if (this.#shouldAvoid(link, this.leader)) this.#leave(Moved)
     else if (this.#ticks % REVIEW_TICKS === 0 && this.leader !== undefined && this.#isAtRest) void this.#review(link, this.leader)
   }
 }

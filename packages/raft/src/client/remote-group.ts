@@ -11,6 +11,7 @@ export const NO_COPY: FeedSink = {
   sharedOptions: 'key, machine, consensus, sync',
   mergesStates: false,
   reportsReadiness: false,
+  runsQueries: true,
   prefersFollower: false,
   isCurrent: true,
   isLoading: false,
@@ -62,7 +63,7 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
         'ERR_TOO_LARGE',
         `the query has ${question.length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; split it`,
       )
-    const [index, result] = (await this.#client.ask(question, options)) as [Index, Uint8Array]
+    const [index, result] = (await this.#client.ask(question, options, { mayBlock: true })) as [Index, Uint8Array]
     return { result: this.#host.results.decode(result), index }
   }
 

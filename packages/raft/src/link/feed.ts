@@ -56,6 +56,8 @@ export interface FeedSink {
   readonly mergesStates: boolean
   /** Whether the sink's owner reports the client's readiness. Otherwise the groups service does. */
   readonly reportsReadiness: boolean
+  /** Whether questions run the program's code, so that the client must always tell a blocked replica from a vanished one. */
+  readonly runsQueries: boolean
   /** Whether the client receives so much that the leader should not be its replica. */
   readonly prefersFollower: boolean
   /** Whether the state includes all changes that have arrived. Until then, replies wait. */

@@ -10,6 +10,8 @@ import { encodeSteerRequest, steerProof } from '../wire/steering.ts'
 import { CLIENT_LINK, joinPieces, type PiecedMessage, PieceSender } from './pieces.ts'
 import { BEAT_MS, CLIENT_PROTOCOL, type Outcome, type ReplicaFrame, type Request, type Welcome } from './wire.ts'
 
+export const HostSilent: CloseReason = { ...CloseReasons.Timeout, detail: 'its host does not respond' }
+
 export interface LinkTarget {
   readonly peers: PeerContext
   readonly group: GroupId
@@ -102,7 +104,7 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
       endpoint,
       peerId: this.peerId,
       interval: () => (listener.watchesHost?.() === true ? BEAT_MS : undefined),
-      onSilent: () => this.end({ ...CloseReasons.Timeout, detail: 'its host does not respond' }),
+      onSilent: () => this.end(HostSilent),
     })
     void this.ended.then(() => hostWatch.stop())
     link.onMessage((piece) => {

@@ -221,6 +221,7 @@ export class ServedClient implements CallingClient, FeedClient {
 
   #call([, lane, name, lowWater, sent]: Request & { 0: 'calls' }): void {
     const { calls, applier } = this.#member
+    if (calls.forwarded.hasMovedFrom(this, name)) return
     const session = this.#sessionOf(lane, name)
     for (const [number, needsRoom, commands] of sent) {
       if (session.bytes > MAX_REQUEST_BYTES || count(number, 'number') >= FIRST_TRIM) throw malformed('call: it is beyond the window')

@@ -99,6 +99,7 @@ export class ClientHoldings implements FeedSink {
   readonly sharedOptions = 'name, secret'
   readonly mergesStates = true
   readonly reportsReadiness = true
+  readonly runsQueries = false
   readonly noop: unknown = { method: '~renew', args: [[]] }
   readonly #state: DatabaseState
   readonly #memory: MemoryBudget

@@ -110,6 +110,12 @@ export class ForwardedCalls {
     return session
   }
 
+  /** Whether a later link has taken the session. An earlier one may stay open for a query, and still deliver calls. */
+  hasMovedFrom(client: CallingClient, name: string): boolean {
+    const owner = this.#sessions.get(name)?.client ?? client
+    return owner !== client && this.clients.values().find((each) => each === client || each === owner) === client
+  }
+
   forget(session: ForwardedSession): void {
     for (const call of session.calls.values()) this.#end(call)
     if (this.#sessions.get(session.name) === session) this.#sessions.delete(session.name)
