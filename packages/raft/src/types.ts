@@ -216,6 +216,8 @@ export type GroupEvent =
    * - `state` is set if `complete` is false. It is the state machine's former state, as a snapshot or a view of its
    *   items.
    * - `directory` is where a store on disk keeps the whole ended lineage.
+   *
+   * A client emits it when it moves to a lineage that lacks its acknowledged commands. It lists only those, and has no `state`.
    */
   | {
       readonly type: 'superseded'
@@ -374,7 +376,8 @@ export interface RemoteGroup<Command, Query, Result, Reply>
   readonly when: Pick<GroupConditions, 'online' | 'offline'>
   /**
    * Runs a linearizable query on the replica, which also awaits an async one. If it throws, the call rejects with its message
-   * and `ERR_HANDLER_FAILED`. A result that cannot be sent gives `ERR_INVALID_DATUM`, or `ERR_TOO_LARGE` beyond 16 MiB.
+   * and `ERR_HANDLER_FAILED`, whose `cause` has the error's `name`, `code` and `errcode`.
+   * A result that cannot be sent gives `ERR_INVALID_DATUM`, or `ERR_TOO_LARGE` beyond 16 MiB.
    */
   query(query: Query, options?: CallOptions & { consistency?: 'strong' }): Promise<{ result: Awaited<Result>; index: Index }>
   /** Closes this client. Pending calls reject with `ERR_CLOSED`, and may still be applied. Idempotent. */

@@ -187,3 +187,56 @@ it('a script receives about as many bytes beside a state of 100 MB as beside an 
   }
   expect(received[1] / received[0]).toBeLessThanOrEqual(1.5)
 })
+
+const locked = () => {
+  throw Object.assign(new RangeError('locked'), { code: 'ERR_SQLITE_ERROR', errcode: 5 })
+}
+
+it.each([locked, async () => locked()])('a failed query keeps its codes (%#)', (query) =>
+  stage(9, async (scene) => {
+    const { client } = await service(scene, {}, { query })
+    const cause = { name: 'RangeError', message: expect.stringContaining('locked'), code: 'ERR_SQLITE_ERROR', errcode: 5 }
+    await expect(client.query('all')).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', cause })
+  }),
+)
+
+it.each(['before', 'after'])('a client that joins %s the only member, on its node, is served', (order) =>
+  stage(10, async (scene) => {
+    const node = await scene.node({ logger: false })
+    node.discovery.addTicket(createTicket(PASS, passFor(node.local.id, 'never')))
+    const join = (copy) => node.groups.join({ key, machine: ledger(), replicas: 1, requireTicket: passes, copy })
+    const first = join(order === 'after')
+    await scene.pass(1_000)
+    const [client, member] = order === 'after' ? [join(false), first] : [first, join(true)]
+    await node.ready()
+    await client.execute('a')
+    expect((await client.query('all')).result).toEqual(['a'])
+    await member.close()
+    await client.when.offline()
+    join(true)
+    await client.query('all')
+  }),
+)
+
+it.each([
+  [['lost', 'too'], true],
+  [['x'.repeat(2 ** 20), 'lost', 'too'], false],
+])('a client hears which of its commands a merge has discarded (%#)', (commands, complete) =>
+  stage(8, async (scene) => {
+    const { nodes, groups, node, client, replica } = await service(scene, { replicas: undefined, consensus: 'fast' })
+    const events = Array.fromAsync(client.events())
+    await scene.pass(5_000)
+    await client.execute('shared')
+    const other = groups[nodes.findIndex((each) => each !== replica())]
+    scene.world.partition([replica(), node])
+    for (const command of commands) await client.execute(command, { timeout: '1m' })
+    for (let i = 0; i < 9; i++) await other.execute('kept')
+    scene.world.heal()
+    await scene.pass(40_000)
+    expect((await client.query('all')).result).not.toContain('lost')
+    await client.close()
+    expect((await events).filter(({ type }) => type === 'superseded')).toMatchObject([
+      { by: other.lineage, entries: [{ command: 'lost' }, { command: 'too' }], complete },
+    ])
+  }),
+)

@@ -3,6 +3,7 @@ import { AbortTracker, createFifo } from '@mosaik/core/internal'
 import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/call.ts'
 import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
 import { SequenceMap } from '../logic/sequence-map.ts'
+import type { Index } from '../logic/types.ts'
 import { AbandonedCalls } from './abandoned-calls.ts'
 import { fitsWindow, type Lane, type Outcome, type Request, type SentCall, sizeOfCall, URGENT_LANE } from '../link/wire.ts'
 
@@ -37,6 +38,7 @@ interface CallsContext {
   /** Schedules a call of `requests`. */
   wake(): void
   missing(): string
+  acknowledged(index: Index, payloads: readonly Uint8Array[]): void
   /** Returns an encoded batch that changes nothing. */
   noop(): readonly Uint8Array[]
 }
@@ -143,8 +145,10 @@ export class ClientCalls {
       if (call !== undefined && outcome[0] === 'refused')
         this.#reject(call, new MosaikError(outcome[3][0] as `ERR_${string}`, outcome[3][1], { commands: call.commands }))
       else if (call?.signal?.aborted === true) this.#reject(call, call.signal.reason)
-      else if (call !== undefined && outcome[0] === 'reply')
+      else if (call !== undefined && outcome[0] === 'reply') {
+        this.#context.acknowledged(outcome[3], call.payloads)
         this.#end(call).resolve({ index: outcome[3], replies: outcome[4] instanceof Uint8Array ? [outcome[4]] : outcome[4] })
+      }
     }
     if (this.#waiting.length > 0 || wasUnsettled || this.#isRetiring) this.#context.wake()
   }

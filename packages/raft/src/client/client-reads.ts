@@ -3,7 +3,7 @@ import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/interna
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
 import type { ReplicaLink } from '../link/replica-link.ts'
-import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type Request, WINDOW } from '../link/wire.ts'
+import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type ReplicaError, type Request, WINDOW } from '../link/wire.ts'
 
 const MAX_READS = 65_536
 /** A large question travels alone, so it may fill a message. */
@@ -97,7 +97,7 @@ export class ClientReads {
     this.#end(read)
     if (read.signal?.aborted === true) read.reject(read.signal.reason)
     else if (failure === null) read.resolve(answer)
-    else read.reject(new MosaikError(failure[0] as `ERR_${string}`, failure[1]))
+    else read.reject(errorOf(failure))
   }
 
   /** Takes an answer from a link that the client has left. A read that has moved gets its answer on the present link. */
@@ -152,6 +152,10 @@ export class ClientReads {
     if (read.signal !== undefined) this.#aborts.release(read.signal, read)
     return read
   }
+}
+
+function errorOf([code, message, fields]: ReplicaError): MosaikError {
+  return new MosaikError(code as `ERR_${string}`, message, fields && { cause: Object.assign(new Error(message), fields) })
 }
 
 function suspected(why: string): MosaikError {

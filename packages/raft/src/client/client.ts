@@ -14,6 +14,7 @@ import { ProcedureRoute } from '../procedures/route.ts'
 import type { ProcedureRouter } from '../procedures/types.ts'
 import { steerGroup } from '../steer.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, JoinOptions } from '../types.ts'
+import { AcknowledgedCalls } from './acknowledged-calls.ts'
 import { type CallTerms, ClientCalls } from './client-calls.ts'
 import { ClientReads, type ReadTerms } from './client-reads.ts'
 import { endingOf, FormerLinks } from './former-links.ts'
@@ -42,6 +43,8 @@ const WARN_MS = 10_000
 const MAX_FRAME_BYTES = 2 ** 30
 const CLOSE_MS = 500
 const TIMEOUT = { default: 15_000 }
+const DISCARDED =
+  'this client continues in a Raft log (lineage %s) that lacks %s of its acknowledged commands. A merge discards them, unless its former lineage %s prevails. The event superseded has them. To prevent this, set replicas'
 const QUICK: ReadTerms = { mayBlock: false }
 const Silent: CloseReason = { ...CloseReasons.Timeout, detail: 'it does not respond' }
 const Moved: CloseReason = { ...CloseReasons.Cancelled, detail: 'the client moves to another replica' }
@@ -85,6 +88,7 @@ export class GroupClient {
   readonly #choice: ReplicaChoice
   readonly #lanes: readonly [ClientCalls, ClientCalls]
   readonly #reads: ClientReads
+  readonly #acknowledged = new AcknowledgedCalls()
   readonly #former: FormerLinks
   readonly #alarm: Alarm
   readonly #one = this.#method((index, [reply]) => ({ index, reply }))
@@ -127,10 +131,13 @@ export class GroupClient {
     this.view = new MemberView(clock)
     const waiting = { view: this.view, logger: init.logger, ended: () => this.ended, missing: () => this.missing() }
     this.when = conditionsOf(waiting, this.#ending.signal)
-    this.#choice = new ReplicaChoice(init.peers.discovery, init.group, init.sink.sharedOptions)
+    this.#choice = new ReplicaChoice(init.peers.discovery, init.group, init.sink.sharedOptions, init.openLocal !== undefined)
     this.#freshness = new Freshness(clock)
     const noop = (): Uint8Array[] => (init.sink.noop === undefined ? [] : this.#encode([init.sink.noop]))
-    const context = { clock, prng, noop, wake: () => this.wake(), missing: () => this.missing() }
+    const acknowledged = (index: Index, payloads: readonly Uint8Array[]): void => {
+      if (!init.sink.mergesStates) this.#acknowledged.add(this.#status as ReplicaStatus, index, this.#position.term, payloads)
+    }
+    const context = { clock, prng, noop, acknowledged, wake: () => this.wake(), missing: () => this.missing() }
     this.#lanes = [new ClientCalls(context, 0), new ClientCalls(context, URGENT_LANE)]
     this.#reads = new ClientReads(clock, this.#lanes[0].abandoned)
     this.#former = new FormerLinks(this.#reads, () => this.wake())
@@ -466,6 +473,7 @@ export class GroupClient {
         const { parent, fork = -1, shared = fork } = this.origin
         const isContinued = parent === view.lineage && shared >= view.position.value.index
         if (!isContinued && !this.#init.sink.mergesStates) this.#lanes[0].retireSession()
+        this.#reportMissing(status)
         view.events.publish({ type: 'lineage', lineage: (view.lineage = lineage as LineageId), ...this.origin })
       }
       if (!sameMembers(members, view.members.value)) {
@@ -477,6 +485,18 @@ export class GroupClient {
     this.#isAhead = false
     view.committed.set(index)
     if (index !== view.position.value.index) view.position.set({ term, index })
+  }
+
+  /** Reports the acknowledged commands that are not in the lineage which the client is about to enter. */
+  #reportMissing(status: ReplicaStatus): void {
+    const { host, logger } = this.#init
+    const { calls, complete } = this.#acknowledged.takeMissing(status)
+    if (calls.length === 0 && complete) return
+    const lineage = this.view.lineage as LineageId
+    const by = status.lineage as LineageId
+    const entries = calls.flatMap(({ index, payloads }) => payloads.map((payload) => ({ index, command: host.decodeCommand(payload) })))
+    if (status.resubmits !== true) logger.warn(DISCARDED, by, complete ? entries.length : `more than ${entries.length}`, lineage)
+    this.view.events.publish({ type: 'superseded', lineage, by, entries, complete })
   }
 
   #setLeader(leader: PeerId | undefined): void {

@@ -34,6 +34,8 @@ export class ReplicaChoice {
   readonly #group: GroupId
   /** The options that make up the group's id, for a message. */
   readonly #shared: string
+  /** Whether this node's own member may serve the client. */
+  readonly #mayBeLocal: boolean
   readonly #trips = new Map<PeerId, number | undefined>()
   /** The monotonic time at which the client last left each member because it led. */
   readonly #leftAsLeader = new Map<PeerId, number>()
@@ -48,7 +50,8 @@ export class ReplicaChoice {
   /** The connections at the last choice. */
   #connected: { has(peerId: PeerId): boolean } = new Set()
 
-  constructor(discovery: Discovery, group: GroupId, shared: string) {
+  constructor(discovery: Discovery, group: GroupId, shared: string, mayBeLocal: boolean) {
+    this.#mayBeLocal = mayBeLocal
     this.#shared = shared
     this.#discovery = discovery
     this.#group = group
@@ -117,6 +120,7 @@ export class ReplicaChoice {
   }
 
   async #ping({ peerId }: PeerEntry): Promise<void> {
+    if (this.#isLocal(peerId)) return
     this.#trips.set(peerId, await this.#discovery.measureRtt(peerId, { once: true }).catch(() => undefined))
   }
 
@@ -127,7 +131,9 @@ export class ReplicaChoice {
   async #nextFailed(signal: AbortSignal): Promise<PeerEntry | undefined> {
     const { clock, connections } = this.#discovery.endpoint
     const before = connections.value
-    const { connected = [], apart = [] } = Object.groupBy(this.#members(), ({ peerId }) => (before.has(peerId) ? 'connected' : 'apart'))
+    const { connected = [], apart = [] } = Object.groupBy(this.#members(), ({ peerId }) =>
+      before.has(peerId) || this.#isLocal(peerId) ? 'connected' : 'apart',
+    )
     for (const { peerId } of apart) void this.#dial(peerId, signal)
     const dueOf = ({ peerId }: PeerEntry): number => (this.#failures.get(peerId)?.at ?? 0) + (this.#failures.get(peerId)?.pause ?? 0)
     const [first] = connected.sort((a, b) => dueOf(a) - dueOf(b))
@@ -206,7 +212,12 @@ export class ReplicaChoice {
   }
 
   #members(): PeerEntry[] {
-    return [...this.#discovery.catalog.value].filter(({ groups }) => groups.has(this.#group))
+    const catalog = this.#discovery.catalog.value
+    return [...catalog, ...(this.#mayBeLocal ? [catalog.me] : [])].filter(({ groups }) => groups.has(this.#group))
+  }
+
+  #isLocal(peerId: PeerId): boolean {
+    return peerId === this.#discovery.endpoint.id
   }
 
   #healthy(members: readonly PeerEntry[]): PeerEntry[] {
@@ -223,7 +234,7 @@ export class ReplicaChoice {
   }
 
   #tripOf({ peerId }: PeerEntry): number {
-    return this.#trips.get(peerId) ?? Infinity
+    return this.#isLocal(peerId) ? 0 : (this.#trips.get(peerId) ?? Infinity)
   }
 
   /** Measures the round trips that are unknown. It waits only while no member that may serve has one. */

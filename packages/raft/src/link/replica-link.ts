@@ -1,5 +1,5 @@
 import { type CloseReason, CloseReasons, createLink, type GroupId, type Link, type PeerId } from '@mosaik/core'
-import type { TicketValidator } from '@mosaik/core'
+import type { ByteStream, TicketValidator } from '@mosaik/core'
 import type { PeerContext, PeerEntry } from '@mosaik/discovery'
 import { HostWatch } from '../bond/driver/host-watch.ts'
 import { isSameProof } from '../bond/logic/proof.ts'
@@ -17,6 +17,8 @@ export interface LinkTarget {
   readonly group: GroupId
   readonly key: GroupKey
   readonly validators: readonly TicketValidator[]
+  /** Opens a stream to this node's own member. Without it, only other nodes serve. */
+  readonly openLocal?: () => ByteStream
 }
 
 export interface LinkListener<In> {
@@ -71,12 +73,13 @@ export class ReplicaLink<Out extends PiecedMessage = readonly Request[], In = Re
     await this.#link?.close(CloseReasons.Success, timeoutMs)
   }
 
-  async #open({ peers, group, key, validators }: LinkTarget, entry: PeerEntry, listener: LinkListener<In>): Promise<void> {
+  async #open({ peers, group, key, validators, openLocal }: LinkTarget, entry: PeerEntry, listener: LinkListener<In>): Promise<void> {
     const { endpoint, clock } = peers
     const { signal } = this.#ending
     peers.watchTickets(validators, entry.peerId, signal, ({ message }) => this.end(refusal('this client refuses the replica', message)))
     if (signal.aborted) return
-    const stream = await endpoint.open(this.peerId, CLIENT_PROTOCOL, { signal })
+    const stream =
+      this.peerId === endpoint.id && openLocal !== undefined ? openLocal() : await endpoint.open(this.peerId, CLIENT_PROTOCOL, { signal })
     const link = (this.#link = createLink(stream, { clock, ...CLIENT_LINK, firstMessageMs: 0 }))
     if (signal.aborted) return link.abort(signal.reason as CloseReason)
     void link.closed.then((reason) =>

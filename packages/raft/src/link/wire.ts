@@ -61,7 +61,10 @@ export type Request =
 export type SentCall = readonly [number: number, needsRoom: boolean, commands: Uint8Array | readonly Uint8Array[]]
 /** A database's one reply, or all replies of a program's own machine. Text says why a reply cannot be sent. */
 export type SentReplies = Uint8Array | readonly (Uint8Array | string)[]
-export type ReplicaError = readonly [code: string, message: string]
+/** `cause` has the `name`, `code` and `errcode` of the error that a query has thrown. */
+export type ReplicaError = readonly [code: string, message: string, cause?: Readonly<Record<string, string | number>>]
+/** The last entry that a lineage has inherited from its parent, and the index up to which those entries were known to be committed. */
+export type Fork = readonly [parent: LineageId, index: Index, term: Term, shared: Index]
 
 export type Outcome =
   | readonly [type: 'opened' | 'expired', lane: Lane, session: string]
@@ -77,6 +80,10 @@ export interface ReplicaStatus {
   readonly fork: Index | null
   /** Present if the lineage has inherited entries that were not known to be committed. See `Lineage`. */
   readonly uncommitted?: readonly [shared: Index, forkTerm: Term]
+  /** The forks that have led to this lineage, oldest first. Absent if there are none, and in release 0.9. */
+  readonly forks?: readonly Fork[]
+  /** Present if the replica has the option `resubmit`. */
+  readonly resubmits?: true
   /** Null while the replica cannot complete calls. `missing` then says why. */
   readonly leader: PeerId | null
   readonly missing: string | null

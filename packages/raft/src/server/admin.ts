@@ -1,6 +1,6 @@
 import { CloseReasons, createLink, MosaikError, sleep } from '@mosaik/core'
 import type { ByteStream, Clock, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
-import { createInboundGate, deadline } from '@mosaik/core/internal'
+import { createInboundGate, deadline, localPair } from '@mosaik/core/internal'
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
@@ -59,6 +59,13 @@ export class AdminServer {
     discovery.endpoint.handle(STEER_PROTOCOL, (stream) => void this.#serve(stream, false))
     discovery.endpoint.handle(ASK_PROTOCOL, (stream) => void this.#serve(stream, true))
     discovery.endpoint.handle(CLIENT_PROTOCOL, (stream) => void this.#admitClient(stream))
+  }
+
+  /** Returns an in-process stream for a client on this node. */
+  readonly openLocal = (): ByteStream => {
+    const { dialer, acceptor } = localPair(this.#context.endpoint.id, CLIENT_PROTOCOL, this.#context.clock)
+    void this.#admitClient(acceptor)
+    return dialer
   }
 
   close(): void {
@@ -164,7 +171,7 @@ export class AdminServer {
     const expected = steerProof(secretOf(key), request, { networkId, caller, member: me })
     if (!isSameProof(request.proof, expected)) return GroupCloseReasons.InvalidProof
     if (settings.validators.length === 0) return undefined
-    await this.#context.sync(caller) // Fetch the caller's latest catalog entry, since it may hold new tickets.
+    if (caller !== me) await this.#context.sync(caller) // Fetch the caller's latest catalog entry, since it may hold new tickets.
     const entry = this.#context.entryOf(caller)
     if (entry === undefined)
       return { ...GroupCloseReasons.NotAllowed, detail: 'the caller is not in the catalog, so its tickets are unknown' }

@@ -56,5 +56,5 @@ function answer({ env: { host, clock }, view }: GroupMember, query: Uint8Array):
 }
 
 function rethrow(error: unknown): never {
-  throw MosaikError.is(error) ? error : new MosaikError('ERR_HANDLER_FAILED', renderError(error).message)
+  throw MosaikError.is(error) ? error : new MosaikError('ERR_HANDLER_FAILED', renderError(error).message, { cause: error })
 }

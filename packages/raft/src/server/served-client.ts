@@ -3,6 +3,7 @@ import { Alarm, timeSlice } from '@mosaik/core/internal'
 import type { CallOutcome } from '../driver/calls/call.ts'
 import type { CallingClient, ForwardedSession } from '../driver/calls/forwarded-calls.ts'
 import type { GroupMember } from '../driver/member.ts'
+import type { Lineage } from '../logic/lineage/lineage.ts'
 import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'
 import { MAX_COMMANDS } from '../wire/entry-codec.ts'
@@ -10,7 +11,7 @@ import { bytes, count, listOf, malformed, oneOf, text } from '../wire/shape.ts'
 import { joinPieces, PieceSender } from '../link/pieces.ts'
 import type { FeedClient, FeedSource, FeedSubscription } from '../link/feed.ts'
 import { BEAT_MS, type ReplicaError, FeedEnded, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from '../link/wire.ts'
-import { OTHER_LINEAGE, type Request, REVISION, URGENT_LANE } from '../link/wire.ts'
+import { type Fork, OTHER_LINEAGE, type Request, REVISION, URGENT_LANE } from '../link/wire.ts'
 
 /** Time for which a frame that answers no call waits for more changes, ms. */
 const GATHER_MS = 10
@@ -22,6 +23,8 @@ const MAX_BEHIND_BYTES = 16 * 1024 * 1024
 const MAX_REQUESTS = 4 * 65_536
 /** Maximum number of sessions on one link. A client tries a new name whenever an opening is late. */
 const MAX_SESSIONS = 64
+/** Longest `name` or `code` of a query's error that a client gets, in characters. */
+const MAX_FIELD = 2_048
 const READ_LIMITS = { timeout: 60_000 }
 const batchShape = listOf(bytes, MAX_COMMANDS)
 const laneShape = oneOf<Lane>(0, 1)
@@ -200,12 +203,12 @@ export class ServedClient implements CallingClient, FeedClient {
     try {
       answer = (this.#subscription as FeedSubscription).answer(question)
     } catch (error) {
-      return respond(null, failureOf(error))
+      return respond(null, queryFailureOf(error))
     }
     if (!(answer instanceof Promise)) return respond(answer, null)
     answer.then(
       (value) => this.#enqueue(() => respond(value, null)),
-      (error: unknown) => this.#enqueue(() => respond(null, failureOf(error))),
+      (error: unknown) => this.#enqueue(() => respond(null, queryFailureOf(error))),
     )
   }
 
@@ -325,6 +328,8 @@ export class ServedClient implements CallingClient, FeedClient {
       parent,
       fork: fork?.index ?? null,
       ...(fork !== undefined && shared < fork.index && { uncommitted: [shared, fork.term] }),
+      ...(state !== undefined && parent !== null && { forks: state.log.binding.line.flatMap(forkOf) }),
+      ...(member.env.settings.resubmit && { resubmits: true }),
       leader: leader ?? null,
       missing: leader === undefined ? (obstacle ?? member.missing()) : null,
       ...{ term, level: gate.level, isFull, members: view.members.value },
@@ -341,6 +346,23 @@ const APPLIED_ELSEWHERE: ReplicaError = [
 
 function isUrgent([, lane]: Outcome): boolean {
   return lane === URGENT_LANE
+}
+
+function forkOf({ parent, fork, shared = Infinity }: Lineage): Fork[] {
+  return parent === undefined || fork === undefined ? [] : [[parent, fork.index, fork.term, Math.min(shared, fork.index)]]
+}
+
+function queryFailureOf(error: unknown): ReplicaError {
+  const [code, message] = failureOf(error)
+  const { cause } = error as Error
+  if (typeof cause !== 'object' || cause === null) return [code, message]
+  const fields: Record<string, string | number> = {}
+  for (const name of ['name', 'code', 'errcode']) {
+    const value: unknown = Reflect.get(cause, name)
+    if (typeof value === 'string') fields[name] = value.slice(0, MAX_FIELD).toWellFormed()
+    else if (Number.isSafeInteger(value)) fields[name] = value as number
+  }
+  return [code, message, fields]
 }
 
 export function failureOf(error: unknown): ReplicaError {

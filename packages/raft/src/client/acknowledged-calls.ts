@@ -1,0 +1,57 @@
+import { createFifo } from '@mosaik/core/internal'
+import { type Fork, type ReplicaStatus, sizeOfCall } from '../link/wire.ts'
+import type { Index, LineageId, Term } from '../logic/types.ts'
+
+/** Size of the calls that a client remembers, as `sizeOfCall` counts it. */
+const MAX_BYTES = 1024 * 1024
+
+interface AcknowledgedCall {
+  readonly lineage: LineageId | null
+  readonly index: Index
+  /** A term by which the call was committed. */
+  readonly term: Term
+  readonly payloads: readonly Uint8Array[]
+}
+
+/** Remembers a client's latest acknowledged calls, to find those that another lineage lacks. */
+export class AcknowledgedCalls {
+  #calls = createFifo<AcknowledgedCall>()
+  #bytes = 0
+  /** The latest call that was forgotten. A lineage that has it also has the earlier ones. */
+  #forgotten: AcknowledgedCall | undefined
+
+  add(status: ReplicaStatus, index: Index, term: Term, payloads: readonly Uint8Array[]): void {
+    const lineage = forksOf(status).find(([, , , shared]) => index <= shared)?.[0] ?? status.lineage
+    this.#calls.push({ lineage, index, term, payloads })
+    this.#bytes += sizeOfCall(payloads)
+    while (this.#bytes > MAX_BYTES) {
+      const oldest = this.#calls.shift() as AcknowledgedCall
+      this.#bytes -= sizeOfCall(oldest.payloads)
+      this.#forgotten = { ...oldest, payloads: [] }
+    }
+  }
+
+  /** Removes and returns the calls that a replica's lineage lacks. `complete` is false if it lacks forgotten ones too. */
+  takeMissing(status: ReplicaStatus): { readonly calls: readonly AcknowledgedCall[]; readonly complete: boolean } {
+    const all = this.#calls
+    const calls: AcknowledgedCall[] = []
+    this.#calls = createFifo()
+    for (let call = all.shift(); call !== undefined; call = all.shift()) (includes(status, call) ? this.#calls : calls).push(call)
+    for (const { payloads } of calls) this.#bytes -= sizeOfCall(payloads)
+    const complete = this.#forgotten === undefined || includes(status, this.#forgotten)
+    if (!complete) this.#forgotten = undefined
+    return { calls, complete }
+  }
+}
+
+/** The leader that wrote the last inherited entry had all that was committed by its term (leader completeness). */
+function includes(status: ReplicaStatus, call: AcknowledgedCall): boolean {
+  const inherits = ([parent, index, term, shared]: Fork): boolean =>
+    parent === call.lineage && call.index <= (call.term <= term ? index : shared)
+  return call.lineage === status.lineage || forksOf(status).some(inherits)
+}
+
+/** A replica of release 0.9 names only its parent. */
+function forksOf({ forks, parent, fork, uncommitted }: ReplicaStatus): readonly Fork[] {
+  return forks ?? (parent === null || fork === null ? [] : [[parent, fork, uncommitted?.[1] ?? 0, uncommitted?.[0] ?? fork]])
+}
