@@ -127,3 +127,22 @@ it('a query moves from a replica that was silent and then has no leader', () =>
     await client.query(0)
     expect(runs()).toBe(2)
   }))
+
+it('a running query stays behind when its client moves to a nearer member', () =>
+  stage(
+    9,
+    async (scene) => {
+      const { node, client, replica } = await service(scene)
+      const { promise, resolve } = Promise.withResolvers()
+      replica.machine.query = () => promise
+      const answer = client.query(0, { timeout: '1m' })
+      const near = await scene.node({ logger: false })
+      scene.world.shapePath(node, near, { latency: 1 })
+      near.groups.join({ key, machine: new Reports(scene, near), replicas: 3 })
+      await scene.pass(20_000)
+      expect(near.groups.describe()[0].clients).toHaveLength(1)
+      resolve('first')
+      expect((await answer).result).toBe('first')
+    },
+    { latency: { min: 20, max: 20 } },
+  ))
