@@ -2,7 +2,7 @@ import { blake3 } from '@noble/hashes/blake3.js'
 import { canonical, deriveId, idFromBytes, uniqueId } from '@mosaik/core'
 import type { CanonicalValue, Duration, GroupId, TicketValidator, UniqueId } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
-import { isOnDisk } from './disk-machine.ts'
+import { profileOf } from './driver/machine-profile.ts'
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 
@@ -162,7 +162,7 @@ function normalSync(options: SyncOptions | undefined): CanonicalValue {
 function machineSignature(machine: GroupIdParts['machine']): Uint8Array {
   if (machine === undefined) return digest('election')
   const version = check.integer('machine.version', machine.version, { min: 0, default: undefined })
-  return digest([check.text<string>('machine.name', machine.name), version ?? null, ...(isOnDisk(machine) ? ['on disk'] : [])])
+  return digest([check.text<string>('machine.name', machine.name), version ?? null, ...(profileOf(machine).hasFiles ? ['on disk'] : [])])
 }
 
 /**

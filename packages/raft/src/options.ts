@@ -1,23 +1,11 @@
 import type { TicketValidator } from '@mosaik/core'
 import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { HeartbeatTiming } from './bond/types.ts'
-import { isOnDisk } from './disk-machine.ts'
+import { profileOf, type SyncSettings } from './driver/machine-profile.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { LEVEL_OF_RELEASE, MAX_LEVEL, RELEASES } from './logic/level.ts'
-import { DEFAULT_LIMITS, type Limits, type Timing } from './logic/options.ts'
+import type { Limits, Timing } from './logic/options.ts'
 import type { CallOptions, GroupsOptions, JoinOptions, Preference, ReplicaOptions } from './types.ts'
-
-/** `SyncOptions` with defaults applied. Durations are in ms. */
-export interface SyncSettings {
-  /** Maximum number of state items in one chunk. */
-  readonly fetchBatchSize: number
-  /** How long an outdated snapshot stays available after it was last requested. */
-  readonly snapshotTtl: number
-  /** The member abandons fetching a snapshot if no part of it arrives for this long. */
-  readonly snapshotRequestTimeout: number
-  /** Timeout of the request for one chunk of a snapshot. */
-  readonly fetchTimeout: number
-}
 
 /** {@link ReplicaOptions} with defaults applied. */
 export interface Sizing {
@@ -81,18 +69,6 @@ const MAX_RETENTION = 2 ** 24
 export const RESUBMIT_BYTES: number = 64 * 1024 * 1024
 const MAX_FETCH_BATCH = 1_000_000
 const MIN_SYNC_TIME = '10ms'
-const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapshotRequestTimeout: 15_000, fetchTimeout: 5_000 }
-/** The transfer of a checkpoint starts over if either end gives up, so both wait longer. */
-const CHECKPOINT_SYNC: SyncSettings = { ...SYNC, snapshotTtl: 30_000, snapshotRequestTimeout: 30_000 }
-/** Checkpoints are cheap, so they are frequent. Transfers are not, so the log behind a checkpoint is long. */
-const CHECKPOINT_LIMITS: Limits = {
-  ...DEFAULT_LIMITS,
-  hasCheckpoints: true,
-  snapshotEntries: 2_048,
-  snapshotBytes: 4 * 1024 * 1024,
-  tailEntries: 131_072,
-  tailBytes: 64 * 1024 * 1024,
-}
 
 /**
  * Validates the options of `join` and applies defaults. `durable` is whether this node's store is durable. Throws
@@ -131,7 +107,7 @@ export function groupSettings(
     queryTimeout: ms('queryTimeout', 1),
   }
   const sizing = sizingOf(options, ofNode)
-  const hasCheckpoints = isOnDisk(options.machine)
+  const profile = profileOf(options.machine)
   const preference = resolvePreference(options.preference)
   const mayVote = durable || check.oneOf('consensus.voters', given.voters, VOTERS, { default: 'any' }) === 'any'
   return {
@@ -140,7 +116,7 @@ export function groupSettings(
     timingInId: options.timingInId ?? true,
     forwardTimeout: ms('forwardTimeout', 1),
     inFlightUntil: options.inFlightUntil ?? 'appended',
-    sync: syncSettings(options.sync, hasCheckpoints ? CHECKPOINT_SYNC : SYNC),
+    sync: syncSettings(options.sync, profile.sync),
     maxVoters: maxVotersOf(given, sizing.replicas),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
     ...sizing,
@@ -148,7 +124,7 @@ export function groupSettings(
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,
-    limits: limitsFor(options.retention, hasCheckpoints ? CHECKPOINT_LIMITS : DEFAULT_LIMITS),
+    limits: limitsFor(options.retention, profile.limits),
     resubmitBytes: check.integer('retention.resubmitBytes', options.retention?.resubmitBytes, { min: 0, default: undefined }),
   }
 }

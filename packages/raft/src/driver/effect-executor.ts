@@ -175,7 +175,7 @@ export class EffectExecutor {
     const { host } = this.#context.env
     const fail = (advice: string): void => this.#context.fail(new MosaikError('ERR_GROUP_FAILED', reason + advice))
     // A machine on disk first writes its last checkpoint.
-    if (isOfState && host.disk !== undefined) this.queue.push(() => fail(''))
+    if (isOfState && host.profile.hasFiles) this.queue.push(() => fail(''))
     else fail(isOfState ? host.adviceOnState : '')
   }
 
@@ -234,7 +234,7 @@ export class EffectExecutor {
   /** Returns the test that ends a slice within a run. A collection's commands are quick, or else have steps of their own. */
   #sliceFrom(began: number): (() => boolean) | undefined {
     const { clock, host } = this.#context.env
-    return host.merging === undefined ? () => clock.monotonic() - began >= STEP_MS : undefined
+    return host.profile.isOwn ? () => clock.monotonic() - began >= STEP_MS : undefined
   }
 
   /** Finishes the span at the position `at`, whose command `first` has begun. Returns the next position. */
@@ -280,13 +280,13 @@ export class EffectExecutor {
   #takeSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, applier, readiness, env } = this.#context
     const { index } = snapshot
-    const isReplay = readiness.phase === 'behind' && env.host.merging === undefined && env.host.disk === undefined
+    const isReplay = readiness.phase === 'behind' && env.host.profile.skipsSnapshots
     this.queue.push(() => {
       if (this.#context.incarnation !== incarnation) return
       snapshots.take(snapshot, applier.view()).then(
         (taken) => taken !== undefined && incarnation.runner.submit({ type: 'snapshot-taken', index, isReplay, ...taken }),
         (error: unknown) =>
-          env.host.merging === undefined ? snapshots.skips.add(index, error as Error) : this.#context.fail(error as Error),
+          env.host.profile.skipsSnapshots ? snapshots.skips.add(index, error as Error) : this.#context.fail(error as Error),
       )
     })
   }

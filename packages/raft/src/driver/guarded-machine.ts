@@ -7,6 +7,7 @@ import { NO_ITEMS } from '../wire/annex.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
 import { GuardedDisk } from './checkpoint/guarded-disk.ts'
 import { encodeRejection, rejectionIn } from './checkpoint/rejection.ts'
+import { type MachineProfile, profileOf } from './machine-profile.ts'
 import { abandonIfPromise, synchronous } from './synchronous.ts'
 
 const NO_KEY = new Uint8Array()
@@ -34,8 +35,7 @@ export function isKeyed(machine: AnyMachine | undefined): machine is KeyedStateM
 }
 
 function mergingOf(machine: AnyMachine): StateMerging<unknown, unknown> | undefined {
-  const { merging } = machine as Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
-  return typeof merging?.restamp === 'function' ? merging : undefined
+  return profileOf(machine).isOwn ? undefined : (machine as MergingStateMachine<unknown, unknown, unknown, unknown>).merging
 }
 
 /** A reply of up to this many bytes is kept as a string, which costs much less than a buffer of its own. */
@@ -99,6 +99,7 @@ export function electionMachine(): AnyMachine {
  *   so this node's state would differ from theirs.
  */
 export class GuardedMachine {
+  readonly profile: MachineProfile
   /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
   readonly merging: StateMerging<unknown, unknown> | undefined
   /** See `MergingStateMachine.preferredLevel`. */
@@ -132,18 +133,19 @@ export class GuardedMachine {
   constructor(machine: AnyMachine, logger: Logger = silentLogger) {
     const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
     this.#machine = machine
+    this.profile = profileOf(machine)
     this.merging = mergingOf(machine)
     this.disk = isOnDisk(machine) ? new GuardedDisk(machine, (doing, cause) => this.#failure(doing, cause)) : undefined
     const levels = machine as Levels
     // An application's machine may have a `levelOf` or a `fallback` that means something else.
-    this.#levels = this.merging !== undefined || levels.needsUpgrade !== undefined ? levels : {}
+    this.#levels = !this.profile.isOwn || levels.needsUpgrade !== undefined ? levels : {}
     this.preferredLevel = this.#levels.preferredLevel ?? 0
     this.rulesVersion = machine.rulesVersion ?? 0
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
     // A member encodes its own query only to validate it, so the bytes need no defensive copy.
     this.#queries = datumCodec(withoutCopies(query), GIVEN)
-    this.#replies = datumCodec(reply, this.merging === undefined ? this.#checked('reply') : KEPT)
+    this.#replies = datumCodec(reply, this.profile.isOwn ? this.#checked('reply') : KEPT)
     this.#snapshots = datumCodec(snapshot, this.#checked('snapshot()'))
     this.#hasReplyCodec = reply !== undefined
     this.#logger = logger
@@ -184,7 +186,7 @@ export class GuardedMachine {
 
   /** The end of a message about a state that differs between members. It is empty for a collection. */
   get adviceOnState(): string {
-    if (this.merging !== undefined) return ''
+    if (!this.profile.isOwn) return ''
     return `. This node runs the state machine '${this.name}' with rulesVersion ${this.rulesVersion}; a release may change the form of the state only in apply(), under a higher rulesVersion`
   }
 
@@ -294,10 +296,10 @@ export class GuardedMachine {
   }
 
   #keep(reply: unknown): unknown {
-    const isBuiltIn = this.merging !== undefined
+    const isBuiltIn = !this.profile.isOwn
     const promised = !isBuiltIn && abandonIfPromise(reply) ? 'apply() has returned a promise, but must be synchronous' : undefined
     try {
-      if (this.disk !== undefined && reply instanceof Error) return new KeptReply(encodeRejection(reply))
+      if (this.profile.rejectsWithErrors && reply instanceof Error) return new KeptReply(encodeRejection(reply))
       if (typeof reply === 'object' && reply !== null) {
         const bytes = this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply)
         const loss = this.#takeLoss()
@@ -352,7 +354,7 @@ export class GuardedMachine {
 
   /** Converts a stored reply to a fresh copy for the caller. `offset` is its position in a batch of `count`. Throws `ERR_UNKNOWN` and `ERR_HANDLER_FAILED`. */
   openReply(kept: unknown, offset: number = 0, count: number = 1): unknown {
-    const rejection = this.disk !== undefined && kept instanceof KeptReply ? rejectionIn(kept.bytes, offset, count) : undefined
+    const rejection = this.profile.rejectsWithErrors && kept instanceof KeptReply ? rejectionIn(kept.bytes, offset, count) : undefined
     if (rejection !== undefined) throw rejection
     if (kept instanceof FailedReply) throw this.#lostReply(`encoded: ${kept.reason}`)
     try {
@@ -469,7 +471,7 @@ export class GuardedMachine {
 
   #failure(doing: string, cause: unknown): MosaikError {
     const message = messageOf(cause) + (doing === INSTALLING ? this.adviceOnState : '')
-    const code = this.disk !== undefined && diskTroubleOf(cause) !== undefined ? 'ERR_STORAGE' : 'ERR_GROUP_FAILED'
+    const code = this.profile.hasFiles && diskTroubleOf(cause) !== undefined ? 'ERR_STORAGE' : 'ERR_GROUP_FAILED'
     return new MosaikError(code, `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
   }
 }

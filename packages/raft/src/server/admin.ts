@@ -107,7 +107,7 @@ export class AdminServer {
   async #welcome(link: Link): Promise<CloseReason | undefined> {
     const request = decodeSteerRequest(await link.receive())
     const member = this.#memberOf(request.group)
-    const feeds = member !== undefined && member.env.host.merging === undefined ? machineFeed(member) : member?.leadership.feeds
+    const feeds = member !== undefined && member.env.host.profile.isOwn ? machineFeed(member) : member?.leadership.feeds
     if (member === undefined || feeds === undefined || (request.action !== 'use' && request.action !== 'call'))
       return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
@@ -259,7 +259,7 @@ async function sendPieces(link: Link, clock: Clock, head: StateHead, pieces: Ite
 /** Describes a member's current state, for a copy of it. */
 export function stateHeadOf({ view, applier, env: { host } }: GroupMember): Omit<StateHead, 'count'> {
   const machine = { name: host.name, isKeyed: host.isKeyed, rulesVersion: applier.rulesVersion }
-  return { lineage: view.lineage, index: view.position.value.index, ...(host.merging === undefined && { machine }) }
+  return { lineage: view.lineage, index: view.position.value.index, ...(host.profile.isOwn && { machine }) }
 }
 
 function drained(link: Link): Promise<unknown> {

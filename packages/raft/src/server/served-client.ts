@@ -123,7 +123,7 @@ export class ServedClient implements CallingClient, FeedClient {
       return this.#report(['refused', session.lane, number, outcome === undefined ? FORGOTTEN : APPLIED_ELSEWHERE])
     const { host } = env
     const { index, replies } = outcome
-    const sent = host.merging === undefined ? replies.map((each) => host.replyToSend(each)) : Buffer.from(host.encodeReply(replies[0]))
+    const sent = host.profile.isOwn ? replies.map((each) => host.replyToSend(each)) : Buffer.from(host.encodeReply(replies[0]))
     this.#report(['reply', session.lane, number, index, sent])
   }
 

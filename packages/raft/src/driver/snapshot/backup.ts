@@ -60,7 +60,7 @@ export async function encodeGroupBackup(
 /** Finds a group's state in the option `restore`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
 export function initialStateOf(file: Uint8Array, host: GuardedMachine, groupId: GroupId, name: string | undefined): InitialState {
   if (!isBytes(file)) throw refused(`restore has the type ${typeof file}; give the contents of a backup, as in await readFile(path)`)
-  if (host.merging !== undefined) throw refused('restore is not for collections; use "mosaik restore"')
+  if (!host.profile.isOwn) throw refused('restore is not for collections; use "mosaik restore"')
   const all = groupsIn(file)
   const fitting = all.filter(({ machine }) => machine.name === host.name)
   if (fitting.length === 0) {

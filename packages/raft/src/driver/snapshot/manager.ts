@@ -159,12 +159,7 @@ export class SnapshotManager {
 
   #newInstaller({ index, root }: SnapshotMeta, annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(
-      applier.receiver(index, annex, isOwn),
-      env.settings.sync.fetchBatchSize,
-      env.host.merging === undefined,
-      root,
-    )
+    return new SnapshotInstaller(applier.receiver(index, annex, isOwn), env.settings.sync.fetchBatchSize, env.host.profile.isOwn, root)
   }
 
   /**
@@ -476,7 +471,7 @@ export class SnapshotManager {
       await background.next()
       signal?.throwIfAborted()
     }
-    const onChanged = host.merging === undefined ? (error: Error): void => this.#context.fail(error) : undefined
+    const onChanged = host.profile.isOwn ? (error: Error): void => this.#context.fail(error) : undefined
     return {
       // The lists of levels go into the snapshot's own file, so that releases that ignore the annex also refuse the store.
       annexChunks: leading.filter((chunk) => levelListedIn(sectionOf(chunk)) === undefined).length,
