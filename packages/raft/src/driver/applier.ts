@@ -17,10 +17,11 @@ import type { Index } from '../logic/types.ts'
 import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '../types.ts'
 import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
+import { singleItem } from '../wire/chunks.ts'
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
-import { failedSource, keptSizeOf, type GuardedMachine, singleItem } from './guarded-machine.ts'
+import { keptSizeOf, type GuardedMachine } from './guarded-machine.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
@@ -49,6 +50,8 @@ export interface ApplyListener {
   staged?(piece: PieceData): void
   /** Called when an `upgrade` entry has been applied, or a snapshot that includes one has been installed. */
   upgraded?(): void
+  /** Called at a `rules` entry, before the group follows the version `to`. */
+  changesRules?(from: number, to: number): void
 }
 
 /** A command that the machine has begun to apply, such as a large removal. No later entry may be applied before its last step. */
@@ -63,7 +66,7 @@ const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () 
 type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
 
 const SESSIONS = 0
-export const MACHINE = 1
+const MACHINE = 1
 /** The section that stands for the latest `rules` entry. The sections below it are reserved for later levels. */
 const RULES = 127
 
@@ -73,10 +76,6 @@ export class Applier {
   readonly #env: ApplierEnvironment
   readonly #listener: ApplyListener
   readonly #sessions = new ClientSessions()
-  /** The machine's state before the first command, kept for `reset`. */
-  readonly #genesis: ReturnType<GuardedMachine['lossySource']>
-  /** Set while the state comes from a `reset` that has lost content. No snapshot of it may replace the log. */
-  #loss: Error | undefined
   #level = 0
   #rulesVersion = 0
   #highestRulesVersion = 0
@@ -85,7 +84,6 @@ export class Applier {
     this.#env = env
     this.#listener = listener
     this.merger = new StateMerger(env.host.merging)
-    this.#genesis = env.host.lossySource()
   }
 
   /**
@@ -122,7 +120,7 @@ export class Applier {
     } else if (data.kind === 'rules') {
       const { host } = this.#env
       const version = Math.max(this.#rulesVersion, host.checkRules(data.version))
-      for (let next = this.#rulesVersion + 1; host.disk !== undefined && next <= version; next++) host.disk.applyRules(next)
+      listener.changesRules?.(this.#rulesVersion, version)
       this.#setRules(version)
     }
     return undefined
@@ -183,11 +181,11 @@ export class Applier {
   /**
    * Returns the current state as immutable snapshot sources: one for the client sessions, one for the state machine,
    * and one each that records an `upgrade` and a `rules` entry. For the same state, the sources yield the same items on
-   * every member. If the machine gives no complete snapshot, its source throws when it is read.
+   * every member.
    */
-  view(): readonly SnapshotSource[] {
+  view(machine: SnapshotSource): readonly SnapshotSource[] {
     const { host } = this.#env
-    const sections = [sessionSource(this.#sessions.store(), host), this.#machineView()]
+    const sections = [sessionSource(this.#sessions.store(), host), machine]
     const add = (section: number, value: Uint8Array): void => {
       while (sections.length < section) sections.push(NO_ITEMS)
       sections.push(singleItem(value))
@@ -195,14 +193,6 @@ export class Applier {
     if (this.#level > 0) add(sectionOfLevel(this.#level), new Uint8Array())
     if (this.#rulesVersion > 0) add(RULES, canonical(this.#rulesVersion))
     return sections
-  }
-
-  #machineView(): SnapshotSource {
-    try {
-      return this.#loss === undefined ? this.#env.host.source() : failedSource(this.#loss)
-    } catch (error) {
-      return failedSource(error as Error)
-    }
   }
 
   /** Returns the annex that belongs to the current `view`, if there is one. */
@@ -217,47 +207,32 @@ export class Applier {
   /**
    * Prepares to install the snapshot at `index`. The receiver builds a new state from the snapshot's items. The current
    * state is untouched until the receiver's `commit` is called. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items
-   * that do not form a valid state.
+   * that do not form a valid state. A checkpoint's note has no items for a `machine`.
    */
-  receiver(index: Index, annex?: ReceivedAnnex, isOwn?: boolean): StateReceiver {
+  receiver(index: Index, annex: ReceivedAnnex | undefined, machine?: SnapshotReceiver): Pick<StateReceiver, 'add'> & { commit(): void } {
     const { host } = this.#env
     const sessions = new SessionReceiver(host)
-    const machine = host.receiver(annex?.stamps, isOwn)
     let level = 0
     let rulesVersion = 0
     return {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
-        else if (section === MACHINE) machine.add(items)
+        else if (section === MACHINE) machine?.add(items)
         else if (section === RULES) rulesVersion = host.checkRules(count(decodeCanonical((items[0] as SnapshotItem)[1]), 'rules'))
         else level = levelOfSection(section)
       },
       commit: () => {
-        machine.commit()
-        this.#loss = undefined
+        machine?.commit()
         this.#level = level
         this.#setRules(rulesVersion)
         this.merger.restore(annex)
         this.#restore(sessions.sessions, annex?.evictedUpTo ?? index, this.#listener)
-        return this.view()
       },
     }
   }
 
-  /** Resets the state to what it was before the first command. */
-  reset(): void {
-    const { host } = this.#env
-    if (host.disk !== undefined) return this.startFrom(host.disk.receiver(), 0)
-    const machine = host.receiver()
-    machine.add([...this.#genesis.source.items()])
-    this.startFrom(machine, 0)
-    this.#loss = this.#genesis.loss
-  }
-
-  /** Replaces the state with what `machine` has received, without client sessions. */
-  startFrom(machine: Pick<SnapshotReceiver, 'commit'>, rulesVersion: number): void {
-    machine.commit()
-    this.#loss = undefined
+  /** Forgets the client sessions and the level. Called when the machine has been cleared, or has loaded a backup. */
+  startAt(rulesVersion: number): void {
     this.#level = 0
     this.#setRules(rulesVersion)
     this.merger.restore(undefined)

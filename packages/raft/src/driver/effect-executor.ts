@@ -17,7 +17,7 @@ import type { LineageMigration } from './lineage/migration.ts'
 import type { Resubmission } from './lineage/resubmission.ts'
 import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
-import type { Snapshots } from './snapshot/manager.ts'
+import type { StateKeeper } from './state-keeper.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
 export interface ExecutorContext extends DriverContext {
@@ -25,7 +25,7 @@ export interface ExecutorContext extends DriverContext {
   readonly calls: CallLanes
   readonly reads: PendingReads
   readonly applier: Applier
-  readonly snapshots: Snapshots
+  readonly snapshots: StateKeeper
   readonly restorer: BackupRestorer
   readonly resubmission: Resubmission
   readonly contributor: Contributor
@@ -278,12 +278,12 @@ export class EffectExecutor {
   }
 
   #takeSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
-    const { snapshots, applier, readiness, env } = this.#context
+    const { snapshots, readiness, env } = this.#context
     const { index } = snapshot
     const isReplay = readiness.phase === 'behind' && env.host.profile.skipsSnapshots
     this.queue.push(() => {
       if (this.#context.incarnation !== incarnation) return
-      snapshots.take(snapshot, applier.view()).then(
+      snapshots.take(snapshot).then(
         (taken) => taken !== undefined && incarnation.runner.submit({ type: 'snapshot-taken', index, isReplay, ...taken }),
         (error: unknown) =>
           env.host.profile.skipsSnapshots ? snapshots.skips.add(index, error as Error) : this.#context.fail(error as Error),

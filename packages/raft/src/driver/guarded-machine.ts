@@ -1,25 +1,13 @@
 import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
-import { diskTroubleOf, encodeCompatibly, type Loss, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
-import { isOnDisk } from '../disk-machine.ts'
+import { diskTroubleOf, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
-import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
-import { NO_ITEMS } from '../wire/annex.ts'
+import type { ApplyContext, KeyedStateMachine, StateMachine } from '../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
-import { GuardedDisk } from './checkpoint/guarded-disk.ts'
 import { encodeRejection, rejectionIn } from './checkpoint/rejection.ts'
+import { KEPT, LossCheck } from './loss-check.ts'
 import { type MachineProfile, profileOf } from './machine-profile.ts'
-import { abandonIfPromise, synchronous } from './synchronous.ts'
+import { abandonIfPromise } from './synchronous.ts'
 
-const NO_KEY = new Uint8Array()
-const INSTALLING = 'installing a snapshot'
-const TAKING = 'taking a snapshot'
-const LISTING_ITEMS = 'listing the items of a snapshot'
-/**
- * Default codec for replies and snapshots. Its `compatible` option makes it encode and decode exactly as release 0.1.0
- * did. Members of all Mosaik versions therefore produce the same bytes, and values in old logs still decode as they did
- * when they were written.
- */
-const KEPT = cbor({ compatible: true })
 /**
  * Default codec for commands and queries. When encoding, it checks the caller's input more strictly than the codec for
  * replies and snapshots (`KEPT`).
@@ -106,10 +94,12 @@ export class GuardedMachine {
   readonly preferredLevel: number
   /** See `Machine.rulesVersion`. */
   readonly rulesVersion: number
-  /** Set for a machine on disk. To the other methods of this class, its state has no items. */
-  readonly disk: GuardedDisk | undefined
+  readonly losses: LossCheck
+  /** The program's object. Only the guard of the {@link StateKeeper} calls its other methods. */
+  readonly unguarded: AnyMachine
+  /** Whether the state may have changed since its keeper has last cleared this flag. */
+  hasChanges = false
   readonly #levels: Levels
-  readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   /**
    * Codec for a call that submits only one command. It saves a copy: its `encode` may return a view of a buffer that
@@ -122,20 +112,15 @@ export class GuardedMachine {
   readonly #singleCommand: Codec<unknown>
   readonly #queries: Codec<unknown>
   readonly #replies: Codec<unknown>
-  readonly #snapshots: Codec<unknown>
   #results: Codec<unknown> | undefined
   readonly #hasReplyCodec: boolean
-  readonly #logger: Logger
-  /** The content that the latest reply or snapshot has lost in the default codec. */
-  #loss: string | undefined
-  #hasWarnedOfText = false
 
   constructor(machine: AnyMachine, logger: Logger = silentLogger) {
-    const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
-    this.#machine = machine
+    const { command, query, reply } = machine.codecs ?? {}
+    this.unguarded = machine
     this.profile = profileOf(machine)
     this.merging = mergingOf(machine)
-    this.disk = isOnDisk(machine) ? new GuardedDisk(machine, (doing, cause) => this.#failure(doing, cause)) : undefined
+    this.losses = new LossCheck(logger)
     const levels = machine as Levels
     // An application's machine may have a `levelOf` or a `fallback` that means something else.
     this.#levels = !this.profile.isOwn || levels.needsUpgrade !== undefined ? levels : {}
@@ -145,30 +130,12 @@ export class GuardedMachine {
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
     // A member encodes its own query only to validate it, so the bytes need no defensive copy.
     this.#queries = datumCodec(withoutCopies(query), GIVEN)
-    this.#replies = datumCodec(reply, this.profile.isOwn ? this.#checked('reply') : KEPT)
-    this.#snapshots = datumCodec(snapshot, this.#checked('snapshot()'))
+    this.#replies = datumCodec(reply, this.profile.isOwn ? this.losses.codec('reply') : KEPT)
     this.#hasReplyCodec = reply !== undefined
-    this.#logger = logger
-  }
-
-  /** Returns a codec with the bytes of `KEPT` that sets `#loss`. */
-  #checked(name: string): Codec<unknown> {
-    const onLoss = ({ text, isMinor }: Loss): void => {
-      if (!isMinor) return void (this.#loss = text)
-      if (!this.#hasWarnedOfText) this.#logger.warn('%s, and is stored with U+FFFD in its place; call toWellFormed() in apply()', text)
-      this.#hasWarnedOfText = true
-    }
-    return { encode: (value) => encodeCompatibly(value, name, onLoss), decode: KEPT.decode }
-  }
-
-  #takeLoss(): string | undefined {
-    const loss = this.#loss
-    this.#loss = undefined
-    return loss
   }
 
   get minLevel(): number {
-    return minLevelOf(this.#machine)
+    return minLevelOf(this.unguarded)
   }
 
   /** See `MergingStateMachine.bytes`. */
@@ -177,11 +144,11 @@ export class GuardedMachine {
   }
 
   get isKeyed(): boolean {
-    return isKeyed(this.#machine)
+    return isKeyed(this.unguarded)
   }
 
   get name(): string {
-    return this.#machine.name
+    return this.unguarded.name
   }
 
   /** The end of a message about a state that differs between members. It is empty for a collection. */
@@ -257,11 +224,11 @@ export class GuardedMachine {
 
   /** Applies one command, and returns its reply in the form that a client session stores. Throws `ERR_GROUP_FAILED`. */
   apply(payload: Uint8Array, context: ApplyContext): unknown {
-    if (this.disk !== undefined) this.disk.hasChanges = true
+    this.hasChanges = true
     try {
-      return this.#keep(this.#machine.apply(this.#commands.decode(payload), context))
+      return this.#keep(this.unguarded.apply(this.#commands.decode(payload), context))
     } catch (cause) {
-      throw this.#failure(applying(context), cause)
+      throw this.failure(applying(context), cause)
     }
   }
 
@@ -283,7 +250,7 @@ export class GuardedMachine {
       )
       return reply instanceof Unfinished ? new Unfinished(this.#finish(reply.steps, context)) : this.#keep(reply)
     } catch (cause) {
-      throw this.#failure(applying(context), cause)
+      throw this.failure(applying(context), cause)
     }
   }
 
@@ -291,7 +258,7 @@ export class GuardedMachine {
     try {
       return this.#keep(yield* steps)
     } catch (cause) {
-      throw this.#failure(applying(context), cause)
+      throw this.failure(applying(context), cause)
     }
   }
 
@@ -302,7 +269,7 @@ export class GuardedMachine {
       if (this.profile.rejectsWithErrors && reply instanceof Error) return new KeptReply(encodeRejection(reply))
       if (typeof reply === 'object' && reply !== null) {
         const bytes = this.#levels.replyText?.(reply, MAX_TEXT_REPLY) ?? this.#replies.encode(reply)
-        const loss = this.#takeLoss()
+        const loss = this.losses.take()
         const reason = promised ?? loss
         return reason === undefined ? new KeptReply(bytes, isBuiltIn) : new FailedReply(reason, bytes as Uint8Array)
       }
@@ -317,10 +284,8 @@ export class GuardedMachine {
   /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */
   query(query: unknown): unknown {
     this.#queries.encode(query)
-    if (this.disk?.isReadable === false)
-      throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await group.when.online(), or make a strong query')
-    const type = this.#machine.codecs?.query
-    return this.#machine.query(type !== undefined && '~standard' in type ? validateDatum(type, query) : query)
+    const type = this.unguarded.codecs?.query
+    return this.unguarded.query(type !== undefined && '~standard' in type ? validateDatum(type, query) : query)
   }
 
   /** Encodes a client's query. Throws `ERR_INVALID_DATUM`. */
@@ -330,12 +295,12 @@ export class GuardedMachine {
 
   /** Like `query`, for the result of `encodeQuery`. */
   queryEncoded(query: Uint8Array): unknown {
-    return this.#machine.query(this.#queries.decode(query))
+    return this.unguarded.query(this.#queries.decode(query))
   }
 
   /** Codec for the results that clients get. */
   get results(): Codec<unknown> {
-    return (this.#results ??= datumCodec(this.#machine.codecs?.result))
+    return (this.#results ??= datumCodec(this.unguarded.codecs?.result))
   }
 
   encodeReply(kept: unknown): Uint8Array {
@@ -370,109 +335,11 @@ export class GuardedMachine {
     return new MosaikError('ERR_UNKNOWN', message, options)
   }
 
-  /**
-   * Returns an immutable view of the current state, as snapshot items. If the state machine has no keyed items, the
-   * only item is its encoded snapshot. Both this method and reading the items can throw `ERR_GROUP_FAILED`.
-   * Throws `ERR_INVALID_DATUM` if the snapshot would lose content.
-   */
-  source(): SnapshotSource {
-    const { source, loss } = this.lossySource()
-    if (loss !== undefined) throw loss
-    return source
-  }
-
-  /** Like `source`, but returns the error for lost content beside the view. */
-  lossySource(): { readonly source: SnapshotSource; readonly loss: Error | undefined } {
-    if (this.disk !== undefined) return { source: NO_ITEMS, loss: undefined }
-    const machine = this.#machine
-    const source = this.#guarded(TAKING, () =>
-      isKeyed(machine)
-        ? this.#guardedSource(synchronous('source', machine.source()))
-        : singleItem(new Uint8Array(this.#snapshots.encode(synchronous('snapshot', machine.snapshot())))),
-    )
-    const lost = this.#takeLoss()
-    const message = `a snapshot of the state machine '${this.name}' would lose content: ${lost}; make snapshot() return plain data`
-    return { source, loss: lost === undefined ? undefined : new MosaikError('ERR_INVALID_DATUM', message) }
-  }
-
-  /**
-   * Returns the state machine's current state, to be passed to the application in the `superseded` event. That event
-   * reports that another lineage has absorbed this member's lineage.
-   *
-   * The result is the machine's `snapshot()`, or its `source()` if it stores its state as keyed items. Throws
-   * `ERR_GROUP_FAILED`.
-   */
-  state(): unknown {
-    if (this.disk !== undefined) return undefined
-    const machine = this.#machine
-    return this.#guarded(TAKING, () => (isKeyed(machine) ? machine.source() : machine.snapshot()))
-  }
-
-  /**
-   * Prepares to install a snapshot. The returned receiver builds a new state from the snapshot's items. The current
-   * state is untouched until the receiver's `commit` is called. This method and the receiver throw `ERR_GROUP_FAILED`.
-   */
-  receiver(stamps?: readonly SnapshotItem[], isOwn?: boolean): SnapshotReceiver {
-    if (this.disk !== undefined) return { add: () => {}, commit: () => {} }
-    const machine = this.#machine
-    const doing = INSTALLING
-    const receiver = this.#guarded(doing, () => {
-      if (stamps !== undefined && this.merging !== undefined) return this.merging.receiver(stamps, isOwn)
-      return isKeyed(machine) ? synchronous('receiver', machine.receiver()) : this.#valueReceiver(machine)
-    })
-    return {
-      add: (items) => this.#guarded(doing, () => synchronous('add', receiver.add(items))),
-      commit: () => this.#guarded(doing, () => synchronous('commit', receiver.commit())),
-    }
-  }
-
-  #guardedSource(source: SnapshotSource): SnapshotSource {
-    const items = (from?: Uint8Array): Iterable<SnapshotItem> => this.#guardedItems(source, from)
-    const pack = source.packItems?.bind(source)
-    if (pack === undefined) return { count: source.count, items }
-    return {
-      count: source.count,
-      items,
-      packItems: (...args) => this.#guarded(LISTING_ITEMS, () => synchronous('packItems', pack(...args))),
-    }
-  }
-
-  *#guardedItems(source: SnapshotSource, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
-    try {
-      let given = 0
-      for (const item of synchronous('items', source.items(from))) {
-        given++
-        yield item
-      }
-      if (from === undefined && given !== source.count)
-        throw new Error(`the snapshot source has a count of ${source.count}, but returned ${given} items`)
-    } catch (cause) {
-      throw this.#failure(LISTING_ITEMS, cause)
-    }
-  }
-
-  #valueReceiver(machine: StateMachine<unknown, unknown, unknown, unknown, unknown>): SnapshotReceiver {
-    let state: unknown
-    return {
-      add: ([item]) => {
-        state = this.#snapshots.decode((item as SnapshotItem)[1])
-      },
-      commit: () => synchronous('install', machine.install(state)),
-    }
-  }
-
-  #guarded<T>(doing: string, work: () => T): T {
-    try {
-      return work()
-    } catch (cause) {
-      throw this.#failure(doing, cause)
-    }
-  }
-
-  #failure(doing: string, cause: unknown): MosaikError {
-    const message = messageOf(cause) + (doing === INSTALLING ? this.adviceOnState : '')
+  /** Returns the error with which the member fails, because the machine has thrown `cause`. */
+  failure(doing: string, cause: unknown, advice: string = ''): MosaikError {
+    const message = messageOf(cause) + advice
     const code = this.profile.hasFiles && diskTroubleOf(cause) !== undefined ? 'ERR_STORAGE' : 'ERR_GROUP_FAILED'
-    return new MosaikError(code, `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
+    return new MosaikError(code, `the state machine '${this.unguarded.name}' threw while ${doing}: ${message}`, { cause })
   }
 }
 
@@ -497,16 +364,4 @@ function applying({ index, offset }: ApplyContext): string {
 
 function tooLarge(what: string, commands: readonly unknown[]): MosaikError {
   return new MosaikError('ERR_TOO_LARGE', `${what}; split the data over several calls`, { commands })
-}
-
-/** Returns a view that throws `error` when it is read. */
-export function failedSource(error: Error): SnapshotSource {
-  const items = (): never => {
-    throw error
-  }
-  return { count: 0, items }
-}
-
-export function singleItem(value: Uint8Array): SnapshotSource {
-  return { count: 1, items: (from = NO_KEY) => (from.length === 0 ? [[NO_KEY, value]] : []) }
 }

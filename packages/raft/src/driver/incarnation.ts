@@ -35,7 +35,7 @@ import { type MemberLeadership, NOTE_FRAME } from './leadership.ts'
 import { ProcessWatch } from './process-watch.ts'
 import { ProposalGate } from './proposal-gate.ts'
 import { Runner } from './runner.ts'
-import type { Snapshots } from './snapshot/manager.ts'
+import type { StateKeeper } from './state-keeper.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
@@ -70,7 +70,7 @@ interface IncarnationContext extends DriverContext {
   readonly leadership: MemberLeadership
   readonly calls: CallLanes
   readonly contributor: Contributor
-  readonly snapshots: Snapshots
+  readonly snapshots: StateKeeper
   readonly restorer: BackupRestorer
   onStep(state: Core['state']): void
   /** Called when a peer has announced its `quorum` option. */

@@ -22,7 +22,7 @@ import {
   steerProof,
   type SteerRequest,
 } from '../wire/steering.ts'
-import { openCheckpoint } from '../driver/checkpoint/backup.ts'
+import { stateHeadOf } from '../driver/state-keeper.ts'
 import type { GroupMember } from '../driver/member.ts'
 
 /**
@@ -156,7 +156,7 @@ export class AdminServer {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
       else if (request.action === 'upgrade') await upgrade(member)
-      else if (member.checkpoints !== undefined) await sendCheckpoint(link, member, request.action === 'read-stale', isQuestion)
+      else if (member.env.host.profile.hasFiles) await sendCheckpoint(link, member, request.action === 'read-stale', isQuestion)
       else await sendState(link, member, request.action === 'read-stale', isQuestion)
       return CloseReasons.Success
     } catch (error) {
@@ -211,13 +211,14 @@ const STALL_MS = 30_000
  * `ERR_OFFLINE` or `ERR_TIMEOUT`.
  */
 async function sendState(link: Link, member: GroupMember, isStale: boolean, isQuestion: boolean): Promise<void> {
-  const { clock, host } = member.env
+  const { clock } = member.env
   const question = isQuestion ? await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), lateQuestion) : undefined
-  const take = async (): Promise<readonly [StateHead, SnapshotSource]> => {
+  const take = async (): Promise<readonly [StateHead, Pick<SnapshotSource, 'items'>]> => {
     if (member.life.isUnloaded)
       throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
+    if (question === undefined) return member.snapshots.openBackup().then((view) => [view.head, view])
     const head = stateHeadOf(member)
-    const source = question === undefined ? host.source() : await member.leadership.onQuestion?.(question)
+    const source = await member.leadership.onQuestion?.(question)
     if (source === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'this group answers no questions')
     return [{ ...head, count: source.count }, source]
   }
@@ -227,17 +228,15 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean, isQu
 
 /** Like `sendState`, for a machine on disk. Only a caller that streams the file asks a question. */
 async function sendCheckpoint(link: Link, member: GroupMember, isStale: boolean, isQuestion: boolean): Promise<void> {
-  const { clock, host } = member.env
+  const { clock } = member.env
   if (!isQuestion)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
       `this group's state is on disk; use group.backup({ to }), or "mosaik backup" of release 0.9 or later`,
     )
   await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), lateQuestion)
-  const { index, view } = await openCheckpoint(member, isStale ? undefined : { timeout: READ_MS })
-  await sendPieces(link, clock, { ...stateHeadOf(member), index, count: host.disk?.bytes ?? 0 }, encodeFile(view.items())).finally(() =>
-    view.close(),
-  )
+  const view = await member.snapshots.openBackup(isStale ? undefined : { timeout: READ_MS })
+  await sendPieces(link, clock, view.head, encodeFile(view.items())).finally(() => view.close())
 }
 
 function lateQuestion(): Error {
@@ -254,12 +253,6 @@ async function sendPieces(link: Link, clock: Clock, head: StateHead, pieces: Ite
     else await deadline(clock, STALL_MS, () => drained(link), stalled)
   }
   await deadline(clock, STALL_MS, () => link.closed, stalled)
-}
-
-/** Describes a member's current state, for a copy of it. */
-export function stateHeadOf({ view, applier, env: { host } }: GroupMember): Omit<StateHead, 'count'> {
-  const machine = { name: host.name, isKeyed: host.isKeyed, rulesVersion: applier.rulesVersion }
-  return { lineage: view.lineage, index: view.position.value.index, ...(host.profile.isOwn && { machine }) }
 }
 
 function drained(link: Link): Promise<unknown> {

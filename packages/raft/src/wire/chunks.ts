@@ -271,3 +271,8 @@ export function readItemRecords(bytes: Uint8Array, limit: number = Infinity): Sn
 function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length)
 }
+
+/** Returns a source whose only item has an empty key. */
+export function singleItem(value: Uint8Array): SnapshotSource {
+  return { count: 1, items: (from) => (from === undefined || from.length === 0 ? [[new Uint8Array(), value]] : []) }
+}

@@ -3,6 +3,7 @@ import { Applier } from '../../src/driver/applier.ts'
 import type { CallMethod, CallOutcome } from '../../src/driver/calls/call.ts'
 import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
 import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
+import { GuardedMemory } from '../../src/driver/snapshot/guarded-memory.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import { lastIndexOf } from '../../src/logic/entry.ts'
 import type { Proposal } from '../../src/logic/messages.ts'
@@ -33,6 +34,7 @@ class Caller {
   readonly calls: PendingProposals
   readonly applier: Applier
   readonly #host = new GuardedMachine(this.journal)
+  readonly memory: GuardedMemory = new GuardedMemory(this.#host)
 
   constructor(cluster: Callers, node: Node) {
     const clock = { monotonic: () => cluster.now } as Clock
@@ -114,7 +116,7 @@ export class Callers extends Cluster {
       this.annexes?.set(index, annex.annex())
       this.#states.set(
         `${index} ${hash}`,
-        applier.view().map((source) => [...source.items()]),
+        applier.view(this.of(node).memory.view()).map((source) => [...source.items()]),
       )
     }
     super.run(node, effect)
@@ -134,7 +136,7 @@ export class Callers extends Cluster {
   override install(node: Node, snapshot: SnapshotMeta): void {
     const state = this.#states.get(`${snapshot.index} ${snapshot.hash}`)
     if (state !== undefined) {
-      const receiver = this.of(node).applier.receiver(snapshot.index, this.annexes?.get(snapshot.index))
+      const receiver = this.of(node).applier.receiver(snapshot.index, this.annexes?.get(snapshot.index), this.of(node).memory.receiver())
       for (const [section, items] of state.entries()) receiver.add(section, items)
       receiver.commit()
     }

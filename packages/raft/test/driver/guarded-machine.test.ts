@@ -2,6 +2,7 @@ import { uniqueId } from '@mosaik/core'
 import type { GroupId, NetworkId } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
+import { GuardedMemory } from '../../src/driver/snapshot/guarded-memory.ts'
 import type { ApplyContext, StateMachine } from '../../src/index.ts'
 
 const context: ApplyContext = { index: 1, offset: 0, term: 1, groupId: uniqueId('g') as GroupId, networkId: uniqueId('n') as NetworkId }
@@ -26,7 +27,7 @@ test('reads commands, and writes replies and states, as members of the first rel
   const reply = host.apply(Buffer.from('1b0000010000000000', 'hex'), context)
   expect(commands).toEqual([2n ** 40n])
   expect(host.openReply(reply)).toEqual({})
-  const [[, state] = []] = host.source().items()
+  const [[, state] = []] = new GuardedMemory(host).source().items()
   expect(Buffer.from(state ?? []).toString('hex')).toContain('6261741b0000010000000000')
 })
 

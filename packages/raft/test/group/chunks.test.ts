@@ -4,6 +4,7 @@ import { systemClock } from '@mosaik/core/system'
 import { describe, expect, it } from 'vitest'
 import { chunkState } from '../../src/driver/snapshot/chunked-state.ts'
 import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
+import { GuardedMemory } from '../../src/driver/snapshot/guarded-memory.ts'
 import { SessionReceiver, sessionSource } from '../../src/driver/applier.ts'
 import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import type { StoredSession } from '../../src/logic/client-sessions.ts'
@@ -147,11 +148,11 @@ describe('a state in chunks', () => {
 })
 
 describe('a machine with items', () => {
-  const hostOf = (source: SnapshotSource): GuardedMachine => {
+  const hostOf = (source: SnapshotSource): GuardedMemory => {
     const receiver = (): never => {
       throw new Error('no room')
     }
-    return new GuardedMachine({ name: 'broken', apply: () => {}, query: () => {}, source: () => source, receiver })
+    return new GuardedMemory(new GuardedMachine({ name: 'broken', apply: () => {}, query: () => {}, source: () => source, receiver }))
   }
   const codeOf = (work: () => unknown): unknown => {
     try {

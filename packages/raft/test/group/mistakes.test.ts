@@ -4,6 +4,7 @@ import { format } from 'node:util'
 import { cbor } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
+import { GuardedMemory } from '../../src/driver/snapshot/guarded-memory.ts'
 import { groupKey } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
 
@@ -185,7 +186,7 @@ it.each([
   () => new Map([['a', 1]]).entries(),
   () => new Map([['a', nested(1, 62)]]),
 ])('a complete snapshot keeps its bytes: %s', (snapshot) => {
-  const [[, bytes]] = new GuardedMachine({ ...ledger()(), snapshot }).source().items()
+  const [[, bytes]] = new GuardedMemory(new GuardedMachine({ ...ledger()(), snapshot })).source().items()
   expect(bytes).toEqual(cbor({ compatible: true }).encode(snapshot()))
 })
 

@@ -1,47 +1,29 @@
 /** Saves a checkpoint as a file, and prepares a new group's start from such a file. */
 import { dirname } from 'node:path'
 import { deriveId, type GroupId, MosaikError } from '@mosaik/core'
-import { deadline } from '@mosaik/core/internal'
-import type { CheckpointView } from '../../disk-machine.ts'
 import type { Index } from '../../logic/types.ts'
 import { storageError, thrownText } from '../../storage/errors.ts'
 import type { LogStore } from '../../storage/types.ts'
 import { decodeNote, type Note } from '../../wire/checkpoint.ts'
 import type { CallLimits } from '../calls/call.ts'
-import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
 import type { GuardedMachine } from '../guarded-machine.ts'
 import type { InitialState } from '../snapshot/backup.ts'
-import type { GuardedDisk } from './guarded-disk.ts'
-import type { CheckpointManager } from './manager.ts'
+import type { StateKeeper } from '../state-keeper.ts'
+import { GuardedDisk } from './guarded-disk.ts'
 
 /** Bytes after which a backup is synced. One large sync at its end would hold up the log's writes. */
 const SYNC_BYTES = 8 * 1024 * 1024
 
-type Member = DriverContext & { readonly reads: PendingReads; readonly checkpoints: CheckpointManager | undefined }
-
-/** Opens a checkpoint that has every command acknowledged before this call. Without `limits`, it opens the last one. */
-export async function openCheckpoint(member: Member, limits?: CallLimits): Promise<{ index: Index; view: CheckpointView }> {
-  const checkpoints = member.checkpoints as CheckpointManager
-  const { machine } = checkpoints
-  machine.checkBackups()
-  if (limits !== undefined) {
-    const { next } = await member.reads.read(() => ({ next: machine.hasChanges ? checkpoints.next : undefined }), limits)
-    const late = (): Error =>
-      new MosaikError('ERR_TIMEOUT', `the group has written no checkpoint for ${limits.timeout} ms: ${member.missing()}`)
-    const signal = AbortSignal.any([checkpoints.signal, limits.signal ?? []].flat())
-    if (next !== undefined) await deadline(member.env.clock, limits.timeout, () => next, late, { signal })
-  }
-  const { newest } = checkpoints
-  if (newest === undefined) throw new MosaikError('ERR_OFFLINE', 'this member has no checkpoint; ask another member, or try again later')
-  return { index: newest.meta.index, view: await machine.view() }
-}
-
 /** See `Group.backup`. */
-export async function saveBackup(member: Member, to: string, limits: CallLimits): Promise<{ index: Index; bytes: number }> {
+export async function saveBackup(
+  member: DriverContext & { readonly snapshots: StateKeeper },
+  to: string,
+  limits: CallLimits,
+): Promise<{ index: Index; bytes: number }> {
   const location = member.env.store.location as NonNullable<LogStore['location']>
   const disk = location.disk.realFiles ?? location.disk
-  const { index, view } = await openCheckpoint(member, limits)
+  const view = await member.snapshots.openBackup(limits)
   const part = `${to}.${member.newId()}.part`
   let [bytes, synced] = [0, 0]
   try {
@@ -61,7 +43,7 @@ export async function saveBackup(member: Member, to: string, limits: CallLimits)
     }
     await disk.rename(part, to)
     await disk.syncDirectory(dirname(to))
-    return { index, bytes }
+    return { index: view.head.index, bytes }
   } catch (cause) {
     await disk.remove(part).catch(() => {})
     limits.signal?.throwIfAborted()
@@ -73,7 +55,7 @@ export async function saveBackup(member: Member, to: string, limits: CallLimits)
 
 /** Checks the file in `restore.from`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
 export function initialStateIn(path: string, host: GuardedMachine, groupId: GroupId): InitialState {
-  const backup = (host.disk as GuardedDisk).openBackup(path)
+  const backup = new GuardedDisk(host).openBackup(path)
   const { meta, rulesVersion = 0 } = (backup.note && noteOf(path, backup.note)) ?? {}
   if (rulesVersion > host.rulesVersion) {
     const message = `${path} has rulesVersion ${rulesVersion}, but the state machine '${host.name}' has ${host.rulesVersion}; run a later release`

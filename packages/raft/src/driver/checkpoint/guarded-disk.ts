@@ -1,30 +1,28 @@
 import { MosaikError } from '@mosaik/core'
-import type { CheckpointBackup, CheckpointView, DiskStateMachine } from '../../disk-machine.ts'
+import { assert } from '@mosaik/core/internal'
+import { type CheckpointBackup, type CheckpointView, type DiskStateMachine, isOnDisk } from '../../disk-machine.ts'
 import { thrownText } from '../../storage/errors.ts'
 import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
+import type { GuardedMachine } from '../guarded-machine.ts'
 import { synchronous } from '../synchronous.ts'
 
 const READING = 'reading its checkpoint'
 const INSTALLING = 'installing a checkpoint'
 
-type Failure = (doing: string, cause: unknown) => Error
 type Commit = Pick<SnapshotReceiver, 'commit'>
 
 /** Calls the methods that only a {@link DiskStateMachine} has, in the order that it expects. They throw `ERR_STORAGE` or `ERR_GROUP_FAILED`. */
 export class GuardedDisk {
   isOpen = false
-  /** Whether the open state is known to fit the log, and the member reports its position. */
-  isReadable = false
-  /** Whether the state may differ from the last checkpoint. */
-  hasChanges = false
   readonly #machine: DiskStateMachine<unknown, unknown, unknown, unknown>
-  readonly #failure: Failure
+  readonly #guard: GuardedMachine
   /** The open views. The set is replaced along with the state. */
   #views = new Set<CheckpointView>()
 
-  constructor(machine: DiskStateMachine<unknown, unknown, unknown, unknown>, failure: Failure) {
-    this.#machine = machine
-    this.#failure = failure
+  constructor(guard: GuardedMachine) {
+    assert(isOnDisk(guard.unguarded), 'only a machine on disk has checkpoints')
+    this.#machine = guard.unguarded
+    this.#guard = guard
   }
 
   get bytes(): number {
@@ -34,7 +32,7 @@ export class GuardedDisk {
   recover(directory: string): Uint8Array | undefined {
     const note = this.#guarded(`opening ${directory}`, () => synchronous('recover', this.#machine.recover(directory)))
     this.isOpen = true
-    this.hasChanges = note === undefined
+    this.#guard.hasChanges = note === undefined
     return note
   }
 
@@ -44,18 +42,20 @@ export class GuardedDisk {
 
   checkpoint(note: Uint8Array): void {
     this.#guarded('writing a checkpoint', () => synchronous('checkpoint', this.#machine.checkpoint(note)))
-    this.hasChanges = false
+    this.#guard.hasChanges = false
   }
 
   applyRules(version: number): void {
-    this.hasChanges = true
+    this.#guard.hasChanges = true
     this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version)))
   }
 
   /** Opens a view of the last checkpoint. It fails with `ERR_OFFLINE` once the state is replaced or the machine is closed. */
   async view(): Promise<CheckpointView> {
     const views = this.#views
-    const view = await Promise.try(() => this.#machine.source()).catch((cause: unknown) => Promise.reject(this.#failure(READING, cause)))
+    const view = await Promise.try(() => this.#machine.source()).catch((cause: unknown) =>
+      Promise.reject(this.#guard.failure(READING, cause)),
+    )
     if (views === this.#views) views.add(view)
     else view.close()
     return { items: (from) => this.#items(view, from), close: () => void (views.delete(view) && view.close()) }
@@ -100,14 +100,13 @@ export class GuardedDisk {
     try {
       return this.#committing(await backup.load(signal))
     } catch (cause) {
-      throw this.#failure('loading the backup', cause)
+      throw this.#guard.failure('loading the backup', cause)
     }
   }
 
   async close(): Promise<void> {
     if (!this.isOpen) return
     this.isOpen = false
-    this.isReadable = false
     this.#closeViews()
     await this.#machine.close?.()
   }
@@ -115,7 +114,7 @@ export class GuardedDisk {
   #committing(next: Commit): Commit {
     const commit = (): void => {
       this.#closeViews()
-      this.hasChanges = true
+      this.#guard.hasChanges = true
       synchronous('commit', next.commit())
     }
     return { commit: () => this.#guarded(INSTALLING, commit) }
@@ -132,7 +131,7 @@ export class GuardedDisk {
     try {
       return work()
     } catch (cause) {
-      throw this.#failure(doing, cause)
+      throw this.#guard.failure(doing, cause)
     }
   }
 }

@@ -1,28 +1,43 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
+import { assert, deadline, isBytes } from '@mosaik/core/internal'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
 import type { GroupDescription } from '../../types.ts'
-import { AnnexReceiver, annexSections } from '../../wire/annex.ts'
+import { AnnexReceiver, annexSections, NO_ITEMS } from '../../wire/annex.ts'
 import { decodeNote, encodeNote, FAREWELL_PART, type Note, packSection, type TransferHead, unpackSections } from '../../wire/checkpoint.ts'
 import { decodeSnapshotFrame, encodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../applier.ts'
+import type { CallLimits } from '../calls/call.ts'
+import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
+import type { InitialState } from '../snapshot/backup.ts'
 import { rootOf } from '../snapshot/chunked-state.ts'
 import { checkFit, DiskRoom } from '../snapshot/disk-room.ts'
 import { SnapshotFetcher } from '../snapshot/fetcher.ts'
-import { type FetchCallbacks, type FetchListener, installFailure, type Snapshots, type TakenSnapshot } from '../snapshot/manager.ts'
 import { RemovedData } from '../snapshot/removed-data.ts'
 import { SnapshotSaver, type UnsavedSnapshot } from '../snapshot/saver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
 import { SnapshotSkips } from '../snapshot/skips.ts'
+import {
+  type BackupView,
+  type FetchCallbacks,
+  type FetchListener,
+  type FormerState,
+  installFailure,
+  type LoadedBackup,
+  type RecoveredMember,
+  stateHeadOf,
+  type StateKeeper,
+  type TakenSnapshot,
+} from '../state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
-import { decodeStoredState, encodeStoredSnapshot, encodeStoredState, type StoredChunks } from '../store.ts'
-import type { GuardedDisk } from './guarded-disk.ts'
+import { decodeStoredState, encodeStoredSnapshot, encodeStoredState } from '../store.ts'
+import { GuardedDisk } from './guarded-disk.ts'
 import { IncomingTransfer } from './incoming.ts'
 import { type Checkpoint, OutgoingTransfers } from './outgoing.ts'
-import { recoverMember, type RecoveredMember } from './recovery.ts'
+import { recoverMember } from './recovery.ts'
 
 /** Time after which the leader appends a mark for a change that no checkpoint covers, ms. */
 const MARK_MS = 1_500
@@ -31,7 +46,7 @@ const WARN_MS = 60_000
 const DIFFERS =
   "the state of the member %s differs from this leader's at index %d, so apply() is not deterministic. The minority rejoins as soon as a majority of the voters agrees"
 
-type Context = DriverContext & { readonly applier: Applier }
+type Context = DriverContext & { readonly applier: Applier; readonly reads: PendingReads; readonly life: { readonly isRunning: boolean } }
 
 interface Fetch {
   readonly index: number
@@ -46,9 +61,8 @@ interface Fetch {
  * client sessions in its note. The store holds only the log, and the metadata of the index after which that log begins.
  * The machine is always written before the store. A checkpoint's root is the hash of the previous root and the digest.
  */
-export class CheckpointManager implements Snapshots {
+export class CheckpointManager implements StateKeeper {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
-  readonly machine: GuardedDisk
   readonly room: DiskRoom
   readonly saver: SnapshotSaver
   readonly skips: SnapshotSkips
@@ -58,6 +72,7 @@ export class CheckpointManager implements Snapshots {
   /** The last checkpoint, unless it belongs to an earlier incarnation. */
   newest: Checkpoint | undefined
   readonly #context: Context
+  readonly #disk: GuardedDisk
   readonly #outgoing: OutgoingTransfers
   readonly #sender: SnapshotSender
   readonly #removedData: RemovedData
@@ -70,13 +85,13 @@ export class CheckpointManager implements Snapshots {
   #markAt: number | undefined
   #warnAt = 0
 
-  constructor(context: Context, machine: GuardedDisk) {
+  constructor(context: Context) {
     this.#context = context
-    this.machine = machine
+    this.#disk = new GuardedDisk(context.env.host)
     this.#removedData = new RemovedData(context)
-    this.#outgoing = new OutgoingTransfers(context, machine, () => this.newest)
+    this.#outgoing = new OutgoingTransfers(context, this.#disk, () => this.newest)
     this.#sender = new SnapshotSender(context, this.counts, this.#outgoing)
-    this.room = new DiskRoom(context)
+    this.room = new DiskRoom(context, this)
     this.saver = new SnapshotSaver(context, this.room)
     this.skips = new SnapshotSkips(context)
   }
@@ -85,18 +100,21 @@ export class CheckpointManager implements Snapshots {
     return this.#aborter.signal
   }
 
-  /** Resolves at the next checkpoint. */
-  get next(): Promise<void> {
-    return this.#next.promise
+  get hasUnsavedChanges(): boolean {
+    return this.#context.env.host.hasChanges
+  }
+
+  get diskBytes(): number {
+    return this.#disk.bytes
   }
 
   describe(): Pick<GroupDescription, 'stateBytes' | 'transfer'> {
     const { head, bytes = 0 } = this.#fetch?.transfer ?? {}
-    return { stateBytes: this.machine.bytes, ...(head && { transfer: { received: bytes, total: Math.max(bytes, head.bytes) } }) }
+    return { stateBytes: this.#disk.bytes, ...(head && { transfer: { received: bytes, total: Math.max(bytes, head.bytes) } }) }
   }
 
   async readStore(): Promise<RecoveredMember> {
-    const recovered = await recoverMember(this.#context, this.machine)
+    const recovered = await recoverMember(this.#context, this.#disk)
     this.newest = recovered.note && { meta: recovered.restored.snapshot as SnapshotMeta, note: recovered.note }
     return recovered
   }
@@ -106,9 +124,53 @@ export class CheckpointManager implements Snapshots {
     return Promise.resolve([])
   }
 
+  checkReadable(): void {
+    if (!this.#disk.isOpen || !this.#context.life.isRunning)
+      throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await group.when.online(), or make a strong query')
+  }
+
+  changeRules(from: number, to: number): void {
+    for (let version = from + 1; version <= to; version++) this.#disk.applyRules(version)
+  }
+
+  clear(): void {
+    this.#disk.receiver().commit()
+    this.#context.applier.startAt(0)
+  }
+
+  /** The next state replaces the machine's file, so nothing is kept. */
+  setAside(): FormerState {
+    return { state: undefined }
+  }
+
+  async loadBackup({ origin, rulesVersion, items }: InitialState, signal: AbortSignal): Promise<LoadedBackup> {
+    assert(!isBytes(items), 'the backup of a machine on disk is a file')
+    const loaded = await this.#disk.load(items, signal)
+    signal.throwIfAborted()
+    loaded.commit()
+    this.#context.applier.startAt(rulesVersion)
+    return { root: origin, save: (meta) => this.#saveFirst(meta) }
+  }
+
+  async openBackup(limits?: CallLimits): Promise<BackupView> {
+    const context = this.#context
+    this.#disk.checkBackups()
+    if (limits !== undefined) {
+      const { next } = await context.reads.read(() => ({ next: this.hasUnsavedChanges ? this.#next.promise : undefined }), limits)
+      const late = (): Error =>
+        new MosaikError('ERR_TIMEOUT', `the group has written no checkpoint for ${limits.timeout} ms: ${context.missing()}`)
+      const signal = AbortSignal.any([this.signal, limits.signal ?? []].flat())
+      if (next !== undefined) await deadline(context.env.clock, limits.timeout, () => next, late, { signal })
+    }
+    if (this.newest === undefined)
+      throw new MosaikError('ERR_OFFLINE', 'this member has no checkpoint; ask another member, or try again later')
+    const head = { ...stateHeadOf(context), index: this.newest.meta.index, count: this.diskBytes }
+    return { head, ...(await this.#disk.view()) }
+  }
+
   /** Writes a checkpoint. It throws rather than rejects, so that no further command is applied after a failure. */
   take(meta: SnapshotMeta): Promise<TakenSnapshot> {
-    const root = rootOf(Buffer.concat([Buffer.from(this.newest?.meta.root ?? '', 'hex'), this.machine.digest()]))
+    const root = rootOf(Buffer.concat([Buffer.from(this.newest?.meta.root ?? '', 'hex'), this.#disk.digest()]))
     this.#write({ ...meta, root })
     this.counts.taken++
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
@@ -120,7 +182,7 @@ export class CheckpointManager implements Snapshots {
   }
 
   /** Makes the state, which has just been replaced, a checkpoint, and lets the store's log begin after it. */
-  saveFirst(meta: SnapshotMeta): Promise<void> {
+  #saveFirst(meta: SnapshotMeta): Promise<void> {
     this.#write(meta)
     return this.saver.saveFetched(withoutChunks(meta))
   }
@@ -131,7 +193,7 @@ export class CheckpointManager implements Snapshots {
     const onFetched: FetchCallbacks['onFetched'] = async ({ meta, commit }) => {
       if (state.lineage?.id !== lineage || state.installing?.index !== meta.index) return listener.onGivenUp()
       commit()
-      const saved = this.saveFirst(meta)
+      const saved = this.#saveFirst(meta)
       listener.onSwapped(meta)
       await saved
       listener.onDone(meta)
@@ -141,14 +203,6 @@ export class CheckpointManager implements Snapshots {
 
   fetchFromOtherLineage(offered: SnapshotMeta, listener: FetchCallbacks & { readonly lineage: LineageId | undefined }): void {
     this.#begin(offered, listener, listener.lineage, true)
-  }
-
-  contributionChunks(): Promise<StoredChunks> {
-    return Promise.resolve({ chunks: [] })
-  }
-
-  storedContributions(): Promise<[]> {
-    return Promise.resolve([])
   }
 
   receive(peer: PeerId, bytes: Uint8Array): void {
@@ -169,7 +223,7 @@ export class CheckpointManager implements Snapshots {
       this.#warnAt = now + WARN_MS
       env.logger.warn(DIFFERS, other, index)
     }
-    if (!this.machine.hasChanges || now < (this.#markAt ??= now + MARK_MS)) return
+    if (!this.hasUnsavedChanges || now < (this.#markAt ??= now + MARK_MS)) return
     this.#markAt = undefined
     incarnation?.runner.submit({ type: 'snapshot-due' })
   }
@@ -194,6 +248,10 @@ export class CheckpointManager implements Snapshots {
     this.newest = undefined
   }
 
+  closeFiles(): Promise<void> {
+    return this.#disk.close()
+  }
+
   /** Makes the current state durable. `moved` is the hard state of a new incarnation in another lineage. */
   #write(meta: SnapshotMeta, moved?: Uint8Array): void {
     const { applier, env, state } = this.#context
@@ -204,10 +262,10 @@ export class CheckpointManager implements Snapshots {
       rulesVersion: applier.rulesVersion,
       hardState: moved ?? encodeStoredState({ incarnation: replaces, lineage, term, vote: undefined, commit: meta.index }),
       replaces,
-      sections: applier.view().map(packSection),
+      sections: applier.view(NO_ITEMS).map(packSection),
       annex: annexSections(applier.annex()).map(packSection),
     })
-    this.machine.checkpoint(note)
+    this.#disk.checkpoint(note)
     this.newest = { meta, note }
     this.#markAt = undefined
     this.#removedData.snapshotTaken()
@@ -231,7 +289,7 @@ export class CheckpointManager implements Snapshots {
     if (this.#fetch?.isOtherLineage === !isOtherLineage) this.#fetch.onGivenUp()
     this.#stopFetching()
     const onError = (error: unknown): void => void (signal.aborted || listener.onError(installFailure(offered, error)))
-    const transfer = new IncomingTransfer(lineage, this.machine.receiver(), ({ meta, term, bytes }) => {
+    const transfer = new IncomingTransfer(lineage, this.#disk.receiver(), ({ meta, term, bytes }) => {
       env.logger.info('this member fetches the checkpoint at index %d, of about %d bytes, from %s', meta.index, bytes, transfer.source)
       if (!isOtherLineage) incarnation?.runner.submit({ type: 'snapshot-chosen', snapshot: meta, term })
       this.room

@@ -4,9 +4,8 @@ import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import { encodeHead, FAREWELL_PART, NOT_YET, sealPart, type TransferHead } from '../../wire/checkpoint.ts'
-import { Chunker, type ChunkStart } from '../../wire/chunks.ts'
+import { Chunker, type ChunkStart, singleItem } from '../../wire/chunks.ts'
 import type { DriverContext } from '../context.ts'
-import { singleItem } from '../guarded-machine.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 
 /** Maximum number of transfers that a member serves at once. A further peer is refused, and tries again. */

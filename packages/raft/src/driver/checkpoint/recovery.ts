@@ -1,24 +1,21 @@
-import type { RestoredState } from '../../logic/effects.ts'
 import type { Log } from '../../logic/log.ts'
 import { storageError, thrownText } from '../../storage/errors.ts'
 import type { LogStore } from '../../storage/types.ts'
 import { decodeNote, type Note } from '../../wire/checkpoint.ts'
 import type { DriverContext } from '../context.ts'
+import type { RecoveredMember } from '../state-keeper.ts'
 import { decodeStoredState, discardStore, encodeStoredSnapshot, encodeStoredState, restoreFrom, unreadable } from '../store.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 
-/** What a member starts from. `note` belongs to `restored.snapshot`. */
-export interface RecoveredMember {
-  readonly incarnation: string
-  readonly restored: RestoredState
-  readonly note?: Uint8Array
-}
-
 /**
  * Opens the machine, and reads the store with the machine's checkpoint as its snapshot. The machine is always written
- * first, so a crash can leave the store one step behind. This function then completes that step from the note.
+ * first, so a crash can leave the store one step behind. This function then completes that step from the note. The
+ * returned `note` belongs to `restored.snapshot`.
  */
-export async function recoverMember(context: DriverContext, machine: GuardedDisk): Promise<RecoveredMember> {
+export async function recoverMember(
+  context: DriverContext,
+  machine: GuardedDisk,
+): Promise<RecoveredMember & { readonly note?: Uint8Array }> {
   const { store, background, logger } = context.env
   const directory = await makeDirectory(store)
   if (context.ended !== undefined) throw context.ended

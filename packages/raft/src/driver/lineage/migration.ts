@@ -18,7 +18,7 @@ import { decodeEntryData } from '../../wire/entry-codec.ts'
 import type { Applier } from '../applier.ts'
 import type { CallLanes } from '../calls/call-lanes.ts'
 import type { DriverContext, Incarnation, MemberEnvironment } from '../context.ts'
-import type { FetchedSnapshot, Snapshots } from '../snapshot/manager.ts'
+import type { FetchedSnapshot, FormerState, StateKeeper } from '../state-keeper.ts'
 import { encodeStoredState, unreadable } from '../store.ts'
 import type { Contributor } from './contributor.ts'
 import { lineageEvent } from './events.ts'
@@ -45,7 +45,7 @@ const DISCARDED =
 export interface MigrationContext extends DriverContext {
   readonly calls: CallLanes
   readonly applier: Applier
-  readonly snapshots: Snapshots
+  readonly snapshots: StateKeeper
   readonly resubmission: Resubmission
   readonly contributor: Contributor
 }
@@ -64,7 +64,7 @@ interface FormerLineage {
    */
   readonly contribution: Contribution | 'pending' | undefined
   /** Data for the `superseded` event, until that is emitted. */
-  readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
+  readonly unreported: { readonly former: FormerState; directory: string | undefined } | undefined
 }
 
 type Successor = Extract<Effect, { type: 'need-successor' }>
@@ -162,7 +162,7 @@ export class LineageMigration {
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
     const mergesStates = isSound && applier.merger.mergesStates
     const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
-    const unreported = { former: env.host.state(), directory: undefined }
+    const unreported = { former: this.#context.snapshots.setAside(), directory: undefined }
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
   }
 
@@ -299,7 +299,7 @@ export class LineageMigration {
     const all = unmergedCommandsOf(line, descent, held)
     const isMerged = applier.merger.mergesStates && !env.isVisitor
     const contribution = isMerged ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
-    const former = all.isComplete ? undefined : env.host.state()
+    const former = all.isComplete ? {} : snapshots.setAside()
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()
     if (this.#hasEnded()) return
@@ -434,7 +434,7 @@ interface Loss {
   readonly by: Lineage['id']
   readonly legacy: UnmergedCommands
   readonly directory: string | undefined
-  readonly former: unknown
+  readonly former: FormerState
 }
 
 function supersededEvent({ host }: MemberEnvironment, loss: Loss): Extract<GroupEvent, { type: 'superseded' }> {
@@ -449,6 +449,6 @@ function supersededEvent({ host }: MemberEnvironment, loss: Loss): Extract<Group
     entries,
     complete: legacy.isComplete,
     ...(directory !== undefined && { directory }),
-    ...(!legacy.isComplete && { state: former }),
+    ...(!legacy.isComplete && former),
   }
 }

@@ -41,7 +41,7 @@ interface Manifest {
 export async function encodeGroupBackup(
   { clock, background, groupId, label }: MemberEnvironment,
   { lineage, index, count: entries, machine }: StateHead,
-  source: SnapshotSource,
+  source: Pick<SnapshotSource, 'items'>,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   // oxlint-disable-next-line no-restricted-globals -- only formats the clock's time

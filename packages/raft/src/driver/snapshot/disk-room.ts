@@ -10,6 +10,7 @@ const COMPACT_MS = 5 * 60_000
 export class DiskRoom implements VolumeUser {
   lacksRoom = false
   readonly #context: DriverContext
+  readonly #keeper: { readonly diskBytes: number }
   /** Undefined for a store in memory, and until the store has been measured. */
   #volume: StoreVolume | undefined
   #joining: Promise<void> | undefined
@@ -20,7 +21,8 @@ export class DiskRoom implements VolumeUser {
   #save: { readonly bytes: number; written: number } | undefined
   #compactedAt: number
 
-  constructor(context: DriverContext) {
+  constructor(context: DriverContext, keeper: { readonly diskBytes: number }) {
+    this.#keeper = keeper
     this.#context = context
     this.#compactedAt = context.env.clock.monotonic()
   }
@@ -34,8 +36,8 @@ export class DiskRoom implements VolumeUser {
   }
 
   get held(): number {
-    const { store, host } = this.#context.env
-    return store.bytes + (store.snapshot?.bytes ?? 0) + (host.disk?.bytes ?? 0)
+    const { store } = this.#context.env
+    return store.bytes + (store.snapshot?.bytes ?? 0) + this.#keeper.diskBytes
   }
 
   get needed(): number {

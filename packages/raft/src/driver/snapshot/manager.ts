@@ -1,8 +1,9 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
+import { assert, isBytes } from '@mosaik/core/internal'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta, SnapshotSize } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index, LineageId } from '../../logic/types.ts'
-import type { SnapshotSource } from '../../types.ts'
+import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import {
   AnnexReceiver,
   annexSections,
@@ -12,18 +13,37 @@ import {
   type ReceivedAnnex,
   levelListedIn,
 } from '../../wire/annex.ts'
-import { Chunker, sectionOf, Unchunker } from '../../wire/chunks.ts'
+import { unpooledCopy } from '../../wire/bytes.ts'
+import { Chunker, readItemRecords, recordSize, sectionOf, singleItem, Unchunker } from '../../wire/chunks.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../applier.ts'
+import type { CallLimits } from '../calls/call.ts'
+import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
 import { AnnexFetcher, type AnnexRequest } from '../lineage/annex-fetcher.ts'
 import type { Contributor } from '../lineage/contributor.ts'
+import {
+  type BackupView,
+  type FetchCallbacks,
+  type FetchListener,
+  type FormerState,
+  installFailure,
+  type LoadedBackup,
+  type NextIncarnation,
+  type RecoveredMember,
+  stateHeadOf,
+  type StateKeeper,
+  type StoredContributions,
+  type TakenSnapshot,
+} from '../state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
-import { encodeStoredSnapshot, type StoredChunks, unreadable } from '../store.ts'
+import { discardStore, encodeStoredSnapshot, restoreFrom, unreadable } from '../store.ts'
+import type { InitialState } from './backup.ts'
 import { type ChunkedState, chunkState } from './chunked-state.ts'
 import { DiskRoom } from './disk-room.ts'
 import { SnapshotFetcher } from './fetcher.ts'
-import { SnapshotInstaller } from './installer.ts'
+import { GuardedMemory } from './guarded-memory.ts'
+import { ITEMS_PER_STEP, SnapshotInstaller } from './installer.ts'
 import { RemovedData } from './removed-data.ts'
 import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from './saver.ts'
 import { SnapshotSender } from './sender.ts'
@@ -40,6 +60,7 @@ const REENCODED =
 interface SnapshotContext extends DriverContext {
   readonly applier: Applier
   readonly contributor: Contributor
+  readonly reads: PendingReads
 }
 
 /** The state as of a `snapshot-mark` entry, with its {@link AnnexView annex}. */
@@ -52,73 +73,23 @@ interface Snapshot {
 
 type UnhashedSnapshot = Omit<Snapshot, 'state'> & { readonly sections: readonly SnapshotSource[] }
 
-export interface FetchListener {
-  /**
-   * Called when the fetched snapshot has replaced the state machine's state, but has not been written to the store yet.
-   */
-  onSwapped(meta: SnapshotMeta): void
-  /** Called when the snapshot has replaced the log in the store. */
-  onDone(meta: SnapshotMeta): void
-  /** Called when no member has delivered the snapshot. */
-  onGivenUp(): void
-  /** Called with an error that fails the group on this node. */
-  onError(error: Error): void
-}
-
-export interface FetchCallbacks {
-  /** Returns the members that may have the snapshot. */
-  readonly peers: () => readonly PeerId[]
-  /**
-   * Called when all chunks have arrived and been verified. The fetched state has not replaced the current one yet;
-   * `fetched.commit()` does that.
-   */
-  onFetched(fetched: FetchedSnapshot): Promise<void>
-  /** Called when the fetch is abandoned because no member has delivered the snapshot. */
-  onGivenUp(): void
-  onError(error: Error): void
-}
-
-export interface FetchedSnapshot {
-  /** A checkpoint may be later than the one that was requested. */
-  readonly meta: SnapshotMeta
-  readonly commit: () => void
-  /**
-   * Stores the committed snapshot of another lineage, to which this member is moving. The snapshot replaces everything in
-   * the store, and this member starts to offer it. Resolves with the directory of the old log, if the store keeps that.
-   */
-  readonly succeed: (next: NextIncarnation) => Promise<string | undefined>
-}
-
 type Fetching = Omit<FetchCallbacks, 'onFetched'> & { onFetched(installer: SnapshotInstaller): Promise<void> }
-
-/** What the driver needs of a member's snapshots. A machine on disk has a `CheckpointManager` for that. */
-export type Snapshots = Pick<SnapshotManager, keyof SnapshotManager>
-
-/** What a member stores beside the snapshot of the lineage that it moves to. */
-interface NextIncarnation {
-  readonly incarnation: string
-  readonly hardState: Uint8Array
-  /** Id of the lineage that the member is leaving. */
-  readonly name: string
-}
-
-/** A local snapshot that has been hashed. */
-export interface TakenSnapshot extends SnapshotSize {
-  readonly root: string
-}
 
 /**
  * Manages a member's snapshots. It hashes each local snapshot, then stores and serves it once a majority has confirmed
  * its root hash. It also fetches snapshots from other members.
  */
-export class SnapshotManager {
+export class SnapshotManager implements StateKeeper {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
   readonly room: DiskRoom
   readonly saver: SnapshotSaver
   readonly skips: SnapshotSkips
-  /** Size of the newest snapshot that this member serves. */
+  readonly hasUnsavedChanges = false
+  readonly diskBytes = 0
+  readonly contributions: StoredContributions = { encode: () => this.#chunksOf(undefined), read: () => this.#storedContributions() }
   size: SnapshotSize | undefined
   readonly #context: SnapshotContext
+  readonly #memory: GuardedMemory
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
   readonly #removedData: RemovedData
@@ -144,9 +115,10 @@ export class SnapshotManager {
 
   constructor(context: SnapshotContext) {
     this.#context = context
+    this.#memory = new GuardedMemory(context.env.host)
     this.#removedData = new RemovedData(context)
     this.#sender = new SnapshotSender(context, this.counts)
-    this.room = new DiskRoom(context)
+    this.room = new DiskRoom(context, this)
     this.saver = new SnapshotSaver(context, this.room)
     this.skips = new SnapshotSkips(context)
   }
@@ -159,12 +131,74 @@ export class SnapshotManager {
 
   #newInstaller({ index, root }: SnapshotMeta, annex: ReceivedAnnex | undefined, isOwn: boolean = false): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(applier.receiver(index, annex, isOwn), env.settings.sync.fetchBatchSize, env.host.profile.isOwn, root)
+    const receiver = applier.receiver(index, annex, this.#memory.receiver(annex?.stamps, isOwn))
+    const commit = (): readonly SnapshotSource[] => {
+      receiver.commit()
+      return this.#view()
+    }
+    return new SnapshotInstaller({ ...receiver, commit }, env.settings.sync.fetchBatchSize, env.host.profile.isOwn, root)
+  }
+
+  #view(): readonly SnapshotSource[] {
+    return this.#context.applier.view(this.#memory.view())
+  }
+
+  describe(): Record<never, never> {
+    return {}
+  }
+
+  /** Like `restoreFrom`, but first discards the snapshot of a founder that stopped before it had created its lineage. */
+  async readStore(): Promise<RecoveredMember | undefined> {
+    const { store, background } = this.#context.env
+    const stored = await restoreFrom(store, () => background.next())
+    if (stored?.restored.snapshot?.configuration.voters.length !== 0 || stored.restored.hardState.lineage !== undefined) return stored
+    await discardStore(store, this.#context.newIncarnationId())
+    return restoreFrom(store)
+  }
+
+  clear(): void {
+    this.#memory.clear()
+    this.#context.applier.startAt(0)
+  }
+
+  setAside(): FormerState {
+    return { state: this.#memory.state() }
+  }
+
+  async loadBackup({ index, rulesVersion, items }: InitialState, signal: AbortSignal): Promise<LoadedBackup> {
+    assert(isBytes(items), 'the backup of a machine in memory consists of items')
+    const { env, applier } = this.#context
+    const { background, host, settings } = env
+    const receiver = this.#memory.receiver()
+    for (let at = 0; at < items.length;) {
+      const size = readItemRecords(items.subarray(at), ITEMS_PER_STEP).reduce((sum, item) => sum + recordSize(item), 0)
+      // A machine may keep an item, and a view would keep the whole backup in memory.
+      receiver.add(readItemRecords(unpooledCopy(items.subarray(at, (at += size)))))
+      await background.next()
+      signal.throwIfAborted()
+    }
+    receiver.commit()
+    applier.startAt(rulesVersion)
+    const state = await chunkState(this.#view(), settings.sync.fetchBatchSize, { background, signal }).catch((error: unknown) => {
+      if (host.isKeyed || signal.aborted) throw error
+      // The machine gives no complete snapshot, but the backup is one.
+      this.skips.add(index, error as Error)
+      const saved = singleItem(unpooledCopy((readItemRecords(items)[0] as SnapshotItem)[1]))
+      return chunkState(applier.view(saved), settings.sync.fetchBatchSize, { background, signal })
+    })
+    return { root: state.root, save: (meta) => this.#saveFirst(meta, state) }
+  }
+
+  async openBackup(limits?: CallLimits): Promise<BackupView> {
+    const open = (): BackupView => {
+      const source = this.#memory.source()
+      return { head: { ...stateHeadOf(this.#context), count: source.count }, items: () => source.items(), close: () => {} }
+    }
+    return limits === undefined ? open() : this.#context.reads.read(open, limits)
   }
 
   /**
-   * Takes a snapshot of the state and computes its root hash. `sections` holds read-only views of the parts of the
-   * state. The snapshot is kept until a majority confirms its root hash.
+   * Takes a snapshot of the state and computes its root hash. The snapshot is kept until a majority confirms it.
    *
    * Snapshots are hashed one at a time, so this one may have to wait. The promise resolves with undefined in these
    * cases:
@@ -173,10 +207,10 @@ export class SnapshotManager {
    *
    * Rejects if the machine gives no complete snapshot.
    */
-  take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
+  take({ index }: SnapshotMeta): Promise<TakenSnapshot | undefined> {
     const { applier, env } = this.#context
     const { signal } = this.#aborter
-    this.#unhashed.set(index, { sections, annex: applier.annex(), stateBytes: this.#noteSnapshot() })
+    this.#unhashed.set(index, { sections: this.#view(), annex: applier.annex(), stateBytes: this.#noteSnapshot() })
     for (const oldest of this.#unhashed.keys()) {
       if (this.#unhashed.size < MAX_HELD) break
       this.#unhashed.delete(oldest)
@@ -231,13 +265,12 @@ export class SnapshotManager {
   }
 
   /** Stores and serves the snapshot with which a new group begins. Rejects with the store's error. */
-  saveFirst(meta: SnapshotMeta, state: ChunkedState): Promise<void> {
+  #saveFirst(meta: SnapshotMeta, state: ChunkedState): Promise<void> {
     const snapshot = { state, annex: this.#context.applier.annex(), stateBytes: this.#noteSnapshot() }
     this.#offer(meta, snapshot)
     return this.saver.saveFetched(this.#unsaved(meta, snapshot))
   }
 
-  /** Aborts at the next `reset` or `close`. */
   get signal(): AbortSignal {
     return this.#aborter.signal
   }
@@ -248,7 +281,6 @@ export class SnapshotManager {
     this.#begin(meta, { ...listener, peers: this.#peers, onFetched }, false)
   }
 
-  /** Fetches the snapshot of another lineage. The listener decides whether to install it. */
   fetchFromOtherLineage(meta: SnapshotMeta, listener: FetchCallbacks & { readonly lineage: LineageId | undefined }): void {
     const onFetched = (installer: SnapshotInstaller): Promise<void> => {
       let state: ChunkedState
@@ -274,13 +306,7 @@ export class SnapshotManager {
     return undefined
   }
 
-  /** Encodes this member's pending {@link Contribution contributions} as a snapshot without a state. */
-  contributionChunks(): Promise<StoredChunks> {
-    return this.#chunksOf(undefined)
-  }
-
-  /** Reads back what `contributionChunks` has encoded. Throws `ERR_STORAGE`. */
-  async storedContributions(): Promise<Contribution[]> {
+  async #storedContributions(): Promise<Contribution[]> {
     const annex = new AnnexReceiver()
     const unchunker = new Unchunker()
     try {
@@ -366,7 +392,6 @@ export class SnapshotManager {
     })
   }
 
-  /** Handles a snapshot request or response from `peer`. Throws `ERR_PROTOCOL` if the frame is malformed. */
   receive(peer: PeerId, bytes: Uint8Array): void {
     const frame = decodeSnapshotFrame(bytes)
     if (frame.type === 'ask') this.#sender.ask(peer, frame.index, frame.part, frame.annexOf)
@@ -374,7 +399,6 @@ export class SnapshotManager {
     else if (frame.annexOf === this.#annexFetch?.root) this.#annexFetch.fetcher.answer(peer, frame)
   }
 
-  /** Whether a fetch has been requested since the last `reset`. */
   get hasFetched(): boolean {
     return this.#requested !== undefined
   }
@@ -390,7 +414,6 @@ export class SnapshotManager {
     this.#annexFetch?.fetcher.disconnected(peer)
   }
 
-  /** Discards all snapshots and fetches before a new incarnation. Resolves when no snapshot is being saved. */
   async reset(): Promise<void> {
     this.close()
     this.#aborter = new AbortController()
@@ -495,9 +518,4 @@ async function* until(
     signal?.throwIfAborted()
     yield chunk
   }
-}
-
-export function installFailure({ index }: SnapshotMeta, cause: unknown): MosaikError {
-  if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
-  return new MosaikError('ERR_GROUP_FAILED', `the snapshot at index ${index} cannot be installed: ${String(cause)}`, { cause })
 }

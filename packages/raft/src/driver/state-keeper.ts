@@ -1,0 +1,160 @@
+import { MosaikError, type PeerId } from '@mosaik/core'
+import type { RestoredState } from '../logic/effects.ts'
+import type { SnapshotMeta, SnapshotSize } from '../logic/snapshot/snapshot-meta.ts'
+import type { LineageId } from '../logic/types.ts'
+import type { GroupDescription, SnapshotItem } from '../types.ts'
+import type { Contribution } from '../wire/annex.ts'
+import type { StateHead } from '../wire/state-copy.ts'
+import type { Applier } from './applier.ts'
+import type { CallLimits } from './calls/call.ts'
+import type { DriverContext } from './context.ts'
+import type { InitialState } from './snapshot/backup.ts'
+import type { DiskRoom } from './snapshot/disk-room.ts'
+import type { SnapshotSaver } from './snapshot/saver.ts'
+import type { SnapshotSkips } from './snapshot/skips.ts'
+import type { SnapshotCounts } from './status/metrics.ts'
+import type { StoredChunks } from './store.ts'
+
+/** Stores, sends and replaces a member's state: `SnapshotManager` for a machine in memory, and `CheckpointManager` for one on disk. */
+export interface StateKeeper {
+  readonly counts: SnapshotCounts
+  readonly room: DiskRoom
+  readonly saver: SnapshotSaver
+  readonly skips: SnapshotSkips
+  /** Size of the newest snapshot that this member serves, if its cost depends on that. */
+  readonly size: SnapshotSize | undefined
+  /** Aborts at the next `reset` or `close`. */
+  readonly signal: AbortSignal
+  /** Whether a fetch has been requested since the last `reset`. */
+  readonly hasFetched: boolean
+  /** Whether the state has changes that a checkpoint must follow, even if the group is idle. */
+  readonly hasUnsavedChanges: boolean
+  /** Size of the machine's own files, in bytes. */
+  readonly diskBytes: number
+  /** Absent for a machine on disk, which cannot merge. */
+  readonly contributions?: StoredContributions
+  describe(): Pick<GroupDescription, 'stateBytes' | 'transfer'>
+
+  /** Returns what the member starts from, or undefined if the store is empty. */
+  readStore(): Promise<RecoveredMember | undefined>
+  /** Installs the stored snapshot, and returns the stored contributions. Throws `ERR_STORAGE`. */
+  installStored(meta: SnapshotMeta): Promise<Contribution[]>
+  /** Throws `ERR_OFFLINE` if a weak query must not read the state now. */
+  checkReadable?(): void
+  /** Changes the state from one version of the rules to another, if the machine has to. */
+  changeRules?(from: number, to: number): void
+  /** Resets the state to what it was before the first command. */
+  clear(): void
+  /** Keeps the state of a lineage that this member is leaving, as a value or as a file. */
+  setAside(): FormerState
+  loadBackup(initial: InitialState, signal: AbortSignal): Promise<LoadedBackup>
+  /** Opens a state that has every command acknowledged before this call. Without `limits`, it opens the one at hand. */
+  openBackup(limits?: CallLimits): Promise<BackupView>
+
+  /** Takes the snapshot of a mark. Resolves with undefined if the snapshot is dropped. */
+  take(meta: SnapshotMeta): Promise<TakenSnapshot | undefined>
+  /** Called when a majority has confirmed the root of a snapshot that this member has taken. */
+  settle(meta: SnapshotMeta): void
+  /** Fetches and installs a snapshot. Cancels any fetch in progress. */
+  fetch(meta: SnapshotMeta, listener: FetchListener): void
+  /** Fetches the snapshot of another lineage. The listener decides whether to install it. */
+  fetchFromOtherLineage(meta: SnapshotMeta, listener: FetchCallbacks & { readonly lineage: LineageId | undefined }): void
+  /** Handles a snapshot request or response from `peer`. Throws `ERR_PROTOCOL` if the frame is malformed. */
+  receive(peer: PeerId, bytes: Uint8Array): void
+  disconnected(peer: PeerId): void
+  tick(now: number): void
+  /** Discards all snapshots and fetches before a new incarnation. Resolves when no snapshot is being saved. */
+  reset(): Promise<void>
+  close(): void
+  /** Closes the machine's files, before the store whose lock covers them. */
+  closeFiles?(): Promise<void>
+}
+
+/** Keeps a member's pending {@link Contribution contributions} in its store, as a snapshot without a state. */
+export interface StoredContributions {
+  encode(): Promise<StoredChunks>
+  /** Throws `ERR_STORAGE`. */
+  read(): Promise<Contribution[]>
+}
+
+export interface RecoveredMember {
+  readonly incarnation: string
+  readonly restored: RestoredState
+}
+
+export interface FormerState {
+  readonly state?: unknown
+}
+
+/** A backup that has become the machine's state, but is not stored yet. */
+export interface LoadedBackup {
+  readonly root: string
+  readonly save: (meta: SnapshotMeta) => Promise<void>
+}
+
+export interface BackupView {
+  readonly head: StateHead
+  items(): Iterable<SnapshotItem>
+  close(): void
+}
+
+export interface FetchListener {
+  /**
+   * Called when the fetched snapshot has replaced the state machine's state, but has not been written to the store yet.
+   */
+  onSwapped(meta: SnapshotMeta): void
+  /** Called when the snapshot has replaced the log in the store. */
+  onDone(meta: SnapshotMeta): void
+  /** Called when no member has delivered the snapshot. */
+  onGivenUp(): void
+  /** Called with an error that fails the group on this node. */
+  onError(error: Error): void
+}
+
+export interface FetchCallbacks {
+  /** Returns the members that may have the snapshot. */
+  readonly peers: () => readonly PeerId[]
+  /**
+   * Called when all chunks have arrived and been verified. The fetched state has not replaced the current one yet;
+   * `fetched.commit()` does that.
+   */
+  onFetched(fetched: FetchedSnapshot): Promise<void>
+  /** Called when the fetch is abandoned because no member has delivered the snapshot. */
+  onGivenUp(): void
+  onError(error: Error): void
+}
+
+export interface FetchedSnapshot {
+  /** A checkpoint may be later than the one that was requested. */
+  readonly meta: SnapshotMeta
+  readonly commit: () => void
+  /**
+   * Stores the committed snapshot of another lineage, to which this member is moving. The snapshot replaces everything in
+   * the store, and this member starts to offer it. Resolves with the directory of the old log, if the store keeps that.
+   */
+  readonly succeed: (next: NextIncarnation) => Promise<string | undefined>
+}
+
+/** What a member stores beside the snapshot of the lineage that it moves to. */
+export interface NextIncarnation {
+  readonly incarnation: string
+  readonly hardState: Uint8Array
+  /** Id of the lineage that the member is leaving. */
+  readonly name: string
+}
+
+/** A local snapshot that has been hashed. */
+export interface TakenSnapshot extends SnapshotSize {
+  readonly root: string
+}
+
+/** Describes a member's current state, for a copy of it. */
+export function stateHeadOf({ view, applier, env: { host } }: DriverContext & { readonly applier: Applier }): Omit<StateHead, 'count'> {
+  const machine = { name: host.name, isKeyed: host.isKeyed, rulesVersion: applier.rulesVersion }
+  return { lineage: view.lineage, index: view.position.value.index, ...(host.profile.isOwn && { machine }) }
+}
+
+export function installFailure({ index }: SnapshotMeta, cause: unknown): MosaikError {
+  if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
+  return new MosaikError('ERR_GROUP_FAILED', `the snapshot at index ${index} cannot be installed: ${String(cause)}`, { cause })
+}
