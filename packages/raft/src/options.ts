@@ -154,7 +154,7 @@ function limitsFor(retention: JoinOptions['retention'], defaults: Limits): Limit
   const { entries, bytes } = check.options('retention', retention)
   const tailEntries = check.integer('retention.entries', entries, { min: 1, max: MAX_RETENTION, default: defaults.tailEntries })
   const tailBytes = check.integer('retention.bytes', bytes, { min: 1, default: defaults.tailBytes })
-  const due = (tail: number, most: number): number => (defaults.hasCheckpoints === true ? Math.min(tail, most) : 2 * tail)
+  const due = (tail: number, most: number): number => (defaults.adoptsOwnSnapshot === true ? Math.min(tail, most) : 2 * tail)
   return {
     ...defaults,
     tailEntries,

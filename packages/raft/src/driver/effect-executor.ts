@@ -19,6 +19,7 @@ import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
 import type { StateKeeper } from './state-keeper.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
+import { withoutChunks } from './snapshot/saver.ts'
 
 export interface ExecutorContext extends DriverContext {
   readonly leadership: MemberLeadership
@@ -105,7 +106,9 @@ export class EffectExecutor {
       case 'take-snapshot':
         return this.#takeSnapshot(effect.snapshot, incarnation)
       case 'snapshot-settled':
-        return context.snapshots.settle(effect.snapshot)
+        return context.snapshots.settle?.(effect.snapshot)
+      case 'log-start':
+        return context.snapshots.saver.saveOwn(withoutChunks(effect.base))
       case 'need-snapshot':
         return this.#fetchSnapshot(effect.snapshot, incarnation)
       case 'need-backup':

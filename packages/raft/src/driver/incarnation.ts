@@ -144,6 +144,7 @@ class RunningIncarnation implements Incarnation {
         maxLevel: settings.maxLevel,
         preferredLevel: context.env.host.preferredLevel,
         rulesVersion: context.env.host.rulesVersion,
+        startsAtNewestRules: context.env.host.profile.startsAtNewestRules,
         limits: settings.limits,
       },
       prng,

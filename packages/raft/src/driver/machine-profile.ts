@@ -53,7 +53,8 @@ const ON_DISK: MachineProfile = {
   // Checkpoints are cheap, so they are frequent. Transfers are not, so the log behind a checkpoint is long.
   limits: {
     ...DEFAULT_LIMITS,
-    hasCheckpoints: true,
+    adoptsOwnSnapshot: true,
+    maxBacklog: 2_048,
     snapshotEntries: 2_048,
     snapshotBytes: 4 * 1024 * 1024,
     tailEntries: 131_072,

@@ -53,8 +53,8 @@ export interface StateKeeper {
 
   /** Takes the snapshot of a mark. Resolves with undefined if the snapshot is dropped. */
   take(meta: SnapshotMeta): Promise<TakenSnapshot | undefined>
-  /** Called when a majority has confirmed the root of a snapshot that this member has taken. */
-  settle(meta: SnapshotMeta): void
+  /** Called when a majority has confirmed the root of a snapshot that this member has taken. A checkpoint needs no confirmation. */
+  settle?(meta: SnapshotMeta): void
   /** Fetches and installs a snapshot. Cancels any fetch in progress. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void
   /** Fetches the snapshot of another lineage. The listener decides whether to install it. */

@@ -213,7 +213,7 @@ function restore(s: State, restored: RestoredState): void {
     if (restored.log === undefined) s.log.reset(snapshot)
     s.snapshot = snapshot
     s.lastMark = snapshot.index
-    if (s.options.limits.hasCheckpoints === true) s.taken.push(snapshot) // it may not have been compared yet
+    if (s.options.limits.adoptsOwnSnapshot === true) s.taken.push(snapshot) // it may not have been compared yet
     noteSnapshotSize(s, restored.size)
   }
   // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.

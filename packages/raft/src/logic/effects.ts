@@ -39,9 +39,11 @@ export type Effect =
   | { readonly type: 'need-backup' }
   /**
    * A majority of the voters has computed the same root hash for this snapshot. The driver must keep the snapshot and
-   * serve it to other members. It may discard older snapshots. With checkpoints, it describes where the stored log may begin.
+   * serve it to other members. It may discard older snapshots.
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
+  /** The stored log may begin after `base`, which a checkpoint covers. `base` has no root. */
+  | { readonly type: 'log-start'; readonly base: SnapshotMeta }
   /**
    * Lets the store discard the log entries up to index `upTo`. Before it discards them, the store must save the
    * snapshot that replaces them.

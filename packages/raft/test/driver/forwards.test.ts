@@ -47,7 +47,7 @@ async function follower() {
   const key = groupKey('forwards')
   const settings = groupSettings({ key }, false)
   const env = {
-    host: {},
+    host: { profile: {} },
     me,
     key,
     settings,

@@ -145,7 +145,7 @@ describe('a transfer', () => {
     ['ready', { applied: 79_000, commit: 80_000, leaderCommit: 80_000 }],
   ])('leaves a member %s, by the writes that were made meanwhile: %o', (phase, position) => {
     const log = { termAt: () => 1, lastIndex: position.commit, configuration: { voters: [] } }
-    const options = { quorum: 1, limits: { hasCheckpoints: true } }
+    const options = { quorum: 1, limits: { maxBacklog: 2_048 } }
     const state = { ...position, log, options, term: 1, leader: 'ann', peers: new Map(), refused: [] }
     expect(advanceReadiness({ ...NOT_READY, target: 100 }, state, { now: 0, unbonded: [] }).phase).toBe(phase)
   })

@@ -17,7 +17,7 @@ import { rootOf } from '../snapshot/chunked-state.ts'
 import { checkFit, DiskRoom } from '../snapshot/disk-room.ts'
 import { SnapshotFetcher } from '../snapshot/fetcher.ts'
 import { RemovedData } from '../snapshot/removed-data.ts'
-import { SnapshotSaver, type UnsavedSnapshot } from '../snapshot/saver.ts'
+import { SnapshotSaver, withoutChunks } from '../snapshot/saver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
 import { SnapshotSkips } from '../snapshot/skips.ts'
 import {
@@ -174,11 +174,6 @@ export class CheckpointManager implements StateKeeper {
     this.#write({ ...meta, root })
     this.counts.taken++
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
-  }
-
-  /** Stores the metadata of an index that a checkpoint covers, so that the store can drop the log up to there. */
-  settle(meta: SnapshotMeta): void {
-    this.saver.saveOwn(withoutChunks(meta))
   }
 
   /** Makes the state, which has just been replaced, a checkpoint, and lets the store's log begin after it. */
@@ -352,8 +347,4 @@ export class CheckpointManager implements StateKeeper {
     if (transfer.source !== undefined)
       this.#context.incarnation?.sendFrame(transfer.source, encodeSnapshotFrame({ type: 'ask', index, part: FAREWELL_PART }))
   }
-}
-
-function withoutChunks(meta: SnapshotMeta): UnsavedSnapshot {
-  return { meta, stateBytes: undefined, chunks: () => Promise.resolve({ chunks: [], bytes: 0 }) }
 }

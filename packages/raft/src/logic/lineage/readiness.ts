@@ -8,9 +8,6 @@ import { standingOf, type State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
 import { peerAhead } from './recovery.ts'
 
-/** Most committed entries that a machine on disk may have yet to apply when its member becomes ready. */
-const MAX_BACKLOG = 2_048
-
 /**
  * Why a member waits for a peer:
  * - `joining`: the peer belongs to another lineage, and may move to this one.
@@ -92,7 +89,7 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
 
 /** The transfer of a state on disk takes minutes. Calls would time out behind the writes of that time, which `target` lacks. */
 function hasBacklog({ options, leading, commit, leaderCommit, applied }: State): boolean {
-  return options.limits.hasCheckpoints === true && leading === undefined && Math.max(commit, leaderCommit) - applied > MAX_BACKLOG
+  return leading === undefined && Math.max(commit, leaderCommit) - applied > (options.limits.maxBacklog ?? Infinity)
 }
 
 /** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */

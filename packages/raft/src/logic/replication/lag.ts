@@ -30,7 +30,7 @@ export function advanceLag(before: Lag | undefined, s: Readonly<State>, now: num
   const next = { since: now, target: s.leaderCommit, missing, isLate: false, fetched: before?.fetched }
   if (missing === Infinity) {
     const fetched = s.installing?.offered ?? s.installing?.index ?? next.fetched
-    const outdated = s.options.limits.hasCheckpoints === true ? `${OUTDATED}, or raise retention on all members` : OUTDATED
+    const outdated = s.options.limits.maxBacklog !== undefined ? `${OUTDATED}, or raise retention on all members` : OUTDATED
     const isRepeated = next.fetched !== undefined && fetched !== next.fetched
     return { ...next, target: Infinity, isLate: true, fetched, warning: isRepeated ? outdated : undefined }
   }

@@ -128,7 +128,7 @@ export function onSnapshotTaken(s: State, taken: Extract<Event, { type: 'snapsho
   if (s.lineage === undefined || s.log.termAt(index) === undefined) return
   const snapshot = metaOf(s, index, root)
   s.taken.push(snapshot)
-  if (s.options.limits.hasCheckpoints === true) adopt(s, snapshot)
+  if (s.options.limits.adoptsOwnSnapshot === true) adopt(s, snapshot)
   if (s.taken.length > MAX_TAKEN) s.taken.shift()
   if (s.rooted?.mark === index) settleSnapshot(s, index, s.rooted.root)
   else reportSnapshot(s)
@@ -164,7 +164,7 @@ function tallyRoots(s: State, mark: Index, root: string): void {
   }
   const reported = [...counts.values()].reduce((sum, each) => sum + each, 0)
   if (reported === configuration.voters.length && Math.max(...counts.values()) < majorityOf(configuration)) {
-    if (s.options.limits.hasCheckpoints === true) {
+    if (s.options.limits.adoptsOwnSnapshot === true) {
       // A last checkpoint brings every acknowledged command into each member's file.
       leading.rooted = s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
       return void appendOwn(s, { kind: 'snapshot-root', mark, root: NO_ROOT })
@@ -183,12 +183,12 @@ function tallyRoots(s: State, mark: Index, root: string): void {
  * halts. After a replay it keeps its log instead, since every member of a corrected release would compute another root.
  */
 export function settleSnapshot(s: State, mark: Index, root: string): void {
-  const { hasCheckpoints = false } = s.options.limits
-  if (hasCheckpoints && root === NO_ROOT) {
+  const { adoptsOwnSnapshot = false } = s.options.limits
+  if (adoptsOwnSnapshot && root === NO_ROOT) {
     s.halted = `the voters have different states at index ${mark}, and no majority agrees on one: the state machine is not deterministic. Correct it, and restore one member's file under a new key`
     return s.out.emit({ type: 'fatal', reason: s.halted, isOfState: true })
   }
-  if (!hasCheckpoints && mark <= agreedMark(s)) return
+  if (!adoptsOwnSnapshot && mark <= agreedMark(s)) return
   s.rooted = { mark, root }
   const at = s.taken.findIndex((each) => each.index === mark)
   if (at < 0) return
@@ -199,13 +199,13 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
     s.halted = `this member's state at index ${mark} differs from the majority's`
     return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId })
   }
-  if (hasCheckpoints) return
+  if (adoptsOwnSnapshot) return
   s.out.emit({ type: 'snapshot-settled', snapshot })
   adopt(s, snapshot)
 }
 
 function agreedMark({ options, rooted, snapshot }: State): Index {
-  return (options.limits.hasCheckpoints === true ? rooted?.mark : snapshot?.index) ?? 0
+  return (options.limits.adoptsOwnSnapshot === true ? rooted?.mark : snapshot?.index) ?? 0
 }
 
 /** Makes a snapshot the one that replaces the log up to its index. */
@@ -221,13 +221,13 @@ function adopt(s: State, snapshot: SnapshotMeta): void {
  * - the entries that a follower needs to catch up. The leader sends those from memory, so the store drops them.
  */
 export function pruneLog(s: State, aged: Index = 0): void {
-  const { tailEntries, tailBytes, hasCheckpoints = false } = s.options.limits
+  const { tailEntries, tailBytes, adoptsOwnSnapshot = false } = s.options.limits
   const limit = Math.min(s.snapshot?.index ?? 0, s.applied, s.stored)
   // Without the first entry, a member that has diverged must fetch a checkpoint. A replay could diverge again.
-  let upTo = Math.min(limit, Math.max(aged, s.commit - tailEntries, hasCheckpoints ? Math.max(1, s.log.base.index) : 0))
+  let upTo = Math.min(limit, Math.max(aged, s.commit - tailEntries, adoptsOwnSnapshot ? Math.max(1, s.log.base.index) : 0))
   while (upTo < limit && s.log.bytesBetween(upTo, s.commit) > tailBytes) upTo++
   if (upTo <= s.log.base.index) return
-  if (hasCheckpoints) s.out.emit({ type: 'snapshot-settled', snapshot: metaOf(s, upTo, '') })
+  if (adoptsOwnSnapshot) s.out.emit({ type: 'log-start', base: metaOf(s, upTo, '') })
   const unneeded = Math.min(upTo, neededByFollowers(s))
   if (unneeded > s.log.base.index) s.log.prune(unneeded)
   s.out.emit({ type: 'prune', upTo })
