@@ -60,7 +60,7 @@ export interface ClientGroups {
 }
 
 export interface ClientInit extends LinkTarget {
-  readonly host: GuardedMachine
+  readonly machine: GuardedMachine
   readonly sink: FeedSink
   readonly logger: Logger
   readonly onEnd: () => void
@@ -210,7 +210,7 @@ export class GroupClient {
       const limits = this.#check(options)
       if (commands.length === 0) throw new MosaikError('ERR_INVALID_OPTION', 'commands is an empty list; give at least one command')
       const payloads = this.#encode(commands)
-      return this.#lanes[this.#init.host.isUrgent(commands[0]) ? URGENT_LANE : 0].call(method, commands, payloads, limits, terms)
+      return this.#lanes[this.#init.machine.isUrgent(commands[0]) ? URGENT_LANE : 0].call(method, commands, payloads, limits, terms)
     } catch (error) {
       return Promise.reject(error as Error)
     }
@@ -218,7 +218,7 @@ export class GroupClient {
 
   #method<T>(resultOf: (index: Index, replies: readonly unknown[]) => T): CallMethod<T> {
     const open = (reply: unknown, offset: number, { length }: readonly unknown[]): unknown =>
-      this.#init.host.openReply(this.#init.host.decodeReply(reply as Uint8Array | string), offset, length)
+      this.#init.machine.openReply(this.#init.machine.decodeReply(reply as Uint8Array | string), offset, length)
     return {
       kind: 'execute',
       resultOf: ({ index, replies }) => resultOf(index, replies.map(open)),
@@ -300,7 +300,7 @@ export class GroupClient {
   }
 
   #encode(commands: readonly unknown[]): Uint8Array[] {
-    return this.#init.host.encodeCommands(commands).map((payload) => Buffer.from(payload))
+    return this.#init.machine.encodeCommands(commands).map((payload) => Buffer.from(payload))
   }
 
   #flush(): void {
@@ -489,12 +489,12 @@ export class GroupClient {
 
   /** Reports the acknowledged commands that are not in the lineage which the client is about to enter. */
   #reportMissing(status: ReplicaStatus): void {
-    const { host, logger } = this.#init
+    const { machine, logger } = this.#init
     const { calls, complete } = this.#acknowledged.takeMissing(status)
     if (calls.length === 0 && complete) return
     const lineage = this.view.lineage as LineageId
     const by = status.lineage as LineageId
-    const entries = calls.flatMap(({ index, payloads }) => payloads.map((payload) => ({ index, command: host.decodeCommand(payload) })))
+    const entries = calls.flatMap(({ index, payloads }) => payloads.map((payload) => ({ index, command: machine.decodeCommand(payload) })))
     if (status.resubmits !== true) logger.warn(DISCARDED, by, complete ? entries.length : `more than ${entries.length}`, lineage)
     this.view.events.publish({ type: 'superseded', lineage, by, entries, complete })
   }

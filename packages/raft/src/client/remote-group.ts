@@ -28,13 +28,13 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
   readonly id: GroupId
   readonly when: GroupConditions
   readonly #client: GroupClient
-  readonly #host: GuardedMachine
+  readonly #machine: GuardedMachine
 
-  constructor(client: GroupClient, host: GuardedMachine) {
+  constructor(client: GroupClient, machine: GuardedMachine) {
     this.id = client.id
     this.when = client.when
     this.#client = client
-    this.#host = host
+    this.#machine = machine
   }
 
   get leader(): PeerId | undefined {
@@ -57,14 +57,14 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
 
   async query(query: unknown, options?: CallOptions & { consistency?: 'strong' }): Promise<{ result: unknown; index: Index }> {
     check.oneOf('the consistency of a query with copy: false', options?.consistency, ['strong'], { default: 'strong' })
-    const question = this.#host.encodeQuery(query)
+    const question = this.#machine.encodeQuery(query)
     if (question.length > MAX_MESSAGE_BYTES)
       throw new MosaikError(
         'ERR_TOO_LARGE',
         `the query has ${question.length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; split it`,
       )
     const [index, result] = (await this.#client.ask(question, options, { mayBlock: true })) as [Index, Uint8Array]
-    return { result: this.#host.results.decode(result), index }
+    return { result: this.#machine.results.decode(result), index }
   }
 
   status(): GroupStatus {

@@ -63,7 +63,7 @@ export interface LongCommand {
 
 const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
 
-type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
+type ApplierEnvironment = Pick<MemberEnvironment, 'machine' | 'groupId' | 'networkId'>
 
 const SESSIONS = 0
 const MACHINE = 1
@@ -83,7 +83,7 @@ export class Applier {
   constructor(env: ApplierEnvironment, listener: ApplyListener) {
     this.#env = env
     this.#listener = listener
-    this.merger = new StateMerger(env.host.merging)
+    this.merger = new StateMerger(env.machine.merging)
   }
 
   /**
@@ -118,8 +118,8 @@ export class Applier {
       this.#level = Math.max(this.#level, data.level)
       listener.upgraded?.()
     } else if (data.kind === 'rules') {
-      const { host } = this.#env
-      const version = Math.max(this.#rulesVersion, host.checkRules(data.version))
+      const { machine } = this.#env
+      const version = Math.max(this.#rulesVersion, machine.checkRules(data.version))
       listener.changesRules?.(this.#rulesVersion, version)
       this.#setRules(version)
     }
@@ -183,9 +183,9 @@ export class Applier {
    * and one each that records an `upgrade` and a `rules` entry. For the same state, the sources yield the same items on
    * every member.
    */
-  view(machine: SnapshotSource): readonly SnapshotSource[] {
-    const { host } = this.#env
-    const sections = [sessionSource(this.#sessions.store(), host), machine]
+  view(items: SnapshotSource): readonly SnapshotSource[] {
+    const { machine } = this.#env
+    const sections = [sessionSource(this.#sessions.store(), machine), items]
     const add = (section: number, value: Uint8Array): void => {
       while (sections.length < section) sections.push(NO_ITEMS)
       sections.push(singleItem(value))
@@ -207,22 +207,22 @@ export class Applier {
   /**
    * Prepares to install the snapshot at `index`. The receiver builds a new state from the snapshot's items. The current
    * state is untouched until the receiver's `commit` is called. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items
-   * that do not form a valid state. A checkpoint's note has no items for a `machine`.
+   * that do not form a valid state. A checkpoint's note lacks the machine's items, which go `into` its own receiver.
    */
-  receiver(index: Index, annex: ReceivedAnnex | undefined, machine?: SnapshotReceiver): Pick<StateReceiver, 'add'> & { commit(): void } {
-    const { host } = this.#env
-    const sessions = new SessionReceiver(host)
+  receiver(index: Index, annex: ReceivedAnnex | undefined, into?: SnapshotReceiver): Pick<StateReceiver, 'add'> & { commit(): void } {
+    const { machine } = this.#env
+    const sessions = new SessionReceiver(machine)
     let level = 0
     let rulesVersion = 0
     return {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
-        else if (section === MACHINE) machine?.add(items)
-        else if (section === RULES) rulesVersion = host.checkRules(count(decodeCanonical((items[0] as SnapshotItem)[1]), 'rules'))
+        else if (section === MACHINE) into?.add(items)
+        else if (section === RULES) rulesVersion = machine.checkRules(count(decodeCanonical((items[0] as SnapshotItem)[1]), 'rules'))
         else level = levelOfSection(section)
       },
       commit: () => {
-        machine?.commit()
+        into?.commit()
         this.#level = level
         this.#setRules(rulesVersion)
         this.merger.restore(annex)
@@ -283,7 +283,7 @@ export class Applier {
    * to the state. If any command is skipped, the whole batch returns an empty list of replies.
    */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] | Unfinished<readonly unknown[]> {
-    const { host, groupId, networkId } = this.#env
+    const { machine, groupId, networkId } = this.#env
     const { merger, rulesVersion } = this
     const { payloads } = data
     const { session, number } = data.caller ?? data
@@ -296,12 +296,12 @@ export class Applier {
         rulesVersion === 0 ? { index, offset, term, groupId, networkId } : { index, offset, term, groupId, networkId, rulesVersion }
       if (merger.skips(session, number + offset)) hasSkipped = true
       else if (merger.hasStamps) {
-        const reply = host.applyStamped(payload, context, session, number + offset, merger.coverage)
+        const reply = machine.applyStamped(payload, context, session, number + offset, merger.coverage)
         // Between steps, readers would see a part of a batch of several commands.
         if (reply instanceof Unfinished && replies.length === 1) return reply.andThen((only) => [only])
         replies[offset] = finished(reply)
       } else {
-        replies[offset] = host.apply(payload, context)
+        replies[offset] = machine.apply(payload, context)
         if (!merger.mergesStates) merger.coverage.add(session, number + offset)
       }
     }

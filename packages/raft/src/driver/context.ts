@@ -72,7 +72,7 @@ export interface MemberEnvironment {
   /** Opens `store`, unless the group would start empty beside its earlier data. */
   readonly openStore: LogStore['open']
   readonly volumes: Volumes
-  readonly host: GuardedMachine
+  readonly machine: GuardedMachine
   readonly metrics: GroupMetrics
   /**
    * A promise that resolves when this node's earlier membership in the same group has shut down. Undefined unless the

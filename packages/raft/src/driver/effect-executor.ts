@@ -35,6 +35,8 @@ export interface ExecutorContext extends DriverContext {
   readonly life: { isUnloaded: boolean; unload(state: Readonly<State>): void; reload(): void }
 }
 
+type KeeperEffect = Extract<Effect, { type: 'take-snapshot' | 'snapshot-settled' | 'log-start' | 'need-snapshot' | 'need-backup' }>
+
 /** The effects that do not depend on the machine's state. Any other one makes an unloaded member reload that state. */
 const STATELESS: ReadonlySet<Effect['type']> = new Set([
   'persist', 'accepted', 'refused', 'read-refused', 'tick-in', 'role', 'leader', 'membership', 'store-stalled', 'fatal', 'departed',
@@ -104,15 +106,11 @@ export class EffectExecutor {
         incarnation.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== env.me))
         return view.update(incarnation)
       case 'take-snapshot':
-        return this.#takeSnapshot(effect.snapshot, incarnation)
       case 'snapshot-settled':
-        return context.snapshots.settle?.(effect.snapshot)
       case 'log-start':
-        return context.snapshots.saver.saveOwn(withoutChunks(effect.base))
       case 'need-snapshot':
-        return this.#fetchSnapshot(effect.snapshot, incarnation)
       case 'need-backup':
-        return context.restorer.install(incarnation)
+        return this.#keepState(effect, incarnation)
       case 'store-stalled':
       case 'applies-slowly':
       case 'relieved':
@@ -159,6 +157,22 @@ export class EffectExecutor {
     else logger.info(MOVED, effect.by)
   }
 
+  #keepState(effect: KeeperEffect, incarnation: Incarnation): void {
+    const context = this.#context
+    switch (effect.type) {
+      case 'take-snapshot':
+        return this.#takeSnapshot(effect.snapshot, incarnation)
+      case 'snapshot-settled':
+        return context.snapshots.settle?.(effect.snapshot)
+      case 'log-start':
+        return context.snapshots.saver.saveOwn(withoutChunks(effect.base))
+      case 'need-snapshot':
+        return this.#fetchSnapshot(effect.snapshot, incarnation)
+      case 'need-backup':
+        return context.restorer.install(incarnation)
+    }
+  }
+
   #persist(effect: PersistEffect, { core, writer }: Incarnation): void {
     const last = effect.entries.at(-1)
     if (last !== undefined && core.state.leading !== undefined) this.#context.env.metrics.commits.begin(lastIndexOf(last))
@@ -175,11 +189,11 @@ export class EffectExecutor {
   }
 
   #onFatal(reason: string, isOfState: boolean): void {
-    const { host } = this.#context.env
+    const { machine } = this.#context.env
     const fail = (advice: string): void => this.#context.fail(new MosaikError('ERR_GROUP_FAILED', reason + advice))
     // A machine on disk first writes its last checkpoint.
-    if (isOfState && host.profile.hasFiles) this.queue.push(() => fail(''))
-    else fail(isOfState ? host.adviceOnState : '')
+    if (isOfState && machine.profile.hasFiles) this.queue.push(() => fail(''))
+    else fail(isOfState ? machine.adviceOnState : '')
   }
 
   #onDiverged(peerId: PeerId, index: number): void {
@@ -189,7 +203,7 @@ export class EffectExecutor {
     this.#context.rejoin(
       {
         ...CloseReasons.ProtocolViolation,
-        detail: `the member's log or state differs from the majority's at index ${index}${env.host.adviceOnState}`,
+        detail: `the member's log or state differs from the majority's at index ${index}${env.machine.adviceOnState}`,
       },
       false,
     )
@@ -236,8 +250,8 @@ export class EffectExecutor {
 
   /** Returns the test that ends a slice within a run. A collection's commands are quick, or else have steps of their own. */
   #sliceFrom(began: number): (() => boolean) | undefined {
-    const { clock, host } = this.#context.env
-    return host.profile.isOwn ? () => clock.monotonic() - began >= STEP_MS : undefined
+    const { clock, machine } = this.#context.env
+    return machine.profile.isOwn ? () => clock.monotonic() - began >= STEP_MS : undefined
   }
 
   /** Finishes the span at the position `at`, whose command `first` has begun. Returns the next position. */
@@ -283,13 +297,13 @@ export class EffectExecutor {
   #takeSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, readiness, env } = this.#context
     const { index } = snapshot
-    const isReplay = readiness.phase === 'behind' && env.host.profile.skipsSnapshots
+    const isReplay = readiness.phase === 'behind' && env.machine.profile.skipsSnapshots
     this.queue.push(() => {
       if (this.#context.incarnation !== incarnation) return
       snapshots.take(snapshot).then(
         (taken) => taken !== undefined && incarnation.runner.submit({ type: 'snapshot-taken', index, isReplay, ...taken }),
         (error: unknown) =>
-          env.host.profile.skipsSnapshots ? snapshots.skips.add(index, error as Error) : this.#context.fail(error as Error),
+          env.machine.profile.skipsSnapshots ? snapshots.skips.add(index, error as Error) : this.#context.fail(error as Error),
       )
     })
   }

@@ -142,9 +142,9 @@ class RunningIncarnation implements Incarnation {
         memoryLimit: context.env.memory().limit,
         isVisitor: context.env.isVisitor,
         maxLevel: settings.maxLevel,
-        preferredLevel: context.env.host.preferredLevel,
-        rulesVersion: context.env.host.rulesVersion,
-        startsAtNewestRules: context.env.host.profile.startsAtNewestRules,
+        preferredLevel: context.env.machine.preferredLevel,
+        rulesVersion: context.env.machine.rulesVersion,
+        startsAtNewestRules: context.env.machine.profile.startsAtNewestRules,
         limits: settings.limits,
       },
       prng,
@@ -154,7 +154,7 @@ class RunningIncarnation implements Incarnation {
       store,
       incarnation: id,
       snapshotIndex: restored?.log?.base.index ?? restored?.snapshot?.index ?? 0,
-      keptBytes: settings.resubmit ? (settings.resubmitBytes ?? (context.env.host.merging === undefined ? RESUBMIT_BYTES : 0)) : 0,
+      keptBytes: settings.resubmit ? (settings.resubmitBytes ?? (context.env.machine.merging === undefined ? RESUBMIT_BYTES : 0)) : 0,
       onStored: (write) => {
         this.runner.stored(write)
         context.snapshots.room.onWritten()

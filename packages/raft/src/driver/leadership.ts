@@ -1,6 +1,6 @@
 import type { CloseReason, PeerId } from '@mosaik/core'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
-import { isOnDisks } from '../logic/configuration.ts'
+import { hasDurableVoters } from '../logic/configuration.ts'
 import { DISK } from '../logic/disk-use.ts'
 import type { EntryData } from '../logic/entry.ts'
 import { findFullDisk, findFullVoter } from '../logic/full-voters.ts'
@@ -98,7 +98,7 @@ export class MemberLeadership implements GroupLeadership<unknown> {
     const state = this.#context.state as State | undefined
     const { settings, store } = this.#context.env
     return {
-      isOnDisks: state !== undefined && isOnDisks(state.log.configuration),
+      isOnDisks: state !== undefined && hasDurableVoters(state.log.configuration),
       isChild: state?.lineage?.parent !== undefined,
       seesOtherLineage: state !== undefined && seesOtherLineage(state),
       hasDisk: store.durable || state?.peers.values().some(({ introduction }) => introduction?.durable) === true,
@@ -157,8 +157,8 @@ export class MemberLeadership implements GroupLeadership<unknown> {
 
   #entriesOf(commands: readonly unknown[], session: string, number: number): readonly EntryData[] {
     const { env, gate } = this.#context
-    const encoded = env.host.encodeCommands(commands).map((payload) => Uint8Array.from(payload))
-    const { payloads } = env.host.fallbackOf(encoded, gate.level)
+    const encoded = env.machine.encodeCommands(commands).map((payload) => Uint8Array.from(payload))
+    const { payloads } = env.machine.fallbackOf(encoded, gate.level)
     return [
       { kind: 'session-open', session },
       { kind: 'commands', session, number, lowWater: number, payloads },

@@ -149,9 +149,9 @@ export interface TakenSnapshot extends SnapshotSize {
 }
 
 /** Describes a member's current state, for a copy of it. */
-export function stateHeadOf({ view, applier, env: { host } }: DriverContext & { readonly applier: Applier }): Omit<StateHead, 'count'> {
-  const machine = { name: host.name, isKeyed: host.isKeyed, rulesVersion: applier.rulesVersion }
-  return { lineage: view.lineage, index: view.position.value.index, ...(host.profile.isOwn && { machine }) }
+export function stateHeadOf({ view, applier, env: { machine } }: DriverContext & { readonly applier: Applier }): Omit<StateHead, 'count'> {
+  const facts = { name: machine.name, isKeyed: machine.isKeyed, rulesVersion: applier.rulesVersion }
+  return { lineage: view.lineage, index: view.position.value.index, ...(machine.profile.isOwn && { machine: facts }) }
 }
 
 export function installFailure({ index }: SnapshotMeta, cause: unknown): MosaikError {

@@ -84,7 +84,7 @@ export class UpgradeGate implements Gate {
   /** See `Group.upgrade`. */
   async upgradeRules(signal: AbortSignal): Promise<void> {
     const { applier, env, view, state } = this.#context
-    const { rulesVersion } = env.host
+    const { rulesVersion } = env.machine
     signal.throwIfAborted()
     const later = state?.peers.values().find((peer) => rulesOf(peer) > rulesVersion)
     if (later !== undefined) env.logger.warn(OLDER_CALLER, rulesVersion, later.id.peerId, rulesOf(later))
@@ -103,7 +103,7 @@ export class UpgradeGate implements Gate {
     const { env, state } = this.#context
     if (state?.leader === undefined) return `waited for the upgrade; ${this.#context.missing()}`
     return (
-      this.#explainRules(env.host.rulesVersion) ??
+      this.#explainRules(env.machine.rulesVersion) ??
       `the upgrade waits for the leader ${state.leader}, which must have run for memberGrace and reach every voter`
     )
   }
@@ -130,7 +130,7 @@ export class UpgradeGate implements Gate {
 
   #requestRules(): void {
     const { applier, env, incarnation, state } = this.#context
-    const version = this.#upgrades > 0 ? env.host.rulesVersion : applier.highestRulesVersion
+    const version = this.#upgrades > 0 ? env.machine.rulesVersion : applier.highestRulesVersion
     if (applier.rulesVersion >= version || state?.leader === undefined) return
     const obstacle = this.#explainRules(version)
     if (obstacle === undefined) incarnation?.runner.submit({ type: 'upgrade', rulesVersion: version })
@@ -140,13 +140,13 @@ export class UpgradeGate implements Gate {
 
   #remind(now: number): void {
     const { applier, env, state, readiness } = this.#context
-    if (applier.rulesVersion >= env.host.rulesVersion || this.#remindAt === Infinity) return
+    if (applier.rulesVersion >= env.machine.rulesVersion || this.#remindAt === Infinity) return
     const isDue =
       state?.leading !== undefined && readiness.phase === 'ready' && rulesObstacle(state, applier.rulesVersion + 1) === undefined
     this.#remindAt = isDue ? (this.#remindAt ?? now + REMIND_MS) : undefined
     if (!isDue || now < (this.#remindAt as number)) return
     this.#remindAt = Infinity
-    env.logger.warn(OLDER_RULES, applier.rulesVersion, Math.min(env.host.rulesVersion, ...state.peers.values().map(rulesOf)))
+    env.logger.warn(OLDER_RULES, applier.rulesVersion, Math.min(env.machine.rulesVersion, ...state.peers.values().map(rulesOf)))
   }
 
   /**
@@ -157,7 +157,7 @@ export class UpgradeGate implements Gate {
     this.#requestRules()
     this.#remind(now)
     const { env, state } = this.#context
-    const { preferredLevel } = env.host
+    const { preferredLevel } = env.machine
     if (this.level >= preferredLevel || state?.lineage === undefined || knowsOlderMember(state, preferredLevel)) {
       this.#withoutOlderSince = undefined
       return

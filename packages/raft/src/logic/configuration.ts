@@ -43,7 +43,7 @@ export function countDurable(configuration: Configuration): number {
 }
 
 /** Whether a lineage is on disks: a majority of its voters keeps its log there. */
-export function isOnDisks(configuration: Configuration): boolean {
+export function hasDurableVoters(configuration: Configuration): boolean {
   return countDurable(configuration) >= majorityOf(configuration)
 }
 

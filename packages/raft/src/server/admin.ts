@@ -107,7 +107,7 @@ export class AdminServer {
   async #welcome(link: Link): Promise<CloseReason | undefined> {
     const request = decodeSteerRequest(await link.receive())
     const member = this.#memberOf(request.group)
-    const feeds = member !== undefined && member.env.host.profile.isOwn ? machineFeed(member) : member?.leadership.feeds
+    const feeds = member !== undefined && member.env.machine.profile.isOwn ? machineFeed(member) : member?.leadership.feeds
     if (member === undefined || feeds === undefined || (request.action !== 'use' && request.action !== 'call'))
       return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
@@ -156,7 +156,7 @@ export class AdminServer {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
       else if (request.action === 'upgrade') await upgrade(member)
-      else if (member.env.host.profile.hasFiles) await sendCheckpoint(link, member, request.action === 'read-stale', isQuestion)
+      else if (member.env.machine.profile.hasFiles) await sendCheckpoint(link, member, request.action === 'read-stale', isQuestion)
       else await sendState(link, member, request.action === 'read-stale', isQuestion)
       return CloseReasons.Success
     } catch (error) {

@@ -10,7 +10,7 @@ const QUERY_MS = 600_000
 
 /** Serves the clients of a program's own state machine. They hold no state, so the feed has no changes, and a question is a query. */
 export function machineFeed(member: GroupMember): FeedSource {
-  const { host } = member.env
+  const { machine } = member.env
   return {
     get isSettled() {
       return !member.life.isUnloaded
@@ -19,7 +19,7 @@ export function machineFeed(member: GroupMember): FeedSource {
     admit(command, isFirstAttempt) {
       if (isFirstAttempt) member.snapshots.skips.checkRoom()
       try {
-        host.decodeCommand(command)
+        machine.decodeCommand(command)
       } catch (cause) {
         const why = `the replica's state machine refuses it: ${(cause as Error).message}`
         // A member of another release may have accepted an earlier attempt.
@@ -38,17 +38,17 @@ export function machineFeed(member: GroupMember): FeedSource {
 }
 
 /** Returns the applied index and the encoded result. */
-function answer({ env: { host, clock }, view }: GroupMember, query: Uint8Array): CanonicalValue | Promise<CanonicalValue> {
+function answer({ env: { machine, clock }, view }: GroupMember, query: Uint8Array): CanonicalValue | Promise<CanonicalValue> {
   const { index } = view.position.value
   const encode = (result: unknown): CanonicalValue => {
-    const encoded = host.results.encode(result)
+    const encoded = machine.results.encode(result)
     if (encoded.length <= MAX_MESSAGE_BYTES) return [index, encoded]
     const message = `the query's result has ${encoded.length} bytes, and a client gets at most ${MAX_MESSAGE_BYTES}; ask for less at a time`
     throw new MosaikError('ERR_TOO_LARGE', message)
   }
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `query() has not resolved within ${QUERY_MS} ms`)
   try {
-    const result = host.queryEncoded(query)
+    const result = machine.queryEncoded(query)
     return isPromise(result) ? deadline(clock, QUERY_MS, () => Promise.resolve(result), late).then(encode, rethrow) : encode(result)
   } catch (error) {
     return rethrow(error)

@@ -121,9 +121,9 @@ export class ServedClient implements CallingClient, FeedClient {
     // An empty batch has no replies either, but no caller waits for it.
     if (outcome === undefined || outcome.replies.length === 0)
       return this.#report(['refused', session.lane, number, outcome === undefined ? FORGOTTEN : APPLIED_ELSEWHERE])
-    const { host } = env
+    const { machine } = env
     const { index, replies } = outcome
-    const sent = host.profile.isOwn ? replies.map((each) => host.replyToSend(each)) : Buffer.from(host.encodeReply(replies[0]))
+    const sent = machine.profile.isOwn ? replies.map((each) => machine.replyToSend(each)) : Buffer.from(machine.encodeReply(replies[0]))
     this.#report(['reply', session.lane, number, index, sent])
   }
 

@@ -33,8 +33,8 @@ class Caller {
   readonly view = { lineage: 'first', role: { value: 'follower' } }
   readonly calls: PendingProposals
   readonly applier: Applier
-  readonly #host = new GuardedMachine(this.journal)
-  readonly memory: GuardedMemory = new GuardedMemory(this.#host)
+  readonly #machine = new GuardedMachine(this.journal)
+  readonly memory: GuardedMemory = new GuardedMemory(this.#machine)
 
   constructor(cluster: Callers, node: Node) {
     const clock = { monotonic: () => cluster.now } as Clock
@@ -51,7 +51,7 @@ class Caller {
     }
     this.calls = new PendingProposals(
       stubContext(
-        { clock, host: this.#host, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS, inFlightUntil: 'appended' } },
+        { clock, machine: this.#machine, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS, inFlightUntil: 'appended' } },
         parts,
       ),
     )
@@ -61,7 +61,7 @@ class Caller {
       expired: (session: string) => this.calls.expired(session),
       restored: (evictedUpTo: number) => this.calls.restored(evictedUpTo),
     }
-    this.applier = new Applier({ host: this.#host, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId }, listener)
+    this.applier = new Applier({ machine: this.#machine, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId }, listener)
   }
 
   execute(line: string, timeout: number): Called {
@@ -78,8 +78,8 @@ class Caller {
   /** Makes a call, which waits for the next `burst`. */
   call(line: string, timeout: number): Called {
     const called: Called = { line, fate: undefined }
-    this.calls.call(EXECUTE, [line], this.#host.encodeCommands([line]), { timeout }).then(
-      ({ replies }) => (called.fate = this.#host.openReply(replies[0]) as number),
+    this.calls.call(EXECUTE, [line], this.#machine.encodeCommands([line]), { timeout }).then(
+      ({ replies }) => (called.fate = this.#machine.openReply(replies[0]) as number),
       (error: { code: string }) => (called.fate = error.code),
     )
     return called

@@ -34,6 +34,7 @@ async function follower() {
   const rig = { room: Number.POSITIVE_INFINITY, lost: 0, arrived, propose }
   const membership = {
     setStatus: () => {},
+    setEmpty: () => {},
     send: (_, bytes) => {
       const message = decodeMessage(bytes)
       if (message.type !== 'forward') return true
@@ -47,7 +48,7 @@ async function follower() {
   const key = groupKey('forwards')
   const settings = groupSettings({ key }, false)
   const env = {
-    host: { profile: {} },
+    machine: { profile: {} },
     me,
     key,
     settings,

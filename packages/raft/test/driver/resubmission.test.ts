@@ -12,7 +12,7 @@ function interrupted() {
   const env = {
     clock: { monotonic: () => now++ },
     logger: { info() {}, warn: expect.fail },
-    host: { levelOfEncoded: () => 0 },
+    machine: { levelOfEncoded: () => 0 },
     settings: { forwardTimeout: 1 },
   }
   const state = { term: 1, applied: 1, log: { termAt: () => 1, lastIndex: 1 } }

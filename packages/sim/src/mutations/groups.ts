@@ -137,8 +137,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'snapshot-without-sessions',
     file: 'raft/src/driver/applier.ts',
-    find: 'sessionSource(this.#sessions.store(), host)',
-    replacement: 'sessionSource([], host)',
+    find: 'sessionSource(this.#sessions.store(), machine)',
+    replacement: 'sessionSource([], machine)',
     invariant: 'same-order-same-state',
     seed: 1,
   },

@@ -47,7 +47,7 @@ export class CallLanes {
     limits: CallLimits,
     site?: CallSite,
   ): Promise<Result> {
-    const lane = this.#context.env.host.isUrgent(commands[0])
+    const lane = this.#context.env.machine.isUrgent(commands[0])
       ? (this.#urgent ??= new PendingProposals(this.#context, { isUrgent: true, hasLeader: this.#hasLeader }))
       : this.#ordinary
     return lane.call(method, commands, payloads, limits, site)

@@ -32,7 +32,7 @@ export class CallLevels {
   parksNew(call: AnyCall): boolean {
     const { gate, env } = this.#context
     if (gate.level >= MAX_LEVEL) return false
-    call.level = env.host.levelOf(call.commands)
+    call.level = env.machine.levelOf(call.commands)
     if (this.parked.size === 0) return false
     const awaited = this.fit(call)
     if (awaited?.cause !== 'write' || awaited.level < (this.parked.values().next().value as number)) return false
@@ -48,10 +48,10 @@ export class CallLevels {
     const { gate, env } = this.#context
     if (gate.level >= (call.level ?? MAX_LEVEL)) return undefined
     const { session, number, lowWater, payloads } = call.data.open()
-    call.level ??= env.host.levelOfEncoded(payloads)
+    call.level ??= env.machine.levelOfEncoded(payloads)
     if (call.level <= gate.level) return undefined
     if (call.level === 1) return { cause: 'write', level: 1 }
-    const older = env.host.fallbackOf(payloads, gate.level)
+    const older = env.machine.fallbackOf(payloads, gate.level)
     if (older.level > gate.level) return { cause: 'write', level: older.level }
     if (!gate.wasRefused(call.level)) return { cause: 'preference', level: call.level }
     call.data = this.#sealer.seal(session, number, lowWater, older.payloads)

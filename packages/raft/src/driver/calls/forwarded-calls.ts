@@ -239,7 +239,7 @@ export class ForwardedCalls {
     for (let call = waiting?.first; call !== undefined; call = waiting?.first) {
       if (lane !== URGENT_LANE && this.#inFlightBytes > 0 && this.#inFlightBytes + call.bytes > WINDOW.bytes) return
       if (!call.isChecked && isPending(call)) this.#check(call)
-      const level = gate.level < MAX_LEVEL && isPending(call) ? env.host.levelOfEncoded(call.data.open().payloads) : 0
+      const level = gate.level < MAX_LEVEL && isPending(call) ? env.machine.levelOfEncoded(call.data.open().payloads) : 0
       if (level > gate.level) return gate.request('write', level)
       waiting?.shift()
       if (!isPending(call)) continue

@@ -54,11 +54,11 @@ export async function saveBackup(
 }
 
 /** Checks the file in `restore.from`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
-export function initialStateIn(path: string, host: GuardedMachine, groupId: GroupId): InitialState {
-  const backup = new GuardedDisk(host).openBackup(path)
+export function initialStateIn(path: string, machine: GuardedMachine, groupId: GroupId): InitialState {
+  const backup = new GuardedDisk(machine).openBackup(path)
   const { meta, rulesVersion = 0 } = (backup.note && noteOf(path, backup.note)) ?? {}
-  if (rulesVersion > host.rulesVersion) {
-    const message = `${path} has rulesVersion ${rulesVersion}, but the state machine '${host.name}' has ${host.rulesVersion}; run a later release`
+  if (rulesVersion > machine.rulesVersion) {
+    const message = `${path} has rulesVersion ${rulesVersion}, but the state machine '${machine.name}' has ${machine.rulesVersion}; run a later release`
     throw new MosaikError('ERR_INVALID_OPTION', message)
   }
   return {

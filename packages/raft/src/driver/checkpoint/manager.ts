@@ -87,7 +87,7 @@ export class CheckpointManager implements StateKeeper {
 
   constructor(context: Context) {
     this.#context = context
-    this.#disk = new GuardedDisk(context.env.host)
+    this.#disk = new GuardedDisk(context.env.machine)
     this.#removedData = new RemovedData(context)
     this.#outgoing = new OutgoingTransfers(context, this.#disk, () => this.newest)
     this.#sender = new SnapshotSender(context, this.counts, this.#outgoing)
@@ -101,7 +101,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   get hasUnsavedChanges(): boolean {
-    return this.#context.env.host.hasChanges
+    return this.#context.env.machine.hasChanges
   }
 
   get diskBytes(): number {

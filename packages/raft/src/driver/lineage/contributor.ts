@@ -262,7 +262,7 @@ export class Contributor {
     for (let staged = 0; !merger.isMerged(id) && merger.piecesOf(id) >= staged;) {
       staged = merger.piecesOf(id)
       for (; (window.pieces[0]?.number ?? staged) < staged; window.sent = Math.max(0, window.sent - 1)) window.pieces.shift()
-      const needed = level === 1 || env.host.merging?.lower === undefined ? level : Math.min(level, env.host.minLevel)
+      const needed = level === 1 || env.machine.merging?.lower === undefined ? level : Math.min(level, env.machine.minLevel)
       if (needed > gate.level) gate.request('merge', needed)
       else if (this.#maySend()) this.#flush(window)
       const hasRoom = window.pieces.reduce((bytes, { record }) => bytes + record.length, 0) < WINDOW_BYTES
@@ -287,8 +287,8 @@ export class Contributor {
    */
   async #fitted(record: Uint8Array, level: number, signal: AbortSignal): Promise<Uint8Array> {
     const { env, gate, state } = this.#context
-    const target = Math.max(gate.level, env.host.minLevel)
-    const lowered = level > target ? env.host.merging?.lower?.(record, target) : undefined
+    const target = Math.max(gate.level, env.machine.minLevel)
+    const lowered = level > target ? env.machine.merging?.lower?.(record, target) : undefined
     if (lowered === undefined) return record
     while (level > gate.level) {
       if (lowered.isLossy ? state !== undefined && knowsOlderMember(state, level) : gate.wasRefused(level)) {

@@ -1,6 +1,6 @@
 import { CloseReasons, deriveId, MosaikError } from '@mosaik/core'
 import { applyPositionOf } from '../../logic/apply-position.ts'
-import { isOnDisks } from '../../logic/configuration.ts'
+import { hasDurableVoters } from '../../logic/configuration.ts'
 import type { Effect } from '../../logic/effects.ts'
 import type { Entry } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
@@ -244,7 +244,7 @@ export class LineageMigration {
     const event = supersededEvent(env, loss)
     const { entries, complete, directory } = event
     const count = env.settings.resubmit ? 0 : entries.length
-    if (env.host.merging === undefined && (count > 0 || !complete)) {
+    if (env.machine.merging === undefined && (count > 0 || !complete)) {
       const what = complete ? `${count} commands` : count > 0 ? `${count} or more commands` : 'any earlier commands'
       env.logger.warn(DISCARDED, what, loss.lineage, loss.by, directory === undefined ? '' : `, and its log is kept in ${directory}`)
     }
@@ -358,7 +358,7 @@ export class LineageMigration {
     const contribution = {
       id,
       lineages,
-      former: { isOnDisks: isOnDisks(log.configuration), line: log.binding.line.map((each) => each.id) },
+      former: { isOnDisks: hasDurableVoters(log.configuration), line: log.binding.line.map((each) => each.id) },
       level: Math.max(applier.level, earlier?.level ?? 0),
       ...(earlier === undefined && lastWrite !== undefined && { lastWrite }),
       ...merger.records(),
@@ -437,10 +437,10 @@ interface Loss {
   readonly former: FormerState
 }
 
-function supersededEvent({ host }: MemberEnvironment, loss: Loss): Extract<GroupEvent, { type: 'superseded' }> {
+function supersededEvent({ machine }: MemberEnvironment, loss: Loss): Extract<GroupEvent, { type: 'superseded' }> {
   const { lineage, by, legacy, directory, former } = loss
   const entries = legacy.entries.flatMap(({ index, data }) =>
-    data.kind === 'commands' ? data.payloads.map((payload) => ({ index, command: host.decodeCommand(payload) })) : [],
+    data.kind === 'commands' ? data.payloads.map((payload) => ({ index, command: machine.decodeCommand(payload) })) : [],
   )
   return {
     type: 'superseded',

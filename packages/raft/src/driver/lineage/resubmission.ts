@@ -240,12 +240,12 @@ export class Resubmission {
     if (gate.lacksRules) return
     const batches: CommandsData[] = []
     for (const batch of given) {
-      const level = env.host.levelOfEncoded(batch.payloads)
+      const level = env.machine.levelOfEncoded(batch.payloads)
       if (level <= gate.level) {
         batches.push(batch)
         continue
       }
-      const older = env.host.fallbackOf(batch.payloads, gate.level)
+      const older = env.machine.fallbackOf(batch.payloads, gate.level)
       if (older.level > gate.level) {
         this.#triedAt = env.clock.monotonic()
         return gate.request('merge', older.level)

@@ -58,32 +58,32 @@ export async function encodeGroupBackup(
 }
 
 /** Finds a group's state in the option `restore`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
-export function initialStateOf(file: Uint8Array, host: GuardedMachine, groupId: GroupId, name: string | undefined): InitialState {
+export function initialStateOf(file: Uint8Array, machine: GuardedMachine, groupId: GroupId, name: string | undefined): InitialState {
   if (!isBytes(file)) throw refused(`restore has the type ${typeof file}; give the contents of a backup, as in await readFile(path)`)
-  if (!host.profile.isOwn) throw refused('restore is not for collections; use "mosaik restore"')
+  if (!machine.profile.isOwn) throw refused('restore is not for collections; use "mosaik restore"')
   const all = groupsIn(file)
-  const fitting = all.filter(({ machine }) => machine.name === host.name)
+  const fitting = all.filter((each) => each.machine.name === machine.name)
   if (fitting.length === 0) {
-    const found = all.length === 0 ? 'collections, which "mosaik restore" loads' : all.map(({ machine }) => `'${machine.name}'`).join(', ')
-    throw refused(`${FILE} has no state machine '${host.name}', only ${found}; give a backup of this machine`)
+    const found = all.length === 0 ? 'collections, which "mosaik restore" loads' : all.map((each) => `'${each.machine.name}'`).join(', ')
+    throw refused(`${FILE} has no state machine '${machine.name}', only ${found}; give a backup of this machine`)
   }
   const choices = [fitting, fitting.filter((each) => each.group === groupId), fitting.filter((each) => each.name === name)]
   const [saved] = choices.find(({ length }) => length === 1) ?? []
   if (saved === undefined) {
     const found = fitting.map((each) => `${each.name ?? 'unnamed'} (${shortId(each.group)})`).join(', ')
     throw refused(
-      `${FILE} has several groups of the state machine '${host.name}': ${found}; give the name of one, or save it alone with --only`,
+      `${FILE} has several groups of the state machine '${machine.name}': ${found}; give the name of one, or save it alone with --only`,
     )
   }
-  const { group, machine, version, items } = saved
-  const { rulesVersion } = machine
-  if (rulesVersion > host.rulesVersion)
+  const { group, machine: facts, version, items } = saved
+  const { rulesVersion } = facts
+  if (rulesVersion > machine.rulesVersion)
     throw refused(
-      `${FILE} has rulesVersion ${rulesVersion}, but the state machine '${host.name}' has ${host.rulesVersion}; run a later release`,
+      `${FILE} has rulesVersion ${rulesVersion}, but the state machine '${machine.name}' has ${machine.rulesVersion}; run a later release`,
     )
-  if (machine.isKeyed !== host.isKeyed)
+  if (facts.isKeyed !== machine.isKeyed)
     throw refused(
-      `${FILE} needs a state machine with ${machine.isKeyed ? 'receiver()' : 'install()'}; run the release that it was saved from`,
+      `${FILE} needs a state machine with ${facts.isKeyed ? 'receiver()' : 'install()'}; run the release that it was saved from`,
     )
   return { origin: deriveId(group, `backup ${version.lineage} ${version.index}`), index: Math.max(1, version.index), rulesVersion, items }
 }

@@ -43,7 +43,7 @@ export class DiskRoom implements VolumeUser {
   get needed(): number {
     const { env, state } = this.#context
     const stored = env.store.snapshot?.bytes ?? 0
-    const { bytes } = env.host
+    const { bytes } = env.machine
     // A state of unknown size is assumed to have grown by the log since the last snapshot.
     const next =
       bytes === undefined
@@ -78,7 +78,7 @@ export class DiskRoom implements VolumeUser {
     this.#volume.watch(env.store, 0)
     if (this.use >= DISK.short) incarnation.writer.pruneAll()
     // A compaction needs a little room itself.
-    if (this.use === DISK.exhausted || env.host.bytes === undefined || incarnation.writer.keepsOldEntries) return
+    if (this.use === DISK.exhausted || env.machine.bytes === undefined || incarnation.writer.keepsOldEntries) return
     if (now - this.#compactedAt >= COMPACT_MS) void this.#compact()
   }
 

@@ -115,7 +115,7 @@ export class SnapshotManager implements StateKeeper {
 
   constructor(context: SnapshotContext) {
     this.#context = context
-    this.#memory = new GuardedMemory(context.env.host)
+    this.#memory = new GuardedMemory(context.env.machine)
     this.#removedData = new RemovedData(context)
     this.#sender = new SnapshotSender(context, this.counts)
     this.room = new DiskRoom(context, this)
@@ -136,7 +136,7 @@ export class SnapshotManager implements StateKeeper {
       receiver.commit()
       return this.#view()
     }
-    return new SnapshotInstaller({ ...receiver, commit }, env.settings.sync.fetchBatchSize, env.host.profile.isOwn, root)
+    return new SnapshotInstaller({ ...receiver, commit }, env.settings.sync.fetchBatchSize, env.machine.profile.isOwn, root)
   }
 
   #view(): readonly SnapshotSource[] {
@@ -168,7 +168,7 @@ export class SnapshotManager implements StateKeeper {
   async loadBackup({ index, rulesVersion, items }: InitialState, signal: AbortSignal): Promise<LoadedBackup> {
     assert(isBytes(items), 'the backup of a machine in memory consists of items')
     const { env, applier } = this.#context
-    const { background, host, settings } = env
+    const { background, machine, settings } = env
     const receiver = this.#memory.receiver()
     for (let at = 0; at < items.length;) {
       const size = readItemRecords(items.subarray(at), ITEMS_PER_STEP).reduce((sum, item) => sum + recordSize(item), 0)
@@ -180,7 +180,7 @@ export class SnapshotManager implements StateKeeper {
     receiver.commit()
     applier.startAt(rulesVersion)
     const state = await chunkState(this.#view(), settings.sync.fetchBatchSize, { background, signal }).catch((error: unknown) => {
-      if (host.isKeyed || signal.aborted) throw error
+      if (machine.isKeyed || signal.aborted) throw error
       // The machine gives no complete snapshot, but the backup is one.
       this.skips.add(index, error as Error)
       const saved = singleItem(unpooledCopy((readItemRecords(items)[0] as SnapshotItem)[1]))
@@ -436,7 +436,7 @@ export class SnapshotManager implements StateKeeper {
   /** Notes that the current state is that of a snapshot, and returns its size in memory. */
   #noteSnapshot(): number | undefined {
     this.#removedData.snapshotTaken()
-    return this.#context.env.host.bytes
+    return this.#context.env.machine.bytes
   }
 
   async #hold(index: Index, signal: AbortSignal): Promise<TakenSnapshot | undefined> {
@@ -468,11 +468,11 @@ export class SnapshotManager implements StateKeeper {
   }
 
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
-    const { settings, background, logger, host } = this.#context.env
+    const { settings, background, logger, machine } = this.#context.env
     const { signal } = this.#aborter
     this.size = { chunks: state.count, bytes: state.bytes }
     state.verify(background, signal).then(
-      (isSame) => isSame || logger.warn(REENCODED, meta.index, host.adviceOnState),
+      (isSame) => isSame || logger.warn(REENCODED, meta.index, machine.adviceOnState),
       (error: unknown) => signal.aborted || this.skips.add(meta.index, error as Error),
     )
     let held: Promise<ChunkedState> | undefined
@@ -485,7 +485,7 @@ export class SnapshotManager implements StateKeeper {
 
   /** Returns the chunks to store: first the annex, then the state. Returns none if the store is not durable. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<SizedChunks> {
-    const { store, background, settings, host } = this.#context.env
+    const { store, background, settings, machine } = this.#context.env
     if (!store.durable) return { chunks: [], bytes: 0 }
     const chunker = new Chunker(annexSections(snapshot?.annex, this.#context.contributor.pending), settings.sync.fetchBatchSize)
     const leading: Uint8Array[] = []
@@ -494,7 +494,7 @@ export class SnapshotManager implements StateKeeper {
       await background.next()
       signal?.throwIfAborted()
     }
-    const onChanged = host.profile.isOwn ? (error: Error): void => this.#context.fail(error) : undefined
+    const onChanged = machine.profile.isOwn ? (error: Error): void => this.#context.fail(error) : undefined
     return {
       // The lists of levels go into the snapshot's own file, so that releases that ignore the annex also refuse the store.
       annexChunks: leading.filter((chunk) => levelListedIn(sectionOf(chunk)) === undefined).length,

@@ -37,16 +37,16 @@ export class RemovedData {
     const { env, incarnation, state } = this.#context
     if (now >= this.#reviewAt) this.#reviewSessions(now)
     if (state === undefined) return
-    const isDue = this.#early.check(state, now, this.#bytes, env.host.bytes !== undefined, env.store.snapshot?.bytes ?? 0)
+    const isDue = this.#early.check(state, now, this.#bytes, env.machine.bytes !== undefined, env.store.snapshot?.bytes ?? 0)
     if (isDue && state.leading !== undefined) incarnation?.runner.submit({ type: 'snapshot-due' })
-    if (now < this.#aging.at || env.host.bytes === undefined) return
+    if (now < this.#aging.at || env.machine.bytes === undefined) return
     if (this.#aging.index > state.log.base.index) incarnation?.runner.submit({ type: 'log-aged', index: this.#aging.index })
     this.#aging = { index: state.commit, at: now + TAIL_MS }
   }
 
   /** Size of the state. Outcomes count only as far as the last snapshot has them, since no snapshot is needed to free later ones. */
   get #bytes(): number {
-    return (this.#context.env.host.bytes ?? 0) + Math.min(this.#snapshotOutcomes, this.#trimmer.bytes)
+    return (this.#context.env.machine.bytes ?? 0) + Math.min(this.#snapshotOutcomes, this.#trimmer.bytes)
   }
 
   #reviewSessions(now: number): void {

@@ -1,4 +1,4 @@
-import { isOnDisks, withoutVoter } from '../configuration.ts'
+import { hasDurableVoters, withoutVoter } from '../configuration.ts'
 import { isOfOtherLineage } from '../membership/reachability.ts'
 import type { State } from '../state.ts'
 
@@ -25,7 +25,7 @@ export function seesOtherLineage(s: State): boolean {
 export function mergeWinnerOf({ options, log }: State, former: FormerFacts | undefined): MergeWinner | undefined {
   if (options.replicas === undefined || former === undefined) return undefined
   // This member's own disk does not count. It may have got its vote before its state is merged.
-  if (former.isOnDisks === isOnDisks(withoutVoter(log.configuration, options.me.peerId))) return undefined
+  if (former.isOnDisks === hasDurableVoters(withoutVoter(log.configuration, options.me.peerId))) return undefined
   const line: readonly string[] = log.binding.line.map(({ id }) => id)
   const [onDisks, inMemory] = former.isOnDisks ? [former.line, line] : [line, former.line]
   if (inMemory.includes(onDisks.at(-1) as string)) return undefined

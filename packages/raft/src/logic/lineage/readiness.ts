@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { applyPositionOf } from '../apply-position.ts'
-import { countDurable, isOnDisks } from '../configuration.ts'
+import { countDurable, hasDurableVoters } from '../configuration.ts'
 import { explainRefusal } from '../level.ts'
 import { isOfLiveLineage, isOfOtherLineage, missingVoters, presentMembers, reachesQuorum } from '../membership/reachability.ts'
 import type { Peer } from '../peer.ts'
@@ -122,7 +122,7 @@ export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
 function awaitsSeat(s: State): boolean {
   const { durable, quorum } = s.options
   const { configuration } = s.log
-  if (quorum === 1 || standingOf(s) !== 'learner' || (!durable && isOnDisks(configuration))) return false
+  if (quorum === 1 || standingOf(s) !== 'learner' || (!durable && hasDurableVoters(configuration))) return false
   const seats = durable ? countDurable(configuration) : configuration.voters.length
   const present = seats - missingVoters(s).filter((voter) => voter.durable || !durable).length
   return seats >= 2 && ((durable && seats === 2) || present < seats) && present <= Math.max(quorum, Math.floor(seats / 2) + 1)

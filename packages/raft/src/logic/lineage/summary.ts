@@ -1,4 +1,4 @@
-import { isOnDisks } from '../configuration.ts'
+import { hasDurableVoters } from '../configuration.ts'
 import { LEVELS, MAX_LEVEL } from '../level.ts'
 import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
@@ -17,7 +17,7 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   const { log, holdings } = s
   const { configuration, binding } = log
   const { forks, ...ancestry } = ancestryOf(id, binding.line, binding.took)
-  const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable: isOnDisks(configuration) }
+  const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable: hasDurableVoters(configuration) }
   const handover = { mergesStates: holdings?.hasStamps === true, first: holdings?.first ?? 0, forks }
   const allowed = LEVELS.findLast((level) => votersAllow(s, level)) ?? 0
   return { ...claim, handover, canUpgrade: true, maxLevel: Math.max(allowed, holdings?.level ?? 0) }

@@ -1,4 +1,4 @@
-import { isOnDisks } from '../configuration.ts'
+import { hasDurableVoters } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import { coreSize } from './voter-selection.ts'
@@ -9,7 +9,7 @@ import { coreSize } from './voter-selection.ts'
  */
 export function isNewlyMixed({ options, peers, log: { configuration }, closing, now }: State, ms: number): boolean {
   const size = coreSize(options)
-  if (peers.size <= size || configuration.isMixed === true || closing !== undefined || !isOnDisks(configuration)) return false
+  if (peers.size <= size || configuration.isMixed === true || closing !== undefined || !hasDurableVoters(configuration)) return false
   const responds = (peer: Peer): boolean => peer.progress !== undefined && now - peer.lastContactAt < options.timing.electionTimeout
   const running = [...peers.values()].filter((peer) => peer.mayVote && !peer.isLeaving && responds(peer) && now - peer.since >= ms)
   const disks = running.filter(({ introduction }) => introduction?.durable === true).length + Number(options.durable)

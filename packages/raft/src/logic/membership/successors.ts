@@ -1,4 +1,4 @@
-import { isOnDisks } from '../configuration.ts'
+import { hasDurableVoters } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { isSilent } from './follower-health.ts'
@@ -42,7 +42,7 @@ export function leaderSuccessors(s: State): Peer[] {
   const inMemory = staying.length - disks.length + (durable || s.closing !== undefined ? 0 : 1)
   // So many members in memory are no clients, but the replicas of a release without disks.
   const areReplicas = quorum > 1 && disks.length === 0 && inMemory >= quorum
-  return isOnDisks(s.log.configuration) && !areReplicas ? disks : staying
+  return hasDurableVoters(s.log.configuration) && !areReplicas ? disks : staying
 }
 
 /**
@@ -55,6 +55,6 @@ export function leaderSuccessors(s: State): Peer[] {
  * restart later and resume the group.
  */
 export function isShuttingDown(s: State): boolean {
-  if (s.closing === undefined && (s.options.durable || !isOnDisks(s.log.configuration))) return false
+  if (s.closing === undefined && (s.options.durable || !hasDurableVoters(s.log.configuration))) return false
   return leaderSuccessors(s).length === 0
 }
