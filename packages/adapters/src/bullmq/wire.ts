@@ -16,6 +16,8 @@ export type Batch = {
   readonly maxBytes: number | null
   /** Whether a worker of the process has a job. Release 0.8 neither sends nor reads it. */
   readonly holdsJob?: boolean
+  /** The indexes of the calls that handlers have made. Release 0.9 neither sends nor reads them, and counts all calls. */
+  readonly handlerCalls?: readonly number[]
   readonly calls: readonly string[]
 }
 

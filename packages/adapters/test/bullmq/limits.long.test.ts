@@ -218,3 +218,40 @@ it(
     expect(logged.filter((line) => line.includes('has missed'))).toHaveLength(1)
   }),
 )
+
+it.each(['new Worker', 'run', 'resume', 'getNextJob'])('only a handler passes the limit, and not the caller of %s', (start) =>
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes }) => {
+    const program = programOn(nodes[0])
+    const queue = program.queue()
+    const next = program.queue('next')
+    const add = () =>
+      next.add('more', LARGE).then(
+        () => 'added',
+        ({ code }) => code,
+      )
+    const [started, full, followUp] = Array.from({ length: 3 }, () => Promise.withResolvers())
+    const handler = async ({ name }) => {
+      if (name === 'first') return
+      started.resolve()
+      await full.promise
+      followUp.resolve(await add())
+    }
+    const worker = program.worker(handler, { autorun: start === 'new Worker' || start === 'resume' })
+    const work = async () => {
+      await (await worker.getNextJob('token')).moveToCompleted('', 'token', false)
+      await handler(await worker.getNextJob('token'))
+    }
+    if (start === 'resume') {
+      await emitted(worker, 'drained')
+      await worker.pause()
+    }
+    await queue.addBulk([{ name: 'first' }, { name: 'second' }])
+    if (start === 'run' || start === 'resume') void worker[start]()
+    if (start === 'getNextJob') void work()
+    await started.promise
+    await fill(queue)
+    expect(program.db.list()[0].bytes).toBeLessThan(2 ** 20)
+    full.resolve()
+    expect(await Promise.all([add(), followUp.promise])).toEqual(['ERR_FULL', 'added'])
+  })(),
+)

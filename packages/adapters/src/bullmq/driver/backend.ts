@@ -20,8 +20,10 @@ import type { Purge } from '../logic/removing.ts'
 import type { IterationOptions, Rhythm } from '../logic/schedulers.ts'
 import { holdOf, type JobCopy, type JobOutcome, NO_TOKEN, type Sweep, type TakeReply } from '../logic/working.ts'
 import { isOutage } from '../wire.ts'
+import { isInHandler, markHandlers } from './handler-context.ts'
 import type { QueueHost } from './host.ts'
-import { Prefetch } from './prefetch.ts'
+import { Prefetch, WORKER_TOKEN } from './prefetch.ts'
+import { inSteps } from './steps.ts'
 import { accepted, attemptFailureOf, finiteTime, jobJsonOf, keepOf, newJobOf, nextJobReply } from './translation.ts'
 import { CURSORS, KEY_NAMES, lostConnection } from './translation.ts'
 
@@ -44,17 +46,6 @@ interface ConnectionInit {
 
 /** The least that a job of a flow writes besides its data, in bytes. */
 const FLOW_JOB_BYTES = 600
-
-/** Makes steps until nothing remains, and returns the ids of all. */
-async function inSteps<Progress>(first: Progress, step: (progress: Progress) => Promise<{ ids: string[]; rest: Progress | undefined }>) {
-  const all: string[] = []
-  for (let progress: Progress | undefined = first; progress !== undefined;) {
-    const { ids, rest } = await step(progress)
-    all.push(...ids)
-    progress = rest
-  }
-  return all
-}
 
 type AnyJob = Pick<MinimalJob, 'id' | 'opts'>
 type Keep = boolean | number | KeepJobs | undefined
@@ -116,7 +107,12 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   }
 
   #run<N extends RuleName>(rule: N, args: ArgumentsOf<N>, isPatient: boolean): Promise<ResultOf<N>> {
-    return this.#init.host.then((host) => host.batches.run(rule, this.qualifiedName, args, isPatient ? this.#isPatient : undefined))
+    return this.#init.host.then((host) =>
+      host.batches.run(rule, this.qualifiedName, args, {
+        isPatient: isPatient ? this.#isPatient : undefined,
+        isOfHandler: isInHandler(this.#init.host, host),
+      }),
+    )
   }
 
   /** If the database cannot be opened, the calls report that. */
@@ -221,6 +217,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   }
 
   async waitForJob(seconds: number): Promise<{ member: string; score: number } | null> {
+    markHandlers(this.#init)
     if (this.#isInterrupted) throw lostConnection()
     const host = await this.#init.host
     const [ms, request] = [seconds * 1_000, { type: 'turn', queue: this.qualifiedName.toWellFormed(), holder: this.#holder }] as const
@@ -458,12 +455,16 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   // With these methods, a worker takes, holds and finishes jobs.
 
   async moveToActive(token: string, name?: string): Promise<unknown[]> {
+    const mark = markHandlers(this.#init)
+    if (!WORKER_TOKEN.test(token)) mark.job = null
     const host = await this.#init.host
     try {
       // A new worker does not overtake those that wait. Nothing else is awaited here, so that its first request precedes the
       // calls that follow `waitUntilReady`, as on Redis.
       await this.#listed()
-      return nextJobReply(await this.#prefetch.claim(token, host.clock, (next) => this.#take(host, this.#taker(host, token, name), next)))
+      const taken = await this.#prefetch.claim(token, host.clock, (next) => this.#take(host, this.#taker(host, token, name), next))
+      if (mark.job === null && taken.job !== undefined) mark.job = this.toKey(taken.job.id)
+      return nextJobReply(taken)
     } catch (error) {
       await host.rest(FETCH_PAUSE_MS, this.#interruption)
       throw error

@@ -18,13 +18,17 @@ export interface BatchesInit {
   send(batch: Omit<Batch, 'maxBytes'>, timeout: number): Promise<QueueReply>
 }
 
-interface Call extends PromiseWithResolvers<unknown> {
+interface CallTraits {
+  /** While this returns true, the call has no timeout. */
+  readonly isPatient?: (() => boolean) | undefined
+  readonly isOfHandler?: boolean
+}
+
+interface Call extends CallTraits, PromiseWithResolvers<unknown> {
   readonly rule: RuleName
   readonly text: string
   /** The monotonic time of the call. */
   readonly at: number
-  /** While this returns true, the call has no timeout. */
-  readonly isPatient: (() => boolean) | undefined
 }
 
 export class Batches {
@@ -58,13 +62,13 @@ export class Batches {
   }
 
   /** Resolves with the result of a rule, once its writes have committed or its reads are confirmed. */
-  run<N extends RuleName>(rule: N, queue: string, args: ArgumentsOf<N>, isPatient?: () => boolean): Promise<ResultOf<N>> {
+  run<N extends RuleName>(rule: N, queue: string, args: ArgumentsOf<N>, traits?: CallTraits): Promise<ResultOf<N>> {
     if (this.#init.ended.aborted) return Promise.reject(this.#init.ended.reason as Error)
     if (this.#calls.size >= MAX_CALLS)
       return Promise.reject(new MosaikError('ERR_BUSY', `${MAX_CALLS} calls of BullMQ are pending; await some of them before making more`))
     const { clock } = this.#db.endpoint
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
-    this.#calls.add({ promise, resolve, reject, rule, text: encodeCall(rule, queue, args), at: clock.monotonic(), isPatient })
+    this.#calls.add({ promise, resolve, reject, rule, text: encodeCall(rule, queue, args), at: clock.monotonic(), ...traits })
     this.#cancelTimer ??= clock.after(this.#init.timeout, () => this.expire())
     this.#schedule()
     return promise as Promise<ResultOf<N>>
@@ -116,8 +120,9 @@ export class Batches {
   async #deliver(sent: readonly Call[]): Promise<QueueReply> {
     const [{ clock }, { session }] = [this.#db.endpoint, this.#init]
     const [number, calls, endsAt] = [++this.#number, sent.map(({ text }) => text), clock.now() + RECEIPT_MS / 2]
+    const handlerCalls = sent.flatMap(({ isOfHandler }, i) => (isOfHandler === true ? i : []))
     for (let now = clock.now(); now < endsAt && sent.some((call) => this.#calls.has(call)); now = clock.now()) {
-      const batch = { type: 'batch', session, number, isRepeat: this.#isRepeat, sentAt: now, calls } as const
+      const batch = { type: 'batch', session, number, isRepeat: this.#isRepeat, sentAt: now, calls, handlerCalls } as const
       this.#isRepeat = true
       try {
         const outcomes = await this.#init.send(batch, endsAt - now)

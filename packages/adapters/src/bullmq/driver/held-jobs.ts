@@ -17,6 +17,11 @@ export class HeldJobs {
     return this.#locks.size === 0
   }
 
+  has(job: string): boolean {
+    this.#dropExpired()
+    return this.#locks.has(job)
+  }
+
   add(job: string, token: string, holder: string, duration: number): void {
     this.#dropExpired() // another process may finish a job
     this.#locks.delete(job)

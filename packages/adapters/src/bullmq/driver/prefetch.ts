@@ -11,7 +11,7 @@ const MAX_JOBS = 64
 /** Time for which the length of a series counts for the next ones, ms. */
 const RECENT_MS = 100
 /** The tokens of a running Worker: its id, and a counter. */
-const WORKER_TOKEN = /^([0-9a-f-]{36}:)(\d+)$/
+export const WORKER_TOKEN: RegExp = /^([0-9a-f-]{36}:)(\d+)$/
 
 export class Prefetch {
   /** Set while jobs are unclaimed. It resolves when they are claimed or given back. */
