@@ -6,6 +6,8 @@ import type { Ticket } from './ticket.ts'
 const MAX_HELD = 3
 /** Shorter lifetimes count as this many ms, which limits the rate of requests to the issuer. */
 const MIN_LIFETIME_MS = 1000
+/** Longest delay between two attempts, in ms. It is a minute at most with its jitter. */
+const MAX_RETRY_MS = 50_000
 
 interface Board {
   addTicket(ticket: Ticket): void
@@ -38,13 +40,26 @@ export class HeldTickets {
     return Math.max(...this.#held.map(({ expiresAt }) => expiresAt))
   }
 
-  /** Publishes the next ticket. Throws, and keeps the earlier ones, if it has expired, is not new or does not fit. */
-  add(ticket: Ticket, period: TicketPeriod, now: number): void {
+  /** Longest time between two attempts to get a new ticket, in ms. */
+  get retryMs(): number {
+    return Math.min(this.lifetime / 16, MAX_RETRY_MS)
+  }
+
+  /**
+   * Publishes the next ticket, and returns whether it is new. Throws, and keeps the earlier ones, if it has expired, does
+   * not fit, or is repeated in the last quarter of its lifetime.
+   */
+  add(ticket: Ticket, period: TicketPeriod, now: number): boolean {
     const left = Math.min(period.expiresAt - now, period.lifetime)
     if (left <= 0)
       throw invalid(`the new ticket expired ${Math.round(now - period.expiresAt)} ms ago; check the issuer's cache and both clocks`)
-    if (this.#held.some((held) => held.ticket.id === ticket.id))
-      throw invalid('the issuer has returned the same ticket again; issue a new one in each call')
+    const same = this.#held.find((held) => held.ticket.id === ticket.id)
+    if (same !== undefined) {
+      if (now >= same.endsAt - same.lifetime / 4)
+        throw invalid('the issuer still returns the same ticket after three quarters of its lifetime; have it issue a new one sooner')
+      this.dueAt = now + Math.ceil(this.retryMs)
+      return false
+    }
     // Peers may refuse the new ticket, also for its long lifetime. So its successor must come while an earlier one holds.
     const covered = this.expiresAt > now ? this.expiresAt - now : Infinity
     this.#publish({ ticket, ...period, endsAt: now + left })
@@ -52,6 +67,7 @@ export class HeldTickets {
     this.#remove(this.#held.slice(0, -MAX_HELD))
     this.lifetime = Math.max(period.lifetime, MIN_LIFETIME_MS)
     this.dueAt = now + Math.ceil(Math.max(Math.min(left / 3, covered / 2), MIN_LIFETIME_MS / 3))
+    return true
   }
 
   /** Replaces the newest ticket with another one for the same period. */

@@ -7,8 +7,6 @@ import type { HeldTickets } from './held.ts'
 
 /** Longest time between two readings of the wall clock, in ms. Timers do not count the time that a machine sleeps. */
 const WALL_CLOCK_MS = 10_000
-/** Longest delay after a failure, in ms. It is a minute at most with its jitter. */
-const MAX_RETRY_MS = 50_000
 
 export interface RenewalSteps {
   readonly clock: Pick<Clock, 'now' | 'after'>
@@ -30,7 +28,7 @@ export async function renewTickets(steps: RenewalSteps, signal: AbortSignal): Pr
   try {
     for (;;) {
       await pause(steps, held.dueAt - clock.now(), signal)
-      const max = Math.min(held.lifetime / 16, MAX_RETRY_MS)
+      const max = held.retryMs
       for (const interval of backoff({ initial: max / 16, factor: 2, max, jitter: 0.2 }, prng)) {
         const start = clock.now()
         try {

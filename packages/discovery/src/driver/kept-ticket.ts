@@ -32,7 +32,7 @@ export async function keepTicket(
   warnUnknownOptions(logger, OPTIONS, options)
 
   const held = new HeldTickets(discovery)
-  const publish = async (ms: number, ended: AbortSignal): Promise<Ticket> => {
+  const publish = async (ms: number, ended: AbortSignal): Promise<{ readonly copy: Ticket; readonly isNew: boolean }> => {
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `the function of keepTicket has returned no ticket within ${ms} ms`)
     const made = await deadline(clock, ms, async (signal) => next({ signal }), late, { signal: ended })
     ended.throwIfAborted()
@@ -45,10 +45,11 @@ export async function keepTicket(
       throw invalid(
         "lifetime is missing, and the ticket is not a JWT with exp; give the time for which it is valid, such as { lifetime: '10m' }",
       )
-    held.add(copy, { ...period, lifetime: Math.min(period.lifetime, lifetime ?? Infinity) }, now)
-    return copy
+    const isNew = held.add(copy, { ...period, lifetime: Math.min(period.lifetime, lifetime ?? Infinity) }, now)
+    return { copy, isNew }
   }
-  const ticket = createWatch(await publish(ATTEMPT_MS, AbortSignal.any([closed, options.signal ?? closed])))
+  const first = await publish(ATTEMPT_MS, AbortSignal.any([closed, options.signal ?? closed]))
+  const ticket = createWatch(first.copy)
   const stop = new AbortController()
   const signal = AbortSignal.any([closed, stop.signal])
   const renew = async (): Promise<void> => {
@@ -58,7 +59,7 @@ export async function keepTicket(
     const current = await publish(ms, signal).catch((cause: unknown) => {
       throw new Error(renderError(cause).message)
     })
-    ticket.set(current)
+    if (current.isNew) ticket.set(current.copy)
   }
   const failed = (error: unknown, delay: number): void =>
     logger.warn('cannot renew a ticket, so peers refuse this node once it expires; retrying in %d ms: %s', delay, (error as Error).message)

@@ -63,3 +63,29 @@ it('the oldest ticket makes room in a full entry, but not for a ticket that can 
     expect(await after(11_000)).toEqual(new Set([2, 3, 5, 6]))
     expect(await after(9_000)).toEqual(new Set([2, 3, 6]))
   }))
+
+it.each(['a JWT', 'another ticket'])('a source that repeats %s is asked quietly until the last quarter', (kind) =>
+  stage(kind, async (scene) => {
+    const warnings = []
+    const node = await scene.node({ logger: { debug() {}, info() {}, error() {}, warn: (...words) => warnings.push(words.join()) } })
+    const issue = () => (kind === 'a JWT' ? token(node, { expiresIn: '20m' }) : createTicket('pass', `${nowOn(node)}`))
+    let file = issue()
+    let calls = 0
+    const next = () => {
+      calls++
+      return file
+    }
+    const { ticket } = await node.discovery.keepTicket(next, kind === 'a JWT' ? {} : { lifetime: '20m' })
+    const first = ticket.value
+    await scene.pass(13 * 60_000)
+    expect(ticket.value).toBe(first)
+    expect(calls).toBeLessThan(12)
+    file = issue()
+    await scene.pass(60_000)
+    expect(ticket.value.id).toBe(file.id)
+    await scene.pass(13.9 * 60_000)
+    expect(warnings).toEqual([])
+    await scene.pass(2 * 60_000)
+    expect(warnings.join()).toContain('the same ticket')
+  }),
+)
