@@ -5,6 +5,7 @@ import { systemPrng } from '../system/index.ts'
 import { type Algorithm, algorithms, type EcAlgorithm, type EdAlgorithm, type HmacAlgorithm } from './algorithms.ts'
 import { compressPoint, ecPrivateJwk, ecPublicJwk, isPublicPoint, isScalar } from './curves.ts'
 import { isObject } from './json.ts'
+import { isPublicKeyText, keyFileText, parseKeyText } from './key-text.ts'
 import { quoteForLog } from './refusal.ts'
 import type { JwtKeyInput, JwtAlgorithm, JwtKey } from './types.ts'
 
@@ -16,16 +17,18 @@ interface RawKey {
   readonly half?: 'public' | 'private'
 }
 
-const PEM = '-----BEGIN '
-
 /** Converts a key of any format to new raw bytes, so that its fingerprint does not depend on the format. Errors never quote it. */
-function rawKey(algorithm: Algorithm, key: unknown, name: string): RawKey {
-  if (isBytes(key)) {
-    const text = Buffer.from(key).toString('latin1')
-    return algorithm.kind !== 'hmac' && text.includes(PEM) ? rawKey(algorithm, text, name) : { bytes: Uint8Array.from(key) }
+function rawKey(algorithm: Algorithm, given: unknown, name: string): RawKey {
+  if (isBytes(given)) {
+    const text = keyFileText(given)
+    const isText = algorithm.kind !== 'hmac' && /-----BEGIN |"kty"/.test(text)
+    return isText ? rawKey(algorithm, text, name) : { bytes: Uint8Array.from(given) }
   }
-  if (typeof key === 'string' && /^(?:[0-9a-f]{2})+$/i.test(key)) return { bytes: Uint8Array.from(Buffer.from(key, 'hex')) }
+  if (typeof given === 'string' && /^(?:[0-9a-f]{2})+$/i.test(given)) return { bytes: Uint8Array.from(Buffer.from(given, 'hex')) }
+  const key = typeof given === 'string' ? parseKeyText(given) : given
   const invalid = (problem: string): Error => new MosaikError('ERR_INVALID_OPTION', `${name} ${problem}`)
+  if (isObject(key) && Array.isArray(key['keys']))
+    throw invalid('is a key set; give one of its keys, or all as jwtValidator({ keys: set.keys })')
   const jwk = checkedJwk(key)
   if (jwk === undefined)
     throw invalid('is not a readable key; give a Uint8Array, an even number of hex digits, unencrypted PEM, a JWK or a KeyObject')
@@ -178,6 +181,11 @@ function privateKeyOf(algorithm: EcAlgorithm | EdAlgorithm, bytes: Uint8Array, n
 const ED25519_PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 function checkedSecret(algorithm: HmacAlgorithm, bytes: Uint8Array, name: string): Uint8Array {
+  if (isPublicKeyText(keyFileText(bytes)))
+    throw invalid(
+      `${name}.key`,
+      `is a public key, and as the secret of ${algorithm.alg} it would let anyone sign; set alg to the key's algorithm, such as ES256`,
+    )
   if (bytes.length >= algorithm.size && bytes.length <= MAX_SECRET_BYTES) return bytes
   throw wrongLength(
     algorithm,

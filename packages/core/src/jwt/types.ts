@@ -26,7 +26,7 @@ export type GivenJwtKey = JwtKey | { readonly alg: 'Ed25519'; readonly key: JwtK
 /** A key as passed to the JWT functions. Its format does not affect a validator's `signature`. */
 export interface JwtKeyInput {
   readonly alg: GivenJwtKey['alg']
-  /** The bytes or hex digits of a {@link JwtKey}, PEM, a JWK, or a `KeyObject` of `node:crypto`. */
+  /** The bytes or hex digits of a {@link JwtKey}, PEM, a JWK (also as text), or a `KeyObject` of `node:crypto`. */
   readonly key: JwtKey['key'] | object
 }
 

@@ -5,7 +5,7 @@ import { type FixedValidator, identified } from '../ticket/updatable.ts'
 import { algorithms } from './algorithms.ts'
 import { readClaims } from './claims.ts'
 import { copyJsonClaims, isObject } from './json.ts'
-import { verifyingKey } from './keys.ts'
+import { listedKey } from './key-set.ts'
 import type { VerifyingKey } from './keys.ts'
 import { enforcePolicy } from './policy.ts'
 import type { Policy } from './policy.ts'
@@ -29,7 +29,9 @@ const OPTIONS: readonly string[] = [
   'leeway',
 ] satisfies (keyof JwtValidatorOptions)[]
 
-type GivenOptions = Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly JwtKeyInput[] }
+/** A member of a key set's `keys`. The first form fits an interface, and the second an object literal. */
+type BareJwk = { readonly kty?: string | undefined } | { readonly kty: string; readonly [member: string]: unknown }
+type GivenOptions = Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly (JwtKeyInput | BareJwk)[] }
 
 /**
  * Creates a validator for JWT tickets. It accepts a token that is signed by one of `keys`, names the presenting peer as
@@ -54,8 +56,13 @@ export function jwtValidator(options: GivenOptions): TicketValidator {
   return identified(options.id, fixedValidator(checkKeys(options.keys), checkPolicy(options)))
 }
 
-function checkKeys(keys: readonly JwtKeyInput[] | undefined): readonly VerifyingKey[] {
-  return check.list('keys', keys, (name, key) => verifyingKey(key as JwtKeyInput, name), { min: 1, max: MAX_KEYS })
+function checkKeys(keys: GivenOptions['keys'] | undefined): readonly VerifyingKey[] {
+  const usable = check.list('keys', keys, listedKey, { min: 1, max: MAX_KEYS }).filter((key) => key !== undefined)
+  if (usable.length > 0) return usable
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `keys has only JWKs for encryption or for unsupported algorithms, such as RSA; give a signature key for one of ${[...algorithms.keys()].join(', ')}`,
+  )
 }
 
 function fixedValidator(keys: readonly VerifyingKey[], policy: Policy): FixedValidator<GivenOptions> {

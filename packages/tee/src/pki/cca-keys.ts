@@ -1,6 +1,7 @@
 import { createHash, createPublicKey } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { MosaikError } from '@mosaik/core'
+import { parseKeyText } from '@mosaik/core/internal'
 import type { CcaRealm } from '../wire/cca-token.ts'
 import { readCbor } from '../wire/cose.ts'
 
@@ -10,7 +11,8 @@ const CURVES: Readonly<Record<number, readonly [name: string, bytes: number]>> =
 /** Parses a platform key from a policy. Throws `ERR_INVALID_OPTION` for text that is neither PEM nor JWK. */
 export function platformKey(name: string, text: string): KeyObject {
   try {
-    return text.trimStart().startsWith('{') ? createPublicKey({ key: JSON.parse(text) as never, format: 'jwk' }) : createPublicKey(text)
+    const key = parseKeyText(text) ?? text
+    return createPublicKey(typeof key === 'string' ? key : { key, format: 'jwk' })
   } catch (cause) {
     throw new MosaikError('ERR_INVALID_OPTION', `${name} is not a public key; give PEM or a JWK as text`, { cause })
   }

@@ -1,0 +1,31 @@
+// Reads keys in the forms that files, environment variables and YAML give them.
+import { isObject } from './json.ts'
+
+const PEM_BLOCK = /(-----BEGIN [A-Z\d ]+-----)([^-]*)(-----END [A-Z\d ]+-----)/g
+
+/** Decodes a file as UTF-8, or as UTF-16 if its byte order mark says so. */
+export function keyFileText(bytes: Uint8Array): string {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes)
+  return new TextDecoder(bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8').decode(bytes)
+}
+
+/** Returns the JWK in a text, or its PEM without indentation and escapes, or undefined if it has neither. */
+export function parseKeyText(text: string): Readonly<Record<string, unknown>> | string | undefined {
+  const blocks = [...text.matchAll(PEM_BLOCK)].map(
+    ([, begin, body = '', end]) => `${begin}\n${body.replaceAll(/\\+[nr]|\s/g, '')}\n${end}\n`,
+  )
+  if (blocks.length > 0) return blocks.join('')
+  try {
+    const value: unknown = JSON.parse(text.trim())
+    return isObject(value) ? value : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether a text holds a certificate, a public key or a set of them, even a damaged PEM. */
+export function isPublicKeyText(text: string): boolean {
+  if (/-----BEGIN [A-Z\d ]*(?:PUBLIC KEY|CERTIFICATE)/.test(text)) return true
+  const value = parseKeyText(text)
+  return isObject(value) && [value['keys'] ?? value].flat().some((key) => isObject(key) && 'kty' in key && !('k' in key || 'd' in key))
+}
