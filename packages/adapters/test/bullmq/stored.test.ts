@@ -77,5 +77,5 @@ it('imports only public entries apart from the checks of options, and only types
   )
   const imports = sources.flatMap((text) => [...text.matchAll(/^import (type )?[^']*'([^.][^']*)'/gm)])
   const loaded = imports.filter(([, isType, name]) => !isType || name.startsWith('@mosaik')).map(([, , name]) => name)
-  expect(new Set(loaded)).toEqual(new Set(['@mosaik/collections', '@mosaik/core', 'node:events']))
+  expect(new Set(loaded)).toEqual(new Set(['@mosaik/collections', '@mosaik/core', 'node:async_hooks', 'node:events']))
 })
