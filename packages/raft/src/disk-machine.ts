@@ -5,18 +5,23 @@ import type { Machine, SnapshotItem, SnapshotReceiver } from './machine.ts'
  * After a restart, Mosaik replays the commands since the last checkpoint. Its group needs `replicas` and a data directory.
  *
  * - If a method throws an error whose `code`, or that of a `cause`, reports disk trouble (such as `ENOSPC` or `EIO`), the
- *   member calls `close`, and later starts again with `recover`. Any other error fails the group on this node.
+ *   member calls `close`, and later starts again with `recover`.
+ * - If such a code is `EBADMSG`, the machine has found its files damaged. The member then fetches another member's state.
  * - If `apply` returns an `Error`, the command's call rejects with its message and `ERR_HANDLER_FAILED`.
+ * - Any other thrown error fails the group on this node.
  */
 export interface DiskStateMachine<Command, Query, Result, Reply = void> extends Machine<Command, Query, Result, Reply> {
   /** Size of the machine's files in bytes, for reports and the warnings about disk space. Reading it must be cheap. */
   readonly bytes?: number
+  /** Damage that a query has met, or an error with which a query has lost the changes since the last checkpoint. */
+  readonly queryFailure?: Error | undefined
   /**
    * Opens the machine at its last checkpoint, and returns that checkpoint's note. Without a checkpoint, it starts from
    * the initial state and returns undefined. `directory` exists, and belongs to this machine until `close`.
-   * If it throws, it must leave no file open.
+   * If it throws, it must leave no file open. A machine that has reported damage may get `isDamaged`. It then starts from
+   * the initial state, and keeps its damaged files until the next checkpoint.
    */
-  recover(directory: string): Uint8Array | undefined
+  recover(directory: string, isDamaged?: boolean): Uint8Array | undefined
   /** Makes the state and `note` durable, in one atomic step. The *note* is Mosaik's own part of the state, of a few kB. */
   checkpoint(note: Uint8Array): void
   /**
@@ -38,6 +43,19 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
    * items, one after the other. The machine may not be open yet. Without this method, the group has no backups.
    */
   openBackup?(path: string): CheckpointBackup
+  /**
+   * Looks for damage in the last checkpoint, in what the newest receiver has got, or in the backup at `path`, and rejects
+   * with the code `EBADMSG` if it finds any. In virtual time, it gets `mustBlock`, and may not wait for threads or real I/O.
+   */
+  verifyFiles?(
+    what: 'checkpoint' | 'received' | { readonly path: string },
+    options: { readonly signal: AbortSignal; readonly mustBlock: boolean },
+  ): Promise<void>
+  /**
+   * Keeps the last checkpoint as a backup at `path`, in the machine's directory, without copying it. The state is replaced
+   * next. Without this method, or if it returns false, Mosaik writes a copy.
+   */
+  keepCheckpoint?(path: string): boolean
   /** Discards the changes since the last checkpoint, and closes the files. All views have been closed or are still opening. */
   close?(): void | Promise<void>
 }

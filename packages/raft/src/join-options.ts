@@ -2,7 +2,7 @@
 import { type GroupId, MosaikError } from '@mosaik/core'
 import { check, shareValidators } from '@mosaik/core/internal'
 import type { GroupLabel } from './bond/types.ts'
-import { initialStateIn } from './driver/checkpoint/backup.ts'
+import { initialStateIfAny } from './driver/checkpoint/backup.ts'
 import { type AnyMachine, GuardedMachine, isKeyed } from './driver/guarded-machine.ts'
 import { profileOf } from './driver/machine-profile.ts'
 import type { GroupMember } from './driver/member.ts'
@@ -44,13 +44,13 @@ export function replaces({ member: { env }, machine }: Joined, options: JoinOpti
   return (options.storage ?? env.store) !== env.store || (env.label.kind === 'group' && (options.machine ?? machine) !== machine)
 }
 
-export function restoredBy(options: JoinOptions, machine: AnyMachine, groupId: GroupId): InitialState | undefined {
+export function restoredBy(options: JoinOptions, machine: AnyMachine, groupId: GroupId): InitialState | Error | undefined {
   const { restore } = options
   if (restore === undefined) return undefined
   const guarded = new GuardedMachine(machine)
   if (!guarded.profile.hasFiles) return initialStateOf(restore as Uint8Array, guarded, groupId, labelOf(options).name)
   const { from } = Object(restore) as { from?: unknown }
-  if (typeof from === 'string') return initialStateIn(from, guarded, groupId)
+  if (typeof from === 'string') return initialStateIfAny(from, guarded, groupId)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
     `the state machine '${guarded.name}' is on disk, so restore must name a file; give restore: { from: path }`,
@@ -76,7 +76,7 @@ export function shareMember(joined: Joined, options: JoinOptions, machine: AnyMa
     )
   }
   const initial = restoredBy(options, joined.machine, member.env.groupId)
-  if (initial !== undefined && initial.origin !== member.restorer.origin)
+  if (initial !== undefined && !(initial instanceof Error) && initial.origin !== member.restorer.origin)
     throw new MosaikError('ERR_INVALID_OPTION', `${member.env.title} is already joined on this node; give restore to the first join`)
   member.prefer(checkSecondHandle(options, member.env))
   return joined

@@ -166,6 +166,8 @@ export interface GroupDescription extends GroupStatus {
   readonly store: LogStore
   /** Size of the files of a machine on disk, in bytes. */
   readonly stateBytes?: number | undefined
+  /** Paths of the states that a merge or a divergence has replaced, if there are any. */
+  readonly setAside?: readonly string[] | undefined
   /** The bytes that this member has received of a checkpoint, and an estimate of its size. */
   readonly transfer?: { readonly received: number; readonly total: number } | undefined
   /** @internal The clients that this member serves: the entries applied since the last frame to each, and the bytes that wait on its link. */
@@ -216,6 +218,7 @@ export type GroupEvent =
    * - `state` is set if `complete` is false. It is the state machine's former state, as a snapshot or a view of its
    *   items.
    * - `directory` is where a store on disk keeps the whole ended lineage.
+   * - `path` is the file in which the former state of a machine on disk is set aside.
    *
    * A client emits it when it moves to a lineage that lacks its acknowledged commands. It lists only those, and has no `state`.
    */
@@ -227,6 +230,7 @@ export type GroupEvent =
       readonly complete: boolean
       readonly state?: unknown
       readonly directory?: string
+      readonly path?: string
     }
   /**
    * Reports nodes of the group that are running but cut off from the leader. The leader emits this event whenever their
@@ -239,8 +243,8 @@ export type GroupEvent =
    * other.
    */
   | { readonly type: 'apart'; readonly peers: readonly PeerId[] }
-  /** This member's state or log differs from the majority's. */
-  | { readonly type: 'diverged'; readonly peerId: PeerId; readonly index: Index }
+  /** This member's state or log differs from the majority's. For a machine on disk, `path` has the state of its first divergence. */
+  | { readonly type: 'diverged'; readonly peerId: PeerId; readonly index: Index; readonly path?: string }
   /** The group has failed on this node. Calls reject with `error`. After a disk error, it continues when the disk works. */
   | { readonly type: 'failed'; readonly error: Error }
   /** The subscriber read too slowly and has missed this many events. */

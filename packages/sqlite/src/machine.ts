@@ -4,6 +4,7 @@ import { MosaikError } from '@mosaik/core'
 import { check, closedError } from '@mosaik/core/internal'
 import type { CheckpointBackup, DiskStateMachine, SnapshotReceiver } from '@mosaik/raft'
 import { fileBytes } from './driver/files.ts'
+import { checkFile } from './driver/page-check.ts'
 import { refused } from './driver/refusals.ts'
 import { copyBackup, noteOfBackup } from './driver/restore.ts'
 import { localFailure } from './driver/runtime.ts'
@@ -36,18 +37,23 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
     get bytes() {
       return runner.bytes
     },
+    get queryFailure() {
+      return runner.queryFailure
+    },
     apply: (command, context) => runner.write((db) => apply(db, command, { ...context, rulesVersion: context.rulesVersion ?? 0 })) as Reply,
     query: (asked) =>
       runner.use(({ current: { connection, rulesVersion } }) =>
         connection.read(() => runner.lend((db) => query(db, asked, { rulesVersion }))),
       ),
     applyRules: (rulesVersion) => runner.migrate(rulesVersion, (db) => migrations[rulesVersion - 1]?.(db)),
-    recover: (directory) => runner.recover(directory),
+    recover: (directory, isDamaged = false) => runner.recover(directory, isDamaged),
     checkpoint: (note) => runner.use((files) => files.checkpoint(note)),
     digest: () => runner.use((files) => files.current.connection.changes.digest()),
     source: () => runner.use((files) => files.view()),
     receiver: () => runner.receiver(),
     openBackup: (path) => runner.openBackup(resolve(path)),
+    verifyFiles: (what, how) => checkFile(typeof what === 'object' ? what.path : runner.use((files) => files.pathOf(what)), how),
+    keepCheckpoint: (path) => runner.use((files) => files.keep(path)),
     close: () => runner.close(),
   }
 }
@@ -70,6 +76,10 @@ class MachineRunner {
 
   get bytes(): number {
     return this.#files?.bytes ?? 0
+  }
+
+  get queryFailure(): Error | undefined {
+    return this.#files?.current.connection.queryFailure
   }
 
   /** Runs `work` on the open files, and gives SQLite's failures the codes that the group understands. */
@@ -113,7 +123,7 @@ class MachineRunner {
     this.use((files) => (files.current.rulesVersion = rulesVersion))
   }
 
-  recover(directory: string): Uint8Array | undefined {
+  recover(directory: string, isDamaged: boolean): Uint8Array | undefined {
     if (this.#files !== undefined) {
       throw new MosaikError(
         'ERR_INVALID_OPTION',
@@ -122,7 +132,7 @@ class MachineRunner {
     }
     this.#files = new StateDirectory(resolve(directory))
     try {
-      if (!this.use((files) => files.open())) this.receiver().commit()
+      if (!this.use((files) => files.open(isDamaged))) this.receiver().commit()
       return this.#files.current.note
     } catch (error) {
       this.close()

@@ -44,6 +44,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     ...disks(nodes),
     ...nodes.flatMap(unopenedStores),
     ...nodes.flatMap(skippedSnapshots),
+    ...nodes.flatMap(statesSetAside),
     ...groups(overview.groups, now),
     ...zones(overview.groups),
     ...clients(overview),
@@ -226,6 +227,18 @@ function skippedSnapshots({ name: node, report }: NodeState): readonly Finding[]
       text: `${name} skips its snapshots on ${node}: ${snapshotError}`,
       help,
     }))
+}
+
+function statesSetAside({ name: node, report }: NodeState): readonly Finding[] {
+  const help = 'a merge or a divergence has replaced it; take from it what the group lacks, and then delete the file'
+  return (report?.groups ?? []).flatMap(({ name = 'a group', setAside = [] }) =>
+    setAside.map((path): Finding => ({
+      check: 'stores',
+      verdict: 'warning',
+      text: `${name} has set a state aside on ${node}: ${path}`,
+      help,
+    })),
+  )
 }
 
 function groups(all: readonly GroupState[], now: number): readonly Finding[] {

@@ -1,8 +1,12 @@
+import { readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { sleep } from '@mosaik/core'
 import { fileLog, groupKey } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { sqliteMachine } from '../../../../packages/sqlite/src/index.ts'
+import { temporary } from '../../../../packages/sqlite/test/support.ts'
 import { decodeBackup } from '../../src/data/backup/file.ts'
+import { writeOutput } from '../../src/data/files/output.ts'
 import { simulate } from './simulated.ts'
 
 const BYTES = 6_000_000
@@ -42,4 +46,24 @@ it('a state on disk shares no backup with other data, and mosaik restore names t
     await expect(scene.mosaik('backup all.gz --group-secret sesame')).rejects.toThrow('save it alone with --only')
   })
   await expect(decodeBackup(Buffer.from('SQLite format 3\0'.padEnd(512)), 'bank.db')).rejects.toThrow('restore: { from: path }')
+})
+
+it('mosaik doctor names a state that a merge has set aside', () =>
+  simulate(async (scene, world) => {
+    const both = [await member(scene, world, 'ann'), await member(scene, world, 'bob')]
+    const heal = world.partition([both[0].network], [both[1].network])
+    await Promise.all(both.map(({ group }) => group.execute(1, { timeout: '2m' })))
+    heal()
+    const paths = () => both.flatMap(({ network }) => network.groups.describe()[0].setAside ?? [])
+    await until(world, () => paths().length > 0)
+    await sleep(world.clock, 10_000)
+    const findings = await scene.mosaik('doctor')
+    expect(JSON.stringify(findings)).toMatch(new RegExp(`files has set a state aside on [^"]*: ${paths()[0]}`))
+  }))
+
+it('a backup removes the part of a killed one', async () => {
+  const directory = temporary()
+  for (const name of ['bank.db.0123abcd.part', 'bank.db.mine.part']) writeFileSync(join(directory, name), '')
+  await writeOutput(['data'], join(directory, 'bank.db'), new AbortController())
+  expect(readdirSync(directory).sort()).toEqual(['bank.db', 'bank.db.mine.part'])
 })

@@ -58,7 +58,7 @@ export interface Disk {
    */
   realDirectory?(directory: string, onKilled: () => void): string
   /** @internal How a simulated process writes a real file, such as a backup that a machine will open by itself. */
-  readonly realFiles?: Pick<Disk, 'rename' | 'remove' | 'syncDirectory'> & {
+  readonly realFiles?: Pick<Disk, 'list' | 'rename' | 'remove' | 'syncDirectory'> & {
     open(path: string, mode: 'create'): Promise<Pick<DiskFile, 'write' | 'datasync' | 'close'>>
   }
 }

@@ -203,6 +203,9 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     ...(group.has('policy') && { policy: group.text('policy', MAX_REPORT_NAME) }),
     ...(group.has('snapshotError') && { snapshotError: group.text('snapshotError', MAX_REPORT_TEXT) }),
     ...(group.has('stateBytes') && { stateBytes: group.amount('stateBytes') }),
+    ...(group.has('setAside') && {
+      setAside: group.list('setAside', MAX_REPORT_PEERS, (_, path) => new ReportFields({ path }).text('path', MAX_REPORT_TEXT)),
+    }),
     ...(group.has('transfer') && {
       transfer: { received: group.record('transfer').amount('received'), total: group.record('transfer').amount('total') },
     }),

@@ -12,7 +12,7 @@ import type { State } from '../logic/state.ts'
 import type { GroupLeadership, NodeMemory } from '../leadership.ts'
 import type { GroupSettings } from '../options.ts'
 import type { LogStore } from '../storage/types.ts'
-import type { GroupTransition } from '../types.ts'
+import type { GroupEvent, GroupTransition } from '../types.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { GuardedMachine } from './guarded-machine.ts'
@@ -21,6 +21,8 @@ import type { GroupMetrics } from './status/metrics.ts'
 import type { MemberView } from './status/view.ts'
 import type { Ticker } from './ticker.ts'
 import type { Volumes } from './volume.ts'
+
+export type DivergedEvent = Extract<GroupEvent, { type: 'diverged' }>
 
 /** The identity, settings and services of one member. They do not change while the member runs. */
 export interface MemberEnvironment {
@@ -180,9 +182,9 @@ export interface DriverContext {
   /**
    * Starts a new incarnation with an empty log, so that peers no longer rely on this member's acknowledgements. The
    * member then brings its earlier writes back: from its state if that `isSound`, and otherwise from its committed
-   * entries.
+   * entries. It publishes `event` when it has set that state aside.
    */
-  rejoin(reason: CloseReason, isSound: boolean): void
+  rejoin(reason: CloseReason, isSound: boolean, event?: DivergedEvent): void
   /** Stops this member with `error`, for good unless its store can be reopened. The node's other groups continue. */
   fail(error: Error): void
 }

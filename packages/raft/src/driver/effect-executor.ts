@@ -19,7 +19,6 @@ import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
 import type { StateKeeper } from './state-keeper.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
-import { withoutChunks } from './snapshot/saver.ts'
 
 export interface ExecutorContext extends DriverContext {
   readonly leadership: MemberLeadership
@@ -165,7 +164,7 @@ export class EffectExecutor {
       case 'snapshot-settled':
         return context.snapshots.settle?.(effect.snapshot)
       case 'log-start':
-        return context.snapshots.saver.saveOwn(withoutChunks(effect.base))
+        return context.snapshots.startLogAfter?.(effect.base)
       case 'need-snapshot':
         return this.#fetchSnapshot(effect.snapshot, incarnation)
       case 'need-backup':
@@ -197,21 +196,21 @@ export class EffectExecutor {
   }
 
   #onDiverged(peerId: PeerId, index: number): void {
-    const { env, view } = this.#context
+    const { env } = this.#context
     env.metrics.count('raft.diverged')
-    view.events.publish({ type: 'diverged', peerId, index })
     this.#context.rejoin(
       {
         ...CloseReasons.ProtocolViolation,
         detail: `the member's log or state differs from the majority's at index ${index}${env.machine.adviceOnState}`,
       },
       false,
+      { type: 'diverged', peerId, index },
     )
   }
 
   #apply(entries: readonly Span[]): Steps<void> | void {
     const last = entries.at(-1)
-    if (last === undefined) return
+    if (last === undefined || this.#context.snapshots.isStateLost === true) return
     if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
     const slice = this.#applySlice(entries, 0)
     if (slice !== entries.length) return this.#applyRest(entries, slice)

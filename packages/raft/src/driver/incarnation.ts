@@ -314,6 +314,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   whyStuck(): string | undefined {
+    const { snapshots } = this.#context
+    if (snapshots.isRepairing === true) return snapshots.whyDamaged
     return explainStoreHang(this.core.state) ?? explainLag(this.#lag, this.core.state)
   }
 

@@ -1,6 +1,7 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import type { RestoredState } from '../logic/effects.ts'
 import type { SnapshotMeta, SnapshotSize } from '../logic/snapshot/snapshot-meta.ts'
+import type { State } from '../logic/state.ts'
 import type { LineageId } from '../logic/types.ts'
 import type { GroupDescription, SnapshotItem } from '../types.ts'
 import type { Contribution } from '../wire/annex.ts'
@@ -31,22 +32,30 @@ export interface StateKeeper {
   readonly hasUnsavedChanges: boolean
   /** Size of the machine's own files, in bytes. */
   readonly diskBytes: number
+  /** Set while the machine's files are known to be damaged. */
+  readonly whyDamaged?: string | undefined
+  /** Whether a damaged state is out of use, or about to be. */
+  readonly isRepairing?: boolean
+  /** Whether no entry may be applied until the state has been fetched. */
+  readonly isStateLost?: boolean
   /** Absent for a machine on disk, which cannot merge. */
   readonly contributions?: StoredContributions
-  describe(): Pick<GroupDescription, 'stateBytes' | 'transfer'>
+  describe(): Pick<GroupDescription, 'stateBytes' | 'transfer' | 'setAside'>
 
   /** Returns what the member starts from, or undefined if the store is empty. */
   readStore(): Promise<RecoveredMember | undefined>
   /** Installs the stored snapshot, and returns the stored contributions. Throws `ERR_STORAGE`. */
   installStored(meta: SnapshotMeta): Promise<Contribution[]>
-  /** Throws `ERR_OFFLINE` if a weak query must not read the state now. */
-  checkReadable?(): void
+  /** Runs a query. Throws `ERR_OFFLINE` while the machine holds no state of the group. */
+  read<Result>(query: () => Result): Result
+  /** Returns true if `error` has cost only the machine's state, which the member can fetch once it has started again. */
+  survives?(error: Error): boolean
   /** Changes the state from one version of the rules to another, if the machine has to. */
   changeRules?(from: number, to: number): void
   /** Resets the state to what it was before the first command. */
   clear(): void
-  /** Keeps the state of a lineage that this member is leaving, as a value or as a file. */
-  setAside(): FormerState
+  /** Keeps the state of the stopped core `ended`, before it is replaced: as a file, or as a value if the caller `needsValue`. */
+  setAside(ended: Readonly<State>, cause: AsideCause, needsValue: boolean): Promise<FormerState>
   loadBackup(initial: InitialState, signal: AbortSignal): Promise<LoadedBackup>
   /** Opens a state that has every command acknowledged before this call. Without `limits`, it opens the one at hand. */
   openBackup(limits?: CallLimits): Promise<BackupView>
@@ -55,6 +64,8 @@ export interface StateKeeper {
   take(meta: SnapshotMeta): Promise<TakenSnapshot | undefined>
   /** Called when a majority has confirmed the root of a snapshot that this member has taken. A checkpoint needs no confirmation. */
   settle?(meta: SnapshotMeta): void
+  /** Lets the store drop its log up to `base`, which a checkpoint covers. */
+  startLogAfter?(base: SnapshotMeta): void
   /** Fetches and installs a snapshot. Cancels any fetch in progress. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void
   /** Fetches the snapshot of another lineage. The listener decides whether to install it. */
@@ -82,8 +93,11 @@ export interface RecoveredMember {
   readonly restored: RestoredState
 }
 
+export type AsideCause = 'merge' | 'divergence'
+
 export interface FormerState {
   readonly state?: unknown
+  readonly path?: string
 }
 
 /** A backup that has become the machine's state, but is not stored yet. */
@@ -95,6 +109,8 @@ export interface LoadedBackup {
 export interface BackupView {
   readonly head: StateHead
   items(): Iterable<SnapshotItem>
+  /** Rejects if the file at `path`, to which the items were written, is damaged. Without a path, it checks their source. */
+  readonly verify?: (path?: string, signal?: AbortSignal) => Promise<void>
   close(): void
 }
 

@@ -213,7 +213,8 @@ function restore(s: State, restored: RestoredState): void {
     if (restored.log === undefined) s.log.reset(snapshot)
     s.snapshot = snapshot
     s.lastMark = snapshot.index
-    if (s.options.limits.adoptsOwnSnapshot === true) s.taken.push(snapshot) // it may not have been compared yet
+    // A checkpoint may not have been compared yet. A member that has lost its state starts from one without a root.
+    if (s.options.limits.adoptsOwnSnapshot === true && snapshot.root !== '') s.taken.push(snapshot)
     noteSnapshotSize(s, restored.size)
   }
   // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.

@@ -22,7 +22,7 @@ import {
   steerProof,
   type SteerRequest,
 } from '../wire/steering.ts'
-import { stateHeadOf } from '../driver/state-keeper.ts'
+import { type BackupView, stateHeadOf } from '../driver/state-keeper.ts'
 import type { GroupMember } from '../driver/member.ts'
 
 /**
@@ -236,18 +236,33 @@ async function sendCheckpoint(link: Link, member: GroupMember, isStale: boolean,
     )
   await deadline(clock, STALL_MS, (signal) => link.receive({ signal }), lateQuestion)
   const view = await member.snapshots.openBackup(isStale ? undefined : { timeout: READ_MS })
-  await sendPieces(link, clock, view.head, encodeFile(view.items())).finally(() => view.close())
+  await sendPieces(link, clock, view.head, verifiedFile(view)).finally(() => view.close())
+}
+
+/** Holds back the empty piece that ends a file until the check of its source, which runs meanwhile, has passed. */
+async function* verifiedFile(view: BackupView): AsyncGenerator<Uint8Array> {
+  const verified = view.verify?.()
+  verified?.catch(() => {}) // it is awaited below, unless the caller has gone
+  for (const piece of encodeFile(view.items())) {
+    if (piece.length === 0) await verified
+    yield piece
+  }
 }
 
 function lateQuestion(): Error {
   return new MosaikError('ERR_TIMEOUT', `the question has not arrived within ${STALL_MS} ms`)
 }
 
-async function sendPieces(link: Link, clock: Clock, head: StateHead, pieces: Iterable<Uint8Array>): Promise<void> {
+async function sendPieces(
+  link: Link,
+  clock: Clock,
+  head: StateHead,
+  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): Promise<void> {
   const stalled = (): Error =>
     new MosaikError('ERR_TIMEOUT', `the peer that requested the group's state has read nothing for ${STALL_MS} ms`)
   link.send(encodeStateHead(head))
-  for (const piece of pieces) {
+  for await (const piece of pieces) {
     if (link.ended !== undefined) return
     if (link.send(piece)) await sleep(clock, 0)
     else await deadline(clock, STALL_MS, () => drained(link), stalled)

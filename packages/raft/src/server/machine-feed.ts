@@ -38,7 +38,7 @@ export function machineFeed(member: GroupMember): FeedSource {
 }
 
 /** Returns the applied index and the encoded result. */
-function answer({ env: { machine, clock }, view }: GroupMember, query: Uint8Array): CanonicalValue | Promise<CanonicalValue> {
+function answer({ env: { machine, clock }, view, snapshots }: GroupMember, query: Uint8Array): CanonicalValue | Promise<CanonicalValue> {
   const { index } = view.position.value
   const encode = (result: unknown): CanonicalValue => {
     const encoded = machine.results.encode(result)
@@ -48,7 +48,7 @@ function answer({ env: { machine, clock }, view }: GroupMember, query: Uint8Arra
   }
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `query() has not resolved within ${QUERY_MS} ms`)
   try {
-    const result = machine.queryEncoded(query)
+    const result = snapshots.read(() => machine.queryEncoded(query))
     return isPromise(result) ? deadline(clock, QUERY_MS, () => Promise.resolve(result), late).then(encode, rethrow) : encode(result)
   } catch (error) {
     return rethrow(error)

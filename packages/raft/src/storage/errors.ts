@@ -37,3 +37,9 @@ export function notOpen(what: string): MosaikError {
 export function thrownText(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
+
+/** Whether an error, or one of its first causes, has a system's error code such as `ENOENT`. */
+export function hasCode(error: unknown, code: string, depth: number = 8): boolean {
+  if (depth === 0 || !Error.isError(error)) return false
+  return Reflect.get(error, 'code') === code || hasCode(error.cause, code, depth - 1)
+}

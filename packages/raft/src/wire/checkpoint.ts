@@ -15,6 +15,8 @@ const MAX_SECTIONS = 128
 export const NOTE_SECTION = 0
 /** The part that a member requests in order to end its transfer. */
 export const FAREWELL_PART = 0xffff_ffff
+/** The part that a member requests in order to say that the state it has received is damaged. */
+export const DAMAGED_PART = 0xffff_fffe
 /** The response to the request for a part while the view is still opening. */
 export const NOT_YET: Uint8Array = new Uint8Array()
 

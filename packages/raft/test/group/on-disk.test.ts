@@ -379,7 +379,8 @@ it('a streamed backup has the command that was acknowledged just before it', asy
 })
 
 it('a backup survives a power cut right after its call', async () => {
-  const storage = ({ disk, endpoint }) => fileLog('/log', { disk: { ...disk.mount({ clock: endpoint.clock }), realFiles: undefined } })
+  const storage = ({ disk, endpoint }) =>
+    fileLog('/log', { disk: { ...disk.mount({ clock: endpoint.clock }), realFiles: undefined, realDirectory: undefined } })
   await using rig = await start({ more: { openBackup() {} }, storage })
   const { cluster, leader } = rig
   await rig.write(3_000)

@@ -20,6 +20,8 @@ const finalize = ({ statement }: CompiledStatement): void => (statement as Parti
 /** Runs the user's statements within a database's open transaction, which they can neither end nor leave. */
 export class GuardedConnection {
   readonly changes: ChangeDigest
+  /** See `DiskStateMachine.queryFailure`. */
+  queryFailure: Error | undefined
   readonly #db: DatabaseSync
   readonly #path: string
   readonly #begin: StatementSync[]
@@ -196,6 +198,7 @@ export class GuardedConnection {
     } catch (error) {
       const failure = localFailure(error, this.#path)
       if (this.#mode === 'apply' || !this.#db.isTransaction) this.#failure = failure
+      if (this.#mode === 'query' && MosaikError.is(failure)) this.queryFailure = failure
       throw failure ?? this.#refusal ?? error
     }
   }

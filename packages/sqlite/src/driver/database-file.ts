@@ -59,14 +59,17 @@ export class DatabaseFile {
     return (this.#last.pages + this.#last.frames) * this.#pageSize
   }
 
-  /** Returns whether the main file alone has the commit. */
-  commit(note: Uint8Array): boolean {
+  /** Whether the main file alone has the last commit. */
+  get isWhole(): boolean {
+    return this.#last.isCopied
+  }
+
+  commit(note: Uint8Array): void {
     this.connection.throwIfFailed()
     this.#db.prepare('UPDATE _mosaik SET note = ?, rules = CAST(? AS INTEGER)').run(note, this.rulesVersion)
     this.#db.exec('COMMIT')
     this.connection.changes.sum = 0
     this.#copyBackAndBegin()
-    return this.#last.isCopied
   }
 
   #copyBackAndBegin(): void {

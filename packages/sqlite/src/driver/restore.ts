@@ -5,9 +5,10 @@ import { MosaikError } from '@mosaik/core'
 import { withoutDeferredKeys, withoutRollbacks } from '../logic/sql-text.ts'
 import { pragmaNumber, storedNote } from './database-file.ts'
 import { appendInSteps, fileBytes, readAt, withFile } from './files.ts'
+import { checkFile, checkPages } from './page-check.ts'
 import { sqlite } from './runtime.ts'
 
-/** Size up to which a backup is checked page by page, and copied synchronously, as virtual time needs it. */
+/** Size up to which a backup is checked and copied synchronously, as virtual time needs it. */
 const SMALL_BYTES = 8 * 2 ** 20
 
 const hasWal = (path: string): boolean => fileBytes(`${realpathSync(path)}-wal`) > 0
@@ -31,16 +32,16 @@ export function noteOfBackup(path: string): Uint8Array | undefined {
     const note = storedNote(db)
     const bytes = fileBytes(path)
     if (bytes === 0 || bytes % pragmaNumber(db, 'page_size') !== 0) throw new Error(`it ends after ${bytes} bytes`)
-    const verdict = isSmall(path) ? db.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] : 'ok'
-    if (verdict !== 'ok') throw new Error(String(verdict))
+    if (isSmall(path)) checkPages(db, path)
     return note
   } catch (cause) {
-    throw new MosaikError(
-      'ERR_INVALID_DATUM',
-      `cannot restore ${path}: ${(cause as Error).message}; give the path of a whole SQLite database`,
-      { cause },
-    )
+    throw unusable(path, cause)
   }
+}
+
+function unusable(path: string, cause: unknown): MosaikError {
+  const message = `cannot restore ${path}: ${(cause as Error).message}; give the path of a whole SQLite database`
+  return new MosaikError('ERR_INVALID_DATUM', message, { cause })
 }
 
 /** Copies a database, and replaces the clauses of its schema that would reach beyond one command. */
@@ -50,6 +51,7 @@ export async function copyBackup(from: string, to: string, signal: AbortSignal):
     using source = openUnchanged(from)
     source.exec('BEGIN; SELECT 1 FROM sqlite_schema LIMIT 1')
     await sqlite.backup(source, to, { rate: 1024, progress: () => signal.throwIfAborted() })
+    await checkFile(to, { signal }).catch((cause: unknown) => Promise.reject(unusable(from, cause)))
   }
   signal.throwIfAborted()
   using db = new sqlite.DatabaseSync(to, { defensive: false })

@@ -16,7 +16,9 @@ export const sqlite: typeof NodeSqlite = loadSqlite()
 /** SQLite's result codes that every member gets alike: ERROR, ABORT, LOCKED, TOOBIG, CONSTRAINT, MISMATCH, AUTH and RANGE. */
 const SAME_EVERYWHERE = new Set([1, 4, 6, 18, 19, 20, 23, 25])
 /** FTS5 reports this when commands have let an index differ from its external content. */
-const CORRUPT_VTAB = 267
+export const CORRUPT_VTAB = 267
+/** CORRUPT and NOTADB. */
+export const DAMAGED: ReadonlySet<number> = new Set([11, 26])
 /** The system's codes for those of SQLite's failures that can pass. */
 const SYSTEM_CODES: Record<number, string> = {
   3: 'EACCES',
@@ -37,7 +39,15 @@ export function localFailure(cause: unknown, path: string): Error | undefined {
   const text = `SQLite cannot use ${path}: ${message}`
   if (code !== undefined)
     return Object.assign(new Error(`${text}; check that disk and the temporary directory (SQLITE_TMPDIR)`, { cause }), { code })
+  if (DAMAGED.has(errcode & 255))
+    return damageError(`${text}; move this group's store away if the member does not get the state from the others by itself`, cause)
   return new MosaikError('ERR_STORAGE', `${text}; move this group's store away, so that the member gets the state from the others`, {
     cause,
   })
+}
+
+/** Returns an error by whose cause the group recognizes a damaged file. */
+export function damageError(message: string, cause?: unknown): MosaikError {
+  const { errcode } = Object(cause) as { errcode?: number }
+  return new MosaikError('ERR_STORAGE', message, { cause: Object.assign(new Error(message, { cause }), { code: 'EBADMSG', errcode }) })
 }

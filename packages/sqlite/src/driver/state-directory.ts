@@ -1,4 +1,4 @@
-import { readdirSync, renameSync } from 'node:fs'
+import { linkSync, readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { assert } from '@mosaik/core/internal'
 import type { CheckpointView } from '@mosaik/raft'
@@ -12,6 +12,8 @@ import { appendInSteps, fileBytes, removeDatabase, syncEntries } from './files.t
 export class StateDirectory {
   readonly path: string
   #saved: DatabaseFile | undefined
+  /** Path of the last checkpoint. A damaged one is not open. */
+  #savedPath: string | undefined
   #provisional: DatabaseFile | undefined
   #incoming: string | undefined
   #number = 0
@@ -20,16 +22,17 @@ export class StateDirectory {
     this.path = path
   }
 
-  /** Opens the last checkpoint and removes all other databases. Returns whether there is one. */
-  open(): boolean {
+  /** Opens the last checkpoint and removes all other databases. Returns whether it has opened one. */
+  open(isDamaged: boolean): boolean {
     const names = readdirSync(this.path).filter((name) => /^\d+\.(?:db|partial)(?:-\w+)?$/.test(name))
     names.sort((a, b) => parseInt(b) - parseInt(a))
     this.#number = parseInt(names[0] ?? '0')
     const newest = names.find((name) => name.endsWith('.db'))
     syncEntries(this.path) // a killed process may have left its rename unsynced
-    if (newest !== undefined) this.#saved = new DatabaseFile(join(this.path, newest))
+    this.#savedPath = newest && join(this.path, newest)
+    if (this.#savedPath !== undefined && !isDamaged) this.#saved = new DatabaseFile(this.#savedPath)
     for (const name of names) if (name.replace(/-(?:wal|shm)$/, '') !== newest) removeDatabase(join(this.path, name))
-    return newest !== undefined
+    return this.#saved !== undefined
   }
 
   get current(): DatabaseFile {
@@ -65,16 +68,36 @@ export class StateDirectory {
 
   checkpoint(note: Uint8Array): void {
     const [file, replaced] = [this.current, this.#saved]
-    const isWhole = file.commit(note)
+    file.commit(note)
     if (file === replaced) return
-    if (!isWhole) throw fileInUse(file.path)
+    if (!file.isWhole) throw fileInUse(file.path)
     file.close()
     const path = file.path.replace(/partial$/, 'db')
     renameSync(file.path, path)
     syncEntries(this.path)
     this.#saved = new DatabaseFile(path)
     this.#provisional = undefined
-    discardFile(replaced)
+    replaced?.close()
+    if (this.#savedPath !== undefined) removeDatabase(this.#savedPath)
+    this.#savedPath = path
+  }
+
+  pathOf(what: 'checkpoint' | 'received'): string {
+    const path = what === 'checkpoint' ? this.#savedPath : this.#incoming
+    assert(path !== undefined, 'only an existing file is checked or kept')
+    return path
+  }
+
+  /** Gives the last checkpoint a second name, under which it outlasts its replacement. Returns whether that was possible. */
+  keep(path: string): boolean {
+    if (this.#saved?.isWhole === false) return false
+    try {
+      linkSync(this.pathOf('checkpoint'), path)
+    } catch {
+      return false // some file systems have no links
+    }
+    syncEntries(this.path)
+    return true
   }
 
   view(): CheckpointView {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { createWriteStream } from 'node:fs'
-import { open, realpath, rename, rm, stat } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { open, readdir, realpath, rename, rm, stat } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 
 type Chunks = Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
@@ -20,6 +20,7 @@ export async function writeOutput(
   // A device or a pipe is written to directly, because renaming a temporary file over it (as below) would replace it.
   if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal })
   const target = old === undefined ? file : await realpath(file)
+  await removeParts(target).catch(() => {}) // a directory may allow only new files
   const part = `${target}.${randomBytes(4).toString('hex')}.part`
   const handle = await open(part, 'wx', mode ?? old?.mode ?? 0o666)
   try {
@@ -30,6 +31,14 @@ export async function writeOutput(
     throw error
   }
   await syncDirectory(dirname(target)).catch(() => {}) // Windows and some network file systems cannot sync a directory
+}
+
+/** Removes the unfinished files that killed runs have left. */
+async function removeParts(target: string): Promise<void> {
+  for (const name of await readdir(dirname(target))) {
+    const [ending] = /\.[\da-f]{8}\.part$/.exec(name) ?? []
+    if (ending !== undefined && name === basename(target) + ending) await rm(target + ending)
+  }
 }
 
 async function syncDirectory(path: string): Promise<void> {

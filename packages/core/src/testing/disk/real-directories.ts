@@ -1,4 +1,4 @@
-import { closeSync, mkdtempSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, readdirSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Disk } from '../../io/disk.ts'
@@ -54,6 +54,7 @@ export const REAL_FILES: NonNullable<Disk['realFiles']> = {
       close: async () => closeSync(fd),
     }
   },
+  list: async (directory) => readdirSync(directory).sort(),
   rename: async (from, to) => renameSync(from, to),
   remove: async (path) => rmSync(path),
   syncDirectory: async () => {},

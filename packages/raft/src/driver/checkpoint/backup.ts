@@ -1,8 +1,7 @@
 /** Saves a checkpoint as a file, and prepares a new group's start from such a file. */
-import { dirname } from 'node:path'
 import { deriveId, type GroupId, MosaikError } from '@mosaik/core'
 import type { Index } from '../../logic/types.ts'
-import { storageError, thrownText } from '../../storage/errors.ts'
+import { hasCode, storageError, thrownText } from '../../storage/errors.ts'
 import type { LogStore } from '../../storage/types.ts'
 import { decodeNote, type Note } from '../../wire/checkpoint.ts'
 import type { CallLimits } from '../calls/call.ts'
@@ -11,9 +10,7 @@ import type { GuardedMachine } from '../guarded-machine.ts'
 import type { InitialState } from '../snapshot/backup.ts'
 import type { StateKeeper } from '../state-keeper.ts'
 import { GuardedDisk } from './guarded-disk.ts'
-
-/** Bytes after which a backup is synced. One large sync at its end would hold up the log's writes. */
-const SYNC_BYTES = 8 * 1024 * 1024
+import { writeWhole } from './whole-file.ts'
 
 /** See `Group.backup`. */
 export async function saveBackup(
@@ -21,31 +18,13 @@ export async function saveBackup(
   to: string,
   limits: CallLimits,
 ): Promise<{ index: Index; bytes: number }> {
-  const location = member.env.store.location as NonNullable<LogStore['location']>
-  const disk = location.disk.realFiles ?? location.disk
+  const { disk } = member.env.store.location as NonNullable<LogStore['location']>
   const view = await member.snapshots.openBackup(limits)
-  const part = `${to}.${member.newId()}.part`
-  let [bytes, synced] = [0, 0]
   try {
-    const file = await disk.open(part, 'create')
-    try {
-      for (const [, value] of view.items()) {
-        limits.signal?.throwIfAborted()
-        await file.write(bytes, value)
-        bytes += value.length
-        if (bytes - synced < SYNC_BYTES) continue
-        await file.datasync()
-        synced = bytes
-      }
-      await file.datasync()
-    } finally {
-      await file.close()
-    }
-    await disk.rename(part, to)
-    await disk.syncDirectory(dirname(to))
+    const values = Iterator.from(view.items()).map(([, value]) => value)
+    const bytes = await writeWhole(disk.realFiles ?? disk, to, values, { id: member.newId(), signal: limits.signal, verify: view.verify })
     return { index: view.head.index, bytes }
   } catch (cause) {
-    await disk.remove(part).catch(() => {})
     limits.signal?.throwIfAborted()
     throw MosaikError.is(cause) ? cause : storageError(`the backup ${to} cannot be written: ${thrownText(cause)}`, cause)
   } finally {
@@ -54,7 +33,7 @@ export async function saveBackup(
 }
 
 /** Checks the file in `restore.from`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
-export function initialStateIn(path: string, machine: GuardedMachine, groupId: GroupId): InitialState {
+function initialStateIn(path: string, machine: GuardedMachine, groupId: GroupId): InitialState {
   const backup = new GuardedDisk(machine).openBackup(path)
   const { meta, rulesVersion = 0 } = (backup.note && noteOf(path, backup.note)) ?? {}
   if (rulesVersion > machine.rulesVersion) {
@@ -66,6 +45,16 @@ export function initialStateIn(path: string, machine: GuardedMachine, groupId: G
     index: meta?.index ?? 1,
     rulesVersion,
     items: backup,
+  }
+}
+
+/** Like `initialStateIn`, but returns the error for a missing file, which a member that has the group's data does not need. */
+export function initialStateIfAny(path: string, machine: GuardedMachine, groupId: GroupId): InitialState | Error {
+  try {
+    return initialStateIn(path, machine, groupId)
+  } catch (error) {
+    if (hasCode(error, 'ENOENT')) return error as Error
+    throw error
   }
 }
 

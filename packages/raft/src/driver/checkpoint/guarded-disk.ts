@@ -9,12 +9,13 @@ import { synchronous } from '../synchronous.ts'
 const READING = 'reading its checkpoint'
 const INSTALLING = 'installing a checkpoint'
 
+type AnyDiskMachine = DiskStateMachine<unknown, unknown, unknown, unknown>
 type Commit = Pick<SnapshotReceiver, 'commit'>
 
 /** Calls the methods that only a {@link DiskStateMachine} has, in the order that it expects. They throw `ERR_STORAGE` or `ERR_GROUP_FAILED`. */
 export class GuardedDisk {
   isOpen = false
-  readonly #machine: DiskStateMachine<unknown, unknown, unknown, unknown>
+  readonly #machine: AnyDiskMachine
   readonly #guard: GuardedMachine
   /** The open views. The set is replaced along with the state. */
   #views = new Set<CheckpointView>()
@@ -29,11 +30,33 @@ export class GuardedDisk {
     return this.isOpen ? (this.#machine.bytes ?? 0) : 0
   }
 
-  recover(directory: string): Uint8Array | undefined {
-    const note = this.#guarded(`opening ${directory}`, () => synchronous('recover', this.#machine.recover(directory)))
+  recover(directory: string, isDamaged: boolean): Uint8Array | undefined {
+    const recover = (): Uint8Array | undefined => (isDamaged ? this.#machine.recover(directory, true) : this.#machine.recover(directory))
+    const note = this.#guarded(`opening ${directory}`, () => synchronous('recover', recover()))
     this.isOpen = true
     this.#guard.hasChanges = note === undefined
     return note
+  }
+
+  get queryFailure(): Error | undefined {
+    return this.#machine.queryFailure
+  }
+
+  get hasBackups(): boolean {
+    return this.#machine.openBackup !== undefined
+  }
+
+  get keepsCheckpoints(): boolean {
+    return this.#machine.keepCheckpoint !== undefined
+  }
+
+  keepCheckpoint(path: string): boolean {
+    return this.#guarded('setting its state aside', () => this.#machine.keepCheckpoint?.(path) === true)
+  }
+
+  /** Returns undefined if the machine has no check. The promise rejects with the machine's own error. */
+  verify(...args: Parameters<NonNullable<AnyDiskMachine['verifyFiles']>>): Promise<void> | undefined {
+    return this.#machine.verifyFiles && Promise.try(() => this.#machine.verifyFiles?.(...args))
   }
 
   digest(): Uint8Array {
@@ -78,7 +101,7 @@ export class GuardedDisk {
 
   /** Throws `ERR_INVALID_OPTION` if the machine has no backups. */
   checkBackups(): void {
-    if (this.#machine.openBackup === undefined)
+    if (!this.hasBackups)
       throw new MosaikError(
         'ERR_INVALID_OPTION',
         `the state machine '${this.#machine.name}' has no backups; give it the method openBackup()`,

@@ -2,30 +2,29 @@ import { MosaikError, type PeerId } from '@mosaik/core'
 import { assert, deadline, isBytes } from '@mosaik/core/internal'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
+import { metaOf } from '../../logic/snapshot/snapshot.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
-import type { GroupDescription } from '../../types.ts'
 import { AnnexReceiver, annexSections, NO_ITEMS } from '../../wire/annex.ts'
-import { decodeNote, encodeNote, FAREWELL_PART, type Note, packSection, type TransferHead, unpackSections } from '../../wire/checkpoint.ts'
-import { decodeSnapshotFrame, encodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
+import { DAMAGED_PART, decodeNote, encodeNote, type Note, packSection, type TransferHead, unpackSections } from '../../wire/checkpoint.ts'
+import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../applier.ts'
 import type { CallLimits } from '../calls/call.ts'
 import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
 import type { InitialState } from '../snapshot/backup.ts'
 import { rootOf } from '../snapshot/chunked-state.ts'
-import { checkFit, DiskRoom } from '../snapshot/disk-room.ts'
-import { SnapshotFetcher } from '../snapshot/fetcher.ts'
+import { DiskRoom } from '../snapshot/disk-room.ts'
 import { RemovedData } from '../snapshot/removed-data.ts'
-import { SnapshotSaver, withoutChunks } from '../snapshot/saver.ts'
+import { SnapshotSaver, type UnsavedSnapshot } from '../snapshot/saver.ts'
 import { SnapshotSender } from '../snapshot/sender.ts'
 import { SnapshotSkips } from '../snapshot/skips.ts'
 import {
+  type AsideCause,
   type BackupView,
   type FetchCallbacks,
   type FetchListener,
   type FormerState,
-  installFailure,
   type LoadedBackup,
   type RecoveredMember,
   stateHeadOf,
@@ -34,8 +33,11 @@ import {
 } from '../state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
 import { decodeStoredState, encodeStoredSnapshot, encodeStoredState } from '../store.ts'
+import { AsideFiles } from './aside-files.ts'
+import { Damage, isDamage } from './damage.ts'
+import { CheckpointFetcher } from './fetcher.ts'
 import { GuardedDisk } from './guarded-disk.ts'
-import { IncomingTransfer } from './incoming.ts'
+import type { IncomingTransfer } from './incoming.ts'
 import { type Checkpoint, OutgoingTransfers } from './outgoing.ts'
 import { recoverMember } from './recovery.ts'
 
@@ -46,14 +48,10 @@ const WARN_MS = 60_000
 const DIFFERS =
   "the state of the member %s differs from this leader's at index %d, so apply() is not deterministic. The minority rejoins as soon as a majority of the voters agrees"
 
-type Context = DriverContext & { readonly applier: Applier; readonly reads: PendingReads; readonly life: { readonly isRunning: boolean } }
-
-interface Fetch {
-  readonly index: number
-  readonly isOtherLineage: boolean
-  readonly transfer: IncomingTransfer
-  readonly onGivenUp: () => void
-  fetcher?: SnapshotFetcher
+type Context = DriverContext & {
+  readonly applier: Applier
+  readonly reads: PendingReads
+  readonly life: { readonly isRunning: boolean; reload(why: string): void }
 }
 
 /**
@@ -73,15 +71,20 @@ export class CheckpointManager implements StateKeeper {
   newest: Checkpoint | undefined
   readonly #context: Context
   readonly #disk: GuardedDisk
+  readonly #damage: Damage
+  readonly #aside: AsideFiles
+  readonly #incoming: CheckpointFetcher
   readonly #outgoing: OutgoingTransfers
   readonly #sender: SnapshotSender
   readonly #removedData: RemovedData
   #aborter = new AbortController()
   #cancelled: Promise<void> = Promise.resolve()
   #next = Promise.withResolvers<void>()
-  #fetch: Fetch | undefined
-  /** The members whose transfers have broken off. They are asked again only when no other member has a checkpoint to send. */
-  readonly #failedSources = new Set<PeerId>()
+  /** Root of the machine's last checkpoint. Unlike `newest`, it outlasts a `reset`. */
+  #root = ''
+  /** Whether the group is known to have more than the initial state. */
+  #expectsData = false
+  #repairAt = 0
   #markAt: number | undefined
   #warnAt = 0
 
@@ -89,9 +92,12 @@ export class CheckpointManager implements StateKeeper {
     this.#context = context
     this.#disk = new GuardedDisk(context.env.machine)
     this.#removedData = new RemovedData(context)
-    this.#outgoing = new OutgoingTransfers(context, this.#disk, () => this.newest)
+    this.#outgoing = new OutgoingTransfers(context, this.#disk, () => (this.#damage.error === undefined ? this.newest : undefined))
     this.#sender = new SnapshotSender(context, this.counts, this.#outgoing)
     this.room = new DiskRoom(context, this)
+    this.#damage = new Damage(context, this.#disk)
+    this.#aside = new AsideFiles(context, this.#disk)
+    this.#incoming = new CheckpointFetcher(context, { disk: this.#disk, damage: this.#damage, room: this.room, counts: this.counts })
     this.saver = new SnapshotSaver(context, this.room)
     this.skips = new SnapshotSkips(context)
   }
@@ -108,25 +114,55 @@ export class CheckpointManager implements StateKeeper {
     return this.#disk.bytes
   }
 
-  describe(): Pick<GroupDescription, 'stateBytes' | 'transfer'> {
-    const { head, bytes = 0 } = this.#fetch?.transfer ?? {}
-    return { stateBytes: this.#disk.bytes, ...(head && { transfer: { received: bytes, total: Math.max(bytes, head.bytes) } }) }
+  get whyDamaged(): string | undefined {
+    const { error } = this.#damage
+    return error && `its state is damaged, and no other member has sent a whole one yet: ${error.message}`
+  }
+
+  get isRepairing(): boolean {
+    return this.isStateLost || (this.#damage.error !== undefined && this.#incoming.progress !== undefined)
+  }
+
+  get isStateLost(): boolean {
+    return this.#damage.isStateLost
+  }
+
+  describe(): ReturnType<StateKeeper['describe']> {
+    const { progress } = this.#incoming
+    const { paths } = this.#aside
+    return { stateBytes: this.#disk.bytes, ...(progress && { transfer: progress }), ...(paths.length > 0 && { setAside: paths }) }
   }
 
   async readStore(): Promise<RecoveredMember> {
-    const recovered = await recoverMember(this.#context, this.#disk)
+    const recovered = await recoverMember(this.#context, this.#disk, this.#damage, this.#aside)
     this.newest = recovered.note && { meta: recovered.restored.snapshot as SnapshotMeta, note: recovered.note }
+    this.#root = this.newest?.meta.root ?? ''
     return recovered
   }
 
   installStored(): Promise<[]> {
-    this.#load(decodeNote((this.newest as Checkpoint).note))
+    if (this.newest !== undefined) this.#load(decodeNote(this.newest.note))
     return Promise.resolve([])
   }
 
-  checkReadable(): void {
-    if (!this.#disk.isOpen || !this.#context.life.isRunning)
-      throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await group.when.online(), or make a strong query')
+  read<Result>(query: () => Result): Result {
+    const { life, view } = this.#context
+    const isEmpty = view.position.value.index === 0 && (this.#expectsData || view.leader.value === undefined)
+    if (this.isStateLost) throw new MosaikError('ERR_OFFLINE', `this member cannot answer: ${this.whyDamaged}`)
+    if (!life.isRunning || !this.#disk.isOpen || isEmpty)
+      throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await network.ready(), or make a strong query')
+    try {
+      return query()
+    } finally {
+      const failure = this.#disk.queryFailure
+      if (isDamage(failure)) this.#damage.report(failure as Error)
+      else if (failure !== undefined) life.reload(`a query has lost the changes since the last checkpoint (${failure.message})`)
+    }
+  }
+
+  survives(error: Error): boolean {
+    const { state } = this.#context
+    return state !== undefined && this.#damage.loseState(error, state.log.configuration)
   }
 
   changeRules(from: number, to: number): void {
@@ -136,11 +172,20 @@ export class CheckpointManager implements StateKeeper {
   clear(): void {
     this.#disk.receiver().commit()
     this.#context.applier.startAt(0)
+    this.#damage.onStateReplaced()
+    this.#root = ''
+    this.#expectsData = true
   }
 
-  /** The next state replaces the machine's file, so nothing is kept. */
-  setAside(): FormerState {
-    return { state: undefined }
+  /** This is the only checkpoint that is not at a mark. If a crash lets the member continue from it, its next root differs. */
+  async setAside(ended: Readonly<State>, cause: AsideCause): Promise<FormerState> {
+    const { index } = this.#context.view.position.value
+    // A fetched checkpoint is ahead of the log until the store has it too.
+    const meta = ended.log.termAt(index) === undefined ? ended.installing : metaOf(ended, index, '')
+    if (meta === undefined || meta.commands === 0) return {}
+    if (this.hasUnsavedChanges && !this.isStateLost) this.#write({ ...meta, root: this.#nextRoot() }, ended)
+    this.newest = undefined
+    return { path: await this.#aside.add(cause, meta) }
   }
 
   async loadBackup({ origin, rulesVersion, items }: InitialState, signal: AbortSignal): Promise<LoadedBackup> {
@@ -165,12 +210,13 @@ export class CheckpointManager implements StateKeeper {
     if (this.newest === undefined)
       throw new MosaikError('ERR_OFFLINE', 'this member has no checkpoint; ask another member, or try again later')
     const head = { ...stateHeadOf(context), index: this.newest.meta.index, count: this.diskBytes }
-    return { head, ...(await this.#disk.view()) }
+    return { head, ...(await this.#disk.view()), verify: (path, signal) => this.#verifyBackup(path, signal) }
   }
 
   /** Writes a checkpoint. It throws rather than rejects, so that no further command is applied after a failure. */
-  take(meta: SnapshotMeta): Promise<TakenSnapshot> {
-    const root = rootOf(Buffer.concat([Buffer.from(this.newest?.meta.root ?? '', 'hex'), this.#disk.digest()]))
+  take(meta: SnapshotMeta): Promise<TakenSnapshot | undefined> {
+    if (this.isStateLost) return Promise.resolve(undefined)
+    const root = this.#nextRoot()
     this.#write({ ...meta, root })
     this.counts.taken++
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
@@ -182,34 +228,59 @@ export class CheckpointManager implements StateKeeper {
     return this.saver.saveFetched(withoutChunks(meta))
   }
 
+  startLogAfter(base: SnapshotMeta): void {
+    // A repair may bring an earlier checkpoint, and then needs the log from there.
+    if (this.#incoming.purpose !== 'repair') this.saver.saveOwn(withoutChunks(base))
+  }
+
   fetch(offered: SnapshotMeta, listener: FetchListener): void {
     const state = this.#context.state as State
     const lineage = state.lineage?.id
-    const onFetched: FetchCallbacks['onFetched'] = async ({ meta, commit }) => {
+    const onFetched = async (transfer: IncomingTransfer): Promise<void> => {
+      const { meta } = transfer.head as TransferHead
       if (state.lineage?.id !== lineage || state.installing?.index !== meta.index) return listener.onGivenUp()
-      commit()
+      this.#install(transfer)
       const saved = this.#saveFirst(meta)
       listener.onSwapped(meta)
       await saved
       listener.onDone(meta)
     }
-    this.#begin(offered, { ...listener, peers: () => snapshotSources(state), onFetched }, lineage, false)
+    this.#expectsData = true
+    this.#incoming.begin(
+      { ...listener, purpose: 'catch-up', offered, lineage, peers: () => snapshotSources(state), onFetched },
+      this.signal,
+    )
   }
 
   fetchFromOtherLineage(offered: SnapshotMeta, listener: FetchCallbacks & { readonly lineage: LineageId | undefined }): void {
-    this.#begin(offered, listener, listener.lineage, true)
+    const onFetched = (transfer: IncomingTransfer): Promise<void> => {
+      const { meta } = transfer.head as TransferHead
+      return listener.onFetched({
+        meta,
+        commit: () => this.#install(transfer),
+        succeed: async ({ incarnation, ...next }) => {
+          this.#write(meta, this.#context.state, next.hardState)
+          const snapshot = { at: { term: meta.term, index: meta.index }, meta: encodeStoredSnapshot(incarnation, meta), chunks: [] }
+          return (await this.#context.env.store.succeed?.(snapshot, next))?.directory
+        },
+      })
+    }
+    this.#incoming.begin({ ...listener, purpose: 'move', offered, onFetched }, this.signal)
   }
 
   receive(peer: PeerId, bytes: Uint8Array): void {
     const frame = decodeSnapshotFrame(bytes, true)
-    if (frame.type === 'ask') this.#sender.ask(peer, frame.index, frame.part)
-    else this.#fetch?.fetcher?.answer(peer, frame)
+    if (frame.type !== 'ask') this.#incoming.answer(peer, frame)
+    else if (frame.part === DAMAGED_PART) this.#damage.suspect(this.signal)
+    else this.#sender.ask(peer, frame.index, frame.part)
   }
 
   tick(now: number): void {
     const { incarnation, state, env } = this.#context
     this.room.tick(now)
     this.#removedData.tick(now)
+    this.#aside.tick(now)
+    if (this.#damage.error !== undefined) this.#repair(now)
     env.metrics.onDisk(this.describe())
     if (state?.leading === undefined) return
     const { index, root } = this.newest?.meta ?? {}
@@ -224,7 +295,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   disconnected(peer: PeerId): void {
-    this.#fetch?.fetcher?.disconnected(peer)
+    this.#incoming.disconnected(peer)
   }
 
   async reset(): Promise<void> {
@@ -237,7 +308,7 @@ export class CheckpointManager implements StateKeeper {
     this.#aborter.abort(new MosaikError('ERR_CLOSED', 'this member has stopped or is being reset'))
     this.#cancelled = this.saver.cancel(this.signal.reason as Error)
     this.room.reset()
-    this.#stopFetching()
+    this.#incoming.stop()
     this.#sender.close()
     this.#outgoing.close()
     this.newest = undefined
@@ -247,9 +318,13 @@ export class CheckpointManager implements StateKeeper {
     return this.#disk.close()
   }
 
+  #nextRoot(): string {
+    return rootOf(Buffer.concat([Buffer.from(this.#root, 'hex'), this.#disk.digest()]))
+  }
+
   /** Makes the current state durable. `moved` is the hard state of a new incarnation in another lineage. */
-  #write(meta: SnapshotMeta, moved?: Uint8Array): void {
-    const { applier, env, state } = this.#context
+  #write(meta: SnapshotMeta, state: Readonly<State> | undefined = this.#context.state, moved?: Uint8Array): void {
+    const { applier, env } = this.#context
     const replaces = decodeStoredState(env.store.hardState as Uint8Array).incarnation
     const { lineage, term = 0 } = state ?? {}
     const note = encodeNote({
@@ -262,6 +337,7 @@ export class CheckpointManager implements StateKeeper {
     })
     this.#disk.checkpoint(note)
     this.newest = { meta, note }
+    this.#root = meta.root
     this.#markAt = undefined
     this.#removedData.snapshotTaken()
     this.#next.resolve()
@@ -277,74 +353,48 @@ export class CheckpointManager implements StateKeeper {
     receiver.commit()
   }
 
-  #begin(offered: SnapshotMeta, listener: FetchCallbacks, lineage: LineageId | undefined, isOtherLineage: boolean): void {
-    const { env, incarnation } = this.#context
-    const { signal } = this
-    // The core tracks the two kinds of fetch separately, and must learn that one has cancelled the other.
-    if (this.#fetch?.isOtherLineage === !isOtherLineage) this.#fetch.onGivenUp()
-    this.#stopFetching()
-    const onError = (error: unknown): void => void (signal.aborted || listener.onError(installFailure(offered, error)))
-    const transfer = new IncomingTransfer(lineage, this.#disk.receiver(), ({ meta, term, bytes }) => {
-      env.logger.info('this member fetches the checkpoint at index %d, of about %d bytes, from %s', meta.index, bytes, transfer.source)
-      if (!isOtherLineage) incarnation?.runner.submit({ type: 'snapshot-chosen', snapshot: meta, term })
-      this.room
-        .measure()
-        .then((free) => checkFit(bytes - transfer.bytes, free))
-        .catch(onError)
-    })
-    const fetch: Fetch = (this.#fetch = { index: offered.index, isOtherLineage, transfer, onGivenUp: () => listener.onGivenUp() })
-    fetch.fetcher = new SnapshotFetcher(this.#context, {
-      peers: () => this.#sourcesOf(transfer, listener.peers()),
-      needsSource: isOtherLineage,
-      hasAlternative: () => listener.peers().length > 0,
-      meta: offered,
-      progress: transfer,
-      onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
-      onRefused: () => void this.counts.partsRefused++,
-      onDone: () => {
-        this.#stopFetching()
-        this.#finish(transfer, listener).catch(onError)
-      },
-      onGivenUp: () => {
-        if (transfer.source === undefined) this.#failedSources.clear()
-        else this.#failedSources.add(transfer.source)
-        this.#stopFetching()
-        listener.onGivenUp()
-      },
-      onError,
-    })
+  /** Fetches a state in place of a damaged one. The core takes no part: the member starts again from that state and its own log. */
+  #repair(now: number): void {
+    const { env, incarnation, state, life } = this.#context
+    if (state?.snapshot === undefined || now < this.#repairAt) return
+    this.#repairAt = now + 2 * env.settings.timing.electionTimeout
+    if (state.leading !== undefined && this.isRepairing) incarnation?.runner.submit({ type: 'transfer' })
+    const lineage = state.lineage?.id
+    const peers = (): PeerId[] => snapshotSources(state)
+    if (this.#incoming.purpose !== undefined || peers().length === 0) return
+    const onFetched = async (transfer: IncomingTransfer): Promise<void> => {
+      const { meta, term } = transfer.head as TransferHead
+      if (state !== this.#context.state || state.lineage?.id !== lineage || state.term < term) return
+      this.#install(transfer)
+      this.#write(meta)
+      life.reload('a whole state has arrived')
+    }
+    const onError = (error: Error): void => this.#context.fail(error)
+    this.#incoming.begin(
+      { purpose: 'repair', offered: state.snapshot, lineage, peers, onFetched, onGivenUp: () => {}, onError },
+      this.signal,
+    )
   }
 
-  #sourcesOf({ source }: IncomingTransfer, peers: readonly PeerId[]): readonly PeerId[] {
-    if (source !== undefined) return peers.filter((peer) => peer === source)
-    if (peers.every((peer) => this.#failedSources.has(peer))) this.#failedSources.clear()
-    return peers.filter((peer) => !this.#failedSources.has(peer))
+  #install(transfer: IncomingTransfer): void {
+    this.#outgoing.close()
+    this.#load(transfer.commit())
+    this.#damage.onStateReplaced()
+    this.counts.installed++
   }
 
-  #finish(transfer: IncomingTransfer, listener: FetchCallbacks): Promise<void> {
-    const { meta } = transfer.head as TransferHead
-    this.#failedSources.clear()
-    return listener.onFetched({
-      meta,
-      commit: () => {
-        this.#outgoing.close()
-        this.#load(transfer.commit())
-        this.counts.installed++
-      },
-      succeed: async ({ incarnation, ...next }) => {
-        this.#write(meta, next.hardState)
-        const snapshot = { at: { term: meta.term, index: meta.index }, meta: encodeStoredSnapshot(incarnation, meta), chunks: [] }
-        return (await this.#context.env.store.succeed?.(snapshot, next))?.directory
-      },
-    })
+  async #verifyBackup(path: string | undefined, signal: AbortSignal | undefined): Promise<void> {
+    if (path === undefined) return this.#damage.verifyOwn(this.signal)
+    try {
+      await this.#damage.verify({ path }, signal ?? this.signal)
+    } catch (error) {
+      if (isDamage(error)) this.#damage.suspect(this.signal)
+      throw error
+    }
   }
+}
 
-  #stopFetching(): void {
-    if (this.#fetch === undefined) return
-    const { index, transfer, fetcher } = this.#fetch
-    this.#fetch = undefined
-    fetcher?.stop()
-    if (transfer.source !== undefined)
-      this.#context.incarnation?.sendFrame(transfer.source, encodeSnapshotFrame({ type: 'ask', index, part: FAREWELL_PART }))
-  }
+/** Returns a snapshot that only says where the stored log begins. */
+function withoutChunks(meta: SnapshotMeta): UnsavedSnapshot {
+  return { meta, stateBytes: undefined, chunks: () => Promise.resolve({ chunks: [], bytes: 0 }) }
 }

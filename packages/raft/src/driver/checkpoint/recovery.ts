@@ -5,6 +5,8 @@ import { decodeNote, type Note } from '../../wire/checkpoint.ts'
 import type { DriverContext } from '../context.ts'
 import type { RecoveredMember } from '../state-keeper.ts'
 import { decodeStoredState, discardStore, encodeStoredSnapshot, encodeStoredState, restoreFrom, unreadable } from '../store.ts'
+import type { AsideFiles } from './aside-files.ts'
+import { type Damage, isDamage } from './damage.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 
 /**
@@ -15,12 +17,15 @@ import type { GuardedDisk } from './guarded-disk.ts'
 export async function recoverMember(
   context: DriverContext,
   machine: GuardedDisk,
+  damage: Damage,
+  aside: AsideFiles,
 ): Promise<RecoveredMember & { readonly note?: Uint8Array }> {
   const { store, background, logger } = context.env
   const directory = await makeDirectory(store)
-  if (context.ended !== undefined) throw context.ended
   const onKilled = (): void => void machine.close().catch((error: unknown) => logger.warn('closing the machine failed: %o', error))
-  const found = machine.recover(store.location?.disk.realDirectory?.(directory, onKilled) ?? directory)
+  const real = store.location?.disk.realDirectory?.(directory, onKilled) ?? directory
+  await aside.open(real)
+  const found = await openMachine(context, machine, damage, real)
   const note = found && readNote(found)
   const misfit = (why: string): Error =>
     storageError(
@@ -36,6 +41,8 @@ export async function recoverMember(
     }
     const { incarnation, restored } = stored
     const log = restored.log as Log
+    if (damage.isStateLost && log.base.index > 0) return stored
+    if (damage.isStateLost) damage.onStateReplaced() // the log has all commands
     const noted = note && decodeStoredState(note.hardState)
     if (note === undefined || noted === undefined || (incarnation !== noted.incarnation && incarnation !== note.replaces)) {
       if (log.base.index > 0) throw misfit(note === undefined ? 'its file is missing or empty' : 'it is that of another member')
@@ -58,6 +65,24 @@ export async function recoverMember(
       // In its earlier term or lineage, the member could follow a leader that lacks the checkpoint's entries.
       await store.setHardState(encodeStoredState({ ...noted, commit: Math.max(noted.commit, hardState.commit) }))
     } else return { incarnation, restored: { ...restored, snapshot: meta }, note: found as Uint8Array }
+  }
+}
+
+/** Returns the note. A damaged machine opens at its initial state, if another member can replace that. */
+async function openMachine(
+  context: DriverContext,
+  machine: GuardedDisk,
+  damage: Damage,
+  directory: string,
+): Promise<Uint8Array | undefined> {
+  if (context.ended !== undefined) throw context.ended
+  try {
+    return machine.recover(directory, damage.isStateLost)
+  } catch (error) {
+    const { store, background } = context.env
+    const log = isDamage(error) ? (await restoreFrom(store, () => background.next()))?.restored.log : undefined
+    if (log === undefined || !damage.loseState(error as Error, log.configuration)) throw error
+    return openMachine(context, machine, damage, directory)
   }
 }
 

@@ -153,17 +153,22 @@ export class LineageMigration {
     })
   }
 
-  /** Saves the writes of an ended incarnation for the next lineage. {@link DriverContext.rejoin} explains `isSound`. */
-  async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
+  /**
+   * Saves the writes of an ended incarnation for the next lineage, and returns the path of its state if that is set aside.
+   * {@link DriverContext.rejoin} explains `isSound`.
+   */
+  async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<string | undefined> {
     const { env, applier, resubmission } = this.#context
     resubmission.leave()
     const { line } = state.log.binding
-    if (line.length === 0 || state.lineage === undefined || env.isVisitor) return
+    if (line.length === 0 || state.lineage === undefined || env.isVisitor) return undefined
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
     const mergesStates = isSound && applier.merger.mergesStates
     const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
-    const unreported = { former: this.#context.snapshots.setAside(), directory: undefined }
+    const former = await this.#context.snapshots.setAside(state, isSound ? 'merge' : 'divergence', true)
+    const unreported = { former, directory: undefined }
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
+    return former.path
   }
 
   /**
@@ -242,11 +247,13 @@ export class LineageMigration {
   #report(loss: Loss): void {
     const { env, view } = this.#context
     const event = supersededEvent(env, loss)
-    const { entries, complete, directory } = event
+    const { entries, complete, directory, path } = event
     const count = env.settings.resubmit ? 0 : entries.length
     if (env.machine.merging === undefined && (count > 0 || !complete)) {
       const what = complete ? `${count} commands` : count > 0 ? `${count} or more commands` : 'any earlier commands'
-      env.logger.warn(DISCARDED, what, loss.lineage, loss.by, directory === undefined ? '' : `, and its log is kept in ${directory}`)
+      const kept =
+        (path === undefined ? '' : `, its state is in ${path}`) + (directory === undefined ? '' : `, and its log is kept in ${directory}`)
+      env.logger.warn(DISCARDED, what, loss.lineage, loss.by, kept)
     }
     env.metrics.count('raft.superseded', entries.length)
     view.events.publish(event)
@@ -299,9 +306,10 @@ export class LineageMigration {
     const all = unmergedCommandsOf(line, descent, held)
     const isMerged = applier.merger.mergesStates && !env.isVisitor
     const contribution = isMerged ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
-    const former = all.isComplete ? {} : snapshots.setAside()
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()
+    if (this.#hasEnded()) return
+    const former = await snapshots.setAside(state, 'merge', !all.isComplete)
     if (this.#hasEnded()) return
     // Replace the state, the lineage and the log position in one synchronous step, so that readers always see matching
     // values.
@@ -449,6 +457,7 @@ function supersededEvent({ machine }: MemberEnvironment, loss: Loss): Extract<Gr
     entries,
     complete: legacy.isComplete,
     ...(directory !== undefined && { directory }),
-    ...(!legacy.isComplete && former),
+    ...(former.path !== undefined && { path: former.path }),
+    ...(!legacy.isComplete && { state: former.state }),
   }
 }

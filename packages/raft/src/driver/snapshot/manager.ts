@@ -161,8 +161,12 @@ export class SnapshotManager implements StateKeeper {
     this.#context.applier.startAt(0)
   }
 
-  setAside(): FormerState {
-    return { state: this.#memory.state() }
+  read<Result>(query: () => Result): Result {
+    return query()
+  }
+
+  async setAside(_ended: unknown, _cause: unknown, needsValue: boolean): Promise<FormerState> {
+    return needsValue ? { state: this.#memory.state() } : {}
   }
 
   async loadBackup({ index, rulesVersion, items }: InitialState, signal: AbortSignal): Promise<LoadedBackup> {

@@ -18,15 +18,25 @@ export class BackupRestorer {
   origin: LineageId | undefined
   readonly #context: RestorerContext
   #initial: InitialState | undefined
+  #missing: Error | undefined
 
   constructor(context: RestorerContext) {
     this.#context = context
   }
 
-  /** Sets the backup, before the member's first incarnation starts. */
-  give(initial: InitialState | undefined): void {
-    this.#initial = initial
-    this.origin = initial?.origin
+  /** Sets the backup, or the error for its missing file, before the member's first incarnation starts. */
+  give(initial: InitialState | Error | undefined): void {
+    if (initial instanceof Error) this.#missing = initial
+    else this.#initial = initial
+    this.origin = this.#initial?.origin
+  }
+
+  /** Throws if the backup's file is missing, and the store has no data of the group either. */
+  onStoreRead(hasData: boolean): void {
+    if (this.#missing === undefined) return
+    if (!hasData) throw this.#missing
+    this.#missing = undefined
+    this.#context.env.logger.info("the file of the option restore is gone, but this member has the group's data; remove the option")
   }
 
   get hasBackup(): boolean {

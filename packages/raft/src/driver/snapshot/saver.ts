@@ -163,8 +163,3 @@ export class SnapshotSaver {
     this.#hasFetchFailed = true
   }
 }
-
-/** Returns a snapshot that only says where the stored log begins. */
-export function withoutChunks(meta: SnapshotMeta): UnsavedSnapshot {
-  return { meta, stateBytes: undefined, chunks: () => Promise.resolve({ chunks: [], bytes: 0 }) }
-}

@@ -80,7 +80,7 @@ export function takeSnapshot(s: State, mark: Index): void {
  * has inherited that entry, the field therefore names an ancestor, and not the current lineage. `bindingOf` relies on
  * this when it works out, from the metadata alone, which lineages the log descends from.
  */
-function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
+export function metaOf({ lineage, log }: Readonly<State>, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
   const owner = binding.line.at(-1) ?? (lineage as Lineage)
   return { lineage: owner, root, ...log.describe(index), ...snapshotFieldsOf(binding), terms: log.termsUpTo(index) }

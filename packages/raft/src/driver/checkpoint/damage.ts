@@ -1,0 +1,76 @@
+import type { Configuration } from '../../logic/configuration.ts'
+import { hasCode, thrownText } from '../../storage/errors.ts'
+import type { DriverContext } from '../context.ts'
+import type { GuardedDisk } from './guarded-disk.ts'
+
+const FOUND =
+  "this member's state is damaged, so it is not ready until it has fetched that of another member. If none has a whole copy, restore a backup: %s"
+
+export const isDamage = (error: unknown): boolean => hasCode(error, 'EBADMSG')
+
+/**
+ * What a member knows of damage in its machine's files. Its log is whole, so it keeps its vote. Only the machine's state
+ * is replaced, and only by one that has passed the machine's check.
+ */
+export class Damage {
+  /** Set until the state has been replaced. */
+  error: Error | undefined
+  /** Whether the machine cannot apply commands. It is then open at its initial state, which nobody may read. */
+  isStateLost = false
+  readonly #context: DriverContext
+  readonly #disk: GuardedDisk
+  #checking: Promise<void> | undefined
+
+  constructor(context: DriverContext, disk: GuardedDisk) {
+    this.#context = context
+    this.#disk = disk
+  }
+
+  report(error: Error): void {
+    if (this.error !== undefined) return
+    this.error = error
+    this.#context.env.logger.error(FOUND, error.message)
+    this.#context.env.metrics.count('store.failures')
+    this.#context.wake()
+  }
+
+  /** Gives up the state if `error` reports damage, unless no other voter could replace it. Returns whether it has. */
+  loseState(error: Error, { voters }: Configuration): boolean {
+    if (this.isStateLost || !isDamage(error) || voters.every(({ peerId }) => peerId === this.#context.env.me)) return false
+    this.report(error)
+    this.isStateLost = true
+    return true
+  }
+
+  onStateReplaced(): void {
+    if (this.error !== undefined) this.#context.env.logger.warn('this member has replaced its damaged state')
+    this.error = undefined
+    this.isStateLost = false
+  }
+
+  /** See `DiskStateMachine.verifyFiles`. */
+  verify(what: Parameters<GuardedDisk['verify']>[0], signal: AbortSignal): Promise<void> | undefined {
+    return this.#disk.verify(what, { signal, mustBlock: this.#context.env.store.location?.disk.realDirectory !== undefined })
+  }
+
+  /** Checks this member's own files, or joins the check that is running. */
+  verifyOwn(signal: AbortSignal): Promise<void> {
+    return (this.#checking ??= this.#verifyOwn(signal).finally(() => (this.#checking = undefined)))
+  }
+
+  /** Called when a copy of this member's files has failed its check. */
+  suspect(signal: AbortSignal): void {
+    this.verifyOwn(signal).catch((error: unknown) => {
+      if (!signal.aborted && !isDamage(error)) this.#context.env.logger.warn('this member cannot check its state: %s', thrownText(error))
+    })
+  }
+
+  async #verifyOwn(signal: AbortSignal): Promise<void> {
+    try {
+      await this.verify('checkpoint', signal)
+    } catch (error) {
+      if (!signal.aborted && isDamage(error)) this.report(error as Error)
+      throw error
+    }
+  }
+}

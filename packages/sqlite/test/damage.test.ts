@@ -1,0 +1,126 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { groupKey, readGroupState } from '@mosaik/raft'
+import { expect, it } from 'vitest'
+import { startCluster } from './cluster.ts'
+import { contents, manyRows, opened, saved, sqlMachine, temporary } from './support.ts'
+
+const SUM = 'SELECT sum(length(v)) FROM t'
+const { signal } = new AbortController()
+
+function spoil(path, text = ' 150') {
+  const bytes = readFileSync(path)
+  const start = bytes.indexOf(text) & ~4095
+  writeFileSync(path, bytes.fill(0, start, start + 4096))
+}
+
+/** Returns a group whose first `count` members have lost the page with `text`. */
+async function damaged({ count = 1, text, ...options } = {}) {
+  const cluster = await startCluster(() => sqlMachine('CREATE TABLE t (v); CREATE TABLE other (v)'), options)
+  await cluster.write(cluster.members[0], manyRows(300))
+  await cluster.pass('3s')
+  for (const member of cluster.members.slice(0, count)) {
+    cluster.crash(member)
+    spoil(cluster.fileOf(member), text)
+    await cluster.restart(member)
+  }
+  await cluster.pass('3s')
+  return cluster
+}
+
+async function expectRepair(cluster, count = 1) {
+  await cluster.until(() => cluster.logged.filter((line) => line.includes('has replaced its damaged')).length === count, 'the repair')
+  await cluster.write(cluster.members[0], "INSERT INTO t VALUES ('x')")
+  await cluster.pass('5s')
+  await cluster.converged()
+  for (const member of cluster.running) {
+    expect(contents(cluster.fileOf(member)).t).toHaveLength(301)
+    expect(member.groups.unready()).toEqual([])
+  }
+  expect(cluster.logged.join()).not.toContain('rejoins')
+}
+
+it('a member whose query meets damage is not ready until it has fetched the state', async () => {
+  const cluster = await damaged()
+  const [member] = cluster.members
+  await expect(member.group.query(SUM, { consistency: 'weak' })).rejects.toMatchObject({ code: 'ERR_STORAGE' })
+  expect(member.groups.unready()[0].reason).toContain('its state is damaged')
+  await expectRepair(cluster)
+})
+
+it.each([1, 2])('%d members whose command meets damage keep their votes, and the command gets its reply', async (count) => {
+  const cluster = await damaged({ count })
+  await cluster.run(cluster.members[0].group.transferLeadership(cluster.members[0].id))
+  await cluster.write(cluster.members[0], "UPDATE t SET v = v || 'y'")
+  await expectRepair(cluster, count)
+  expect(await cluster.read(cluster.members[0], SUM)).toEqual([300_301])
+})
+
+it('a member repairs a file that it cannot even open', async () => {
+  await expectRepair(await damaged({ text: 'SQLite format 3' }))
+})
+
+it('a member that cannot open its file answers no query, and keeps that file while it is alone', async () => {
+  const cluster = await damaged({ count: 0 })
+  const [member] = cluster.members
+  for (const each of cluster.members) cluster.crash(each)
+  spoil(cluster.fileOf(member), 'SQLite format 3')
+  await cluster.restart(member)
+  await cluster.pass('1m')
+  await expect(member.group.query(SUM, { consistency: 'weak' })).rejects.toThrow('its state is damaged')
+  expect(readFileSync(cluster.fileOf(member)).includes(' 150')).toBe(true)
+})
+
+it('the only copy stays, and its other tables can be read', async () => {
+  const cluster = await damaged({ members: 1 })
+  const [member] = cluster.members
+  await expect(cluster.read(member, SUM)).rejects.toThrow('malformed')
+  await cluster.pass('1m')
+  expect(await cluster.read(member, 'SELECT count(*) FROM other')).toEqual([0])
+  expect(readFileSync(cluster.fileOf(member)).includes(' 299')).toBe(true)
+})
+
+it('a damaged backup fails, leaves no file, and makes its member check its own', async () => {
+  const cluster = await damaged()
+  const directory = temporary()
+  await expect(cluster.run(cluster.members[0].group.backup({ to: join(directory, 'backup.db') }))).rejects.toThrow('malformed')
+  expect(readdirSync(directory)).toEqual([])
+  await expectRepair(cluster)
+})
+
+it('a damaged backup is not streamed to its end', async () => {
+  const cluster = await damaged()
+  const [{ id, group }, { endpoint }] = cluster.members
+  const request = { member: id, group: group.id, key: groupKey('simulated group'), save: (file) => Array.fromAsync(file) }
+  await expect(cluster.run(readGroupState(endpoint, request))).rejects.toThrow('malformed')
+  await expectRepair(cluster)
+})
+
+it('a new member refuses a damaged file, and its sender checks its own', async () => {
+  const cluster = await damaged({ count: 2 })
+  await cluster.run(cluster.members[2].group.transferLeadership(cluster.members[2].id))
+  const late = await cluster.add()
+  expect(await cluster.read(late, SUM)).toEqual([300_000])
+  await cluster.until(() => cluster.logged.join().includes('has replaced its damaged'), 'the repair')
+  expect(cluster.logged.join()).toContain('has sent is damaged')
+})
+
+it('a large file is checked while the event loop runs, also for a restore', async () => {
+  const machine = opened('CREATE TABLE t (v)')
+  machine.run(manyRows(10_000))
+  machine.save()
+  const path = saved(machine.source())
+  const checked = machine.verifyFiles('checkpoint', { signal })
+  expect(await Promise.race([checked, new Promise((resolve) => setImmediate(resolve, 'turned'))])).toBe('turned')
+  await checked
+  spoil(path)
+  await expect(machine.verifyFiles({ path }, { signal })).rejects.toMatchObject({ cause: { code: 'EBADMSG' } })
+  await expect(machine.openBackup(path).load(signal)).rejects.toMatchObject({ code: 'ERR_INVALID_DATUM' })
+})
+
+it('an index of FTS5 that commands have spoiled on all members is not damage', async () => {
+  const machine = opened('CREATE TABLE t (v); CREATE VIRTUAL TABLE search USING fts5 (v, content = t)')
+  machine.run("INSERT INTO search (rowid, v) VALUES (1, 'a b'), (1, 'c'); INSERT INTO search (search, rowid, v) VALUES ('delete', 2, 'a')")
+  machine.save()
+  await expect(machine.verifyFiles('checkpoint', { signal })).resolves.toBeUndefined()
+})

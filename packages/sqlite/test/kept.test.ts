@@ -1,0 +1,77 @@
+/** The files that a member keeps, and those that it does without. */
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { groupKey } from '@mosaik/raft'
+import { expect, it } from 'vitest'
+import { startCluster } from './cluster.ts'
+import { contents, sqlMachine, temporary } from './support.ts'
+
+const valuesIn = (path) => contents(path).t.map(({ v }) => v)
+const eventOf = (member, type) => member.events.findLast((event) => event.type === type)
+const machineWith = (more) => () => Object.assign(sqlMachine('CREATE TABLE t (v)'), more)
+
+it.each([
+  ['by the machine', {}],
+  ['as a copy, on a file system without links', { keepCheckpoint: () => false }],
+  ['as a copy, for a machine without that method', { keepCheckpoint: undefined }],
+])('the state that a merge replaces is set aside %s, with its last command', async (_, more) => {
+  const cluster = await startCluster(machineWith(more), { members: 1 })
+  const [winner] = cluster.members
+  for (let i = 0; i < 50; i++) await cluster.write(winner, "INSERT INTO t VALUES ('kept')")
+  await cluster.pass('5s')
+  cluster.crash(winner)
+  const loser = await cluster.add()
+  await cluster.write(loser, "INSERT INTO t VALUES ('early')")
+  await cluster.pass('5s')
+  await cluster.write(loser, "INSERT INTO t VALUES ('late')")
+  await cluster.restart(winner)
+  await cluster.until(() => eventOf(loser, 'superseded') !== undefined, 'the merge')
+  const { path } = eventOf(loser, 'superseded')
+  expect(cluster.logged.join()).toContain(`set aside in ${path}`)
+
+  await cluster.restart(loser)
+  expect(await cluster.read(loser, 'SELECT DISTINCT v FROM t')).toEqual(['kept'])
+  expect(loser.groups.describe()[0].setAside).toEqual([path])
+  const restored = await cluster.add({ key: groupKey('new'), restore: { from: path } })
+  expect(await cluster.read(restored, 'SELECT v FROM t')).toEqual(['early', 'late'])
+  rmSync(path)
+  await cluster.until(() => loser.groups.describe()[0].setAside === undefined, 'the report to change')
+})
+
+it('of repeated divergences the first is kept, and no weak query sees empty tables meanwhile', async () => {
+  const cluster = await startCluster(undefined, { latency: 20 })
+  const [odd, other] = cluster.members
+  for (const value of ['first', 'second']) {
+    await cluster.restart(odd)
+    await cluster.write(odd, "INSERT INTO t VALUES ('all')")
+    odd.machine.apply(`INSERT INTO t VALUES ('${value}')`, {})
+    for (const until = cluster.now + 8_000; cluster.now < until; await cluster.pass(10)) {
+      const { result } = await odd.group.query('SELECT v FROM t', { consistency: 'weak' }).catch(() => ({}))
+      expect(result).not.toEqual([])
+    }
+    expect(valuesIn(eventOf(odd, 'diverged').path)).toEqual(['all', 'first'])
+    expect(await cluster.read(odd, 'SELECT v FROM t')).toEqual(await cluster.read(other, 'SELECT v FROM t'))
+  }
+  expect(odd.groups.describe()[0].setAside).toHaveLength(1)
+})
+
+it('only a member without data needs the file of restore', async () => {
+  const cluster = await startCluster(undefined, { members: 1 })
+  const [member] = cluster.members
+  const restore = { from: join(temporary(), 'gone.db') }
+  await cluster.write(member, 'INSERT INTO t VALUES (1)')
+  await cluster.restart(member, { restore })
+  expect(await cluster.read(member, 'SELECT v FROM t')).toEqual([1])
+  await cluster.restart(member, { restore, wiped: true })
+  await expect(cluster.read(member, 'SELECT v FROM t')).rejects.toThrow(/cannot restore .*ENOENT/)
+})
+
+it('a backup removes the part of a killed one, and no other file', async () => {
+  const cluster = await startCluster()
+  const directory = temporary()
+  const others = ['backup.db.mine.part', 'other.db.0123456789abcdef.part']
+  for (const name of ['backup.db.0123456789abcdef.part', ...others]) writeFileSync(join(directory, name), '')
+  const backUp = () => cluster.members[0].group.backup({ to: join(directory, 'backup.db') })
+  await cluster.run(Promise.all([backUp(), backUp()]))
+  expect(readdirSync(directory).sort()).toEqual(['backup.db', ...others])
+})
