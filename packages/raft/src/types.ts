@@ -354,7 +354,11 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * rejects with `ERR_TIMEOUT`.
    *
    * The remaining members start a new history of the group (a child lineage) from the most advanced log among them. A
-   * write is lost if only the missing voters held it. If a missing voter does return, it merges with the group.
+   * write is lost if only the missing voters held it.
+   *
+   * If the missing voters do return, a collection merges both states, and `resubmit` repeats one side's commands. In any
+   * other group, the recovered lineage continues once it has taken a command. The returning members then emit
+   * `superseded` with what only they had, and set a state on disk aside.
    */
   recover(): Promise<void>
   /**

@@ -4,7 +4,7 @@ import type { HelloMessage } from './messages.ts'
 import { committedCursor, type State } from './state.ts'
 
 /** Returns this member's lineage together with statistics about its log, for a `hello` message. */
-function factsOf(s: State): LineageFacts | undefined {
+export function factsOf(s: State): LineageFacts | undefined {
   if (s.lineage === undefined) return undefined
   return { ...s.lineage, commands: s.log.commandsUpTo(s.commit), entries: s.commit, quorum: isLed(s) }
 }

@@ -59,6 +59,7 @@ const summaryShape: Shape<LineageSummary> = struct<LineageSummary>({
   handover: struct<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) }),
   canUpgrade: optional(flag),
   maxLevel: count,
+  backupIndex: optional(count),
 })
 
 export const snapshotShape: Shape<SnapshotMeta> = struct<SnapshotMeta>({

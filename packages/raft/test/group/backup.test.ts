@@ -147,3 +147,20 @@ it.each([
   await using cluster = await simGroup(NEW)
   await expect(cluster.add(options())).rejects.toThrow(says)
 })
+
+it.each([
+  ['an unrelated group', false, 'a1'],
+  ['the group that has made the backup', true, 'bundefined'],
+])('a restored group meets %s, which has more commands', async (_, isSource, last) => {
+  await using cluster = await simGroup({ ...NEW, storage: 'durable', members: 1, retention: { entries: 8 } })
+  const busy = await cluster.settled()
+  await cluster.run(busy.group.execute('first'))
+  const own = await cluster.run(busy.group.backup())
+  for (let i = 0; i < 60; i++) await cluster.run(busy.group.execute('b'))
+  cluster.crash(busy)
+  const restored = await cluster.add({ restore: isSource ? own : restore })
+  await cluster.settled()
+  await cluster.restart(restored)
+  await cluster.restart(busy)
+  expect((await cluster.converged()).machine.query().split(' ').at(-1)).toBe(last)
+})

@@ -1,5 +1,6 @@
 /** Saves a checkpoint as a file, and prepares a new group's start from such a file. */
-import { deriveId, type GroupId, MosaikError } from '@mosaik/core'
+import { type GroupId, MosaikError } from '@mosaik/core'
+import { originOnDisk } from '../../logic/lineage/origin.ts'
 import type { Index } from '../../logic/types.ts'
 import { hasCode, storageError, thrownText } from '../../storage/errors.ts'
 import type { LogStore } from '../../storage/types.ts'
@@ -41,7 +42,7 @@ function initialStateIn(path: string, machine: GuardedMachine, groupId: GroupId)
     throw new MosaikError('ERR_INVALID_OPTION', message)
   }
   return {
-    origin: deriveId(meta?.lineage.id ?? groupId, `backup ${meta?.index ?? 0}`),
+    origin: originOnDisk(meta?.lineage.id ?? groupId, meta?.index ?? 0),
     index: meta?.index ?? 1,
     rulesVersion,
     items: backup,

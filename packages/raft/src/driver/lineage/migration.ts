@@ -240,7 +240,8 @@ export class LineageMigration {
         resubmission.keep(unmergedCommandsOf(line, { ...by, terms: [] }, entries).proposals.filter(containmentTestOf(by)))
       resubmission.enqueue(containmentTestOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
-    if (unreported === undefined || legacy.entries.length === 0) return
+    const mayLackPruned = !legacy.isComplete && lineage !== heir && !applier.merger.mergesStates
+    if (unreported === undefined || (legacy.entries.length === 0 && !mayLackPruned)) return
     this.#report({ lineage, by: heir, legacy, ...unreported })
   }
 

@@ -1,6 +1,6 @@
 /** Encodes and decodes the backup of a group that has a program's own state machine. See docs/protocol/backup.md. */
 import { gunzipSync } from 'node:zlib'
-import { deriveId, type GroupId, MosaikError, shortId } from '@mosaik/core'
+import { type GroupId, MosaikError, shortId } from '@mosaik/core'
 import { beginsAsBackup, damagedBackup, isBytes, joinBackup, parseBackup } from '@mosaik/core/internal'
 import type { CheckpointBackup } from '../../disk-machine.ts'
 import type { MemberEnvironment } from '../context.ts'
@@ -9,6 +9,7 @@ import type { Index, LineageId } from '../../logic/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import { count, uniqueIdShape } from '../../wire/shape.ts'
 import { decodePiece, encodePieces, type MachineFacts, machineShape, type StateHead } from '../../wire/state-copy.ts'
+import { originInMemory } from '../../logic/lineage/origin.ts'
 
 /** The first format that can hold groups. */
 const FORMAT = 3
@@ -85,7 +86,7 @@ export function initialStateOf(file: Uint8Array, machine: GuardedMachine, groupI
     throw refused(
       `${FILE} needs a state machine with ${facts.isKeyed ? 'receiver()' : 'install()'}; run the release that it was saved from`,
     )
-  return { origin: deriveId(group, `backup ${version.lineage} ${version.index}`), index: Math.max(1, version.index), rulesVersion, items }
+  return { origin: originInMemory(group, version.lineage, version.index), index: Math.max(1, version.index), rulesVersion, items }
 }
 
 function groupsIn(file: Uint8Array): readonly (ListedGroup & { readonly items: Uint8Array })[] {

@@ -63,7 +63,7 @@ export class BackupRestorer {
     const { env, view, snapshots } = this.#context
     const { origin, index, rulesVersion } = initial
     const { root, save } = await snapshots.loadBackup(initial, signal)
-    // The backup counts as one command, since a lineage without commands gives way in a merge.
+    // The count of commands only says that the state is not empty. `postureTowards` gives a backup its weight in a merge.
     const log = { index, term: 1, hash: 0, commands: 1, configuration: NO_VOTERS, configurationIndex: 0 }
     const snapshot = { ...log, lineage: { id: origin }, root, meets: [], terms: [{ term: 1, index: 1 }] }
     await env.store.setHardState(

@@ -59,6 +59,8 @@ export interface LineageSummary {
   readonly canUpgrade?: boolean
   /** Highest level that the lineage has or that its voters allow. */
   readonly maxLevel: number
+  /** Index of the backup from which the lineage or an ancestor has started. Releases before 0.10 omit it. */
+  readonly backupIndex?: Index
 }
 
 export interface Handover {

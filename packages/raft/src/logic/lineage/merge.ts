@@ -5,12 +5,11 @@ import type { MergeMessage, SightingMessage, Stance } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import type { LineageSummary } from './lineage.ts'
+import { claimTowards, postureTowards } from './claim.ts'
 import { endLineage, ensureSnapshot } from './merge-handoff.ts'
 import { lacksStamps } from './stamps.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
 import { outranks, prevails } from './precedence.ts'
-import { lineageSummaryOf } from './summary.ts'
 
 // This file implements the protocol that merges two lineages:
 //
@@ -62,7 +61,7 @@ export function tickMerge(s: State): void {
   const period = periodOf(s)
   if (s.now - merge.sentAt < period || s.lineage === undefined) return
   for (const [other, { at }] of merge.heard) if (s.now - at > FORGET_PERIODS * period) merge.heard.delete(other)
-  for (const known of [merge.older, merge.strangers]) for (const other of known) if (!merge.heard.has(other)) known.delete(other)
+  for (const other of merge.postures.keys()) if (!merge.heard.has(other)) merge.postures.delete(other)
   const others = bondedLineages(s)
   if (s.leading === undefined) return reportSightings(s, others)
   reviewBinding(s)
@@ -121,22 +120,6 @@ function sendMerge(s: State, other: LineageId): void {
   s.out.send(via, { type: 'merge', to: other, claim: claimTowards(s, s.lineage.id, other), stance, round, echo, hops: 0 }, 'log')
 }
 
-/**
- * Returns the summary with which this lineage negotiates with `other`. If the voters of `other` would stop in this
- * lineage, it poses as an empty child of theirs, because every release lets the parent survive.
- *
- * With `replicas`, a lineage on disks that would not resubmit its commands tells a stranger that it cannot hand them over.
- * The stranger would otherwise survive once it has pruned its log, and the stored state would be dropped.
- */
-function claimTowards(s: State, id: LineageId, other: LineageId): LineageSummary {
-  const own = lineageSummaryOf(s, id)
-  if (s.merge.older.has(other))
-    return { ...own, ancestors: [other], took: [], commands: 0, durable: false, handover: { ...own.handover, forks: [0] } }
-  const wouldLoseData = own.durable && own.commands > 0 && s.holdings?.resubmits === false
-  if (s.options.replicas === undefined || !wouldLoseData || !s.merge.strangers.has(other)) return own
-  return { ...own, handover: { ...own.handover, first: Number.MAX_SAFE_INTEGER } }
-}
-
 /** Returns this leader's {@link Stance} towards `other`, or undefined if this member cannot negotiate now. */
 function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.leading === undefined) return undefined
@@ -189,11 +172,7 @@ function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
 function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
-  if ((s.holdings?.level ?? 0) > claim.maxLevel) merge.older.add(other)
-  else merge.older.delete(other)
-  const isRelated = log.binding.line.some(({ id }) => id === other) || claim.ancestors.some((id) => id === lineage?.id)
-  if (claim.durable || isRelated) merge.strangers.delete(other)
-  else merge.strangers.add(other)
+  if (lineage !== undefined) merge.postures.set(other, postureTowards(s, lineage.id, claim))
   if (stance === 'busy') return // the other lineage cannot merge now; `tickMerge` asks it again later
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding

@@ -12,6 +12,7 @@ import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
 import { formerMajority, isLeaderless, isRecoveryDue, needsRecovery, knowsVoters, noteFork, recoveryQuorum } from './recovery-timing.ts'
 import { tickRejoin } from './rejoin.ts'
+import { forcedLineageId } from './origin.ts'
 
 const GRANT_TIMEOUT = 2
 
@@ -274,7 +275,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   noteFork(s)
   const fork = s.log.last
   const parent = s.lineage.id
-  createLineage(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)
+  const id = s.recovery.isForced ? forcedLineageId(ask.lineageToBe, s.log.commandsUpTo(fork.index)) : ask.lineageToBe
+  createLineage(s, { id, parent, fork, shared: s.commit }, granters)
 }
 
 function hasLongerLog(s: State, { introduction }: Peer): boolean {

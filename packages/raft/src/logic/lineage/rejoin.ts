@@ -1,11 +1,14 @@
+import { factsOf } from '../hello.ts'
+import { LEVEL_OF_RELEASE, MAX_LEVEL } from '../level.ts'
 import { isOfLiveLineage, presentMembers } from '../membership/reachability.ts'
 import type { StateOffer } from '../messages.ts'
-import type { Peer } from '../peer.ts'
+import { isOlder, type Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
-import type { Index } from '../types.ts'
+import type { Index, LineageId } from '../types.ts'
 import { bindingOf } from './binding.ts'
 import { adoptLineage } from './join.ts'
 import type { Lineage } from './lineage.ts'
+import { discardsCommands, hasGivenUp, isUsedRecovery } from './origin.ts'
 import { isRecoveryDue, needsRecovery, recoveryQuorum } from './recovery-timing.ts'
 import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
@@ -51,7 +54,9 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   if (!needsRecovery(s) || !isOfLiveLineage(s, peer) || s.closing !== undefined || s.installing !== undefined) return
   const target = ancestryOf(other, line, bindingOf(snapshot).took)
   const isLossless = losesNothing(s, target)
-  if (!isLossless && canContinueAlone(s)) {
+  const commands = Math.max(snapshot.commands, peer.introduction?.origin?.commands ?? 0)
+  const isGivenUp = discardsCommands(s) && hasGivenUp({ ...target, commands }, { id: s.lineage.id, ancestors: [], took: [] })
+  if (!isLossless && !isGivenUp && canContinueAlone(s)) {
     rejoin.awaitsUntil = s.now
     return
   }
@@ -100,19 +105,32 @@ function canContinueAlone(s: State): boolean {
  * 3. A member normally joins another lineage only if that lineage has a leader. If none has one, all members keep
  *    waiting.
  *
- * To end the deadlock, all members switch to the lineage with the longest log.
+ * To end the deadlock, all members switch to the lineage with the longest log, unless an operator has given it up.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
   if (canContinueAlone(s) || !hasQuorumOf(s, () => true) || !isRecoveryDue(s, 0)) return undefined
-  let longest = { index: s.log.lastIndex, lineage: s.lineage }
+  const givenUp = givenUpLineages(s)
+  let longest = { index: givenUp.includes(s.lineage.id) ? -1 : s.log.lastIndex, lineage: s.lineage }
   for (const { introduction, mayVote } of s.peers.values()) {
-    if (!mayVote || introduction?.origin === undefined) continue
+    if (!mayVote || introduction?.origin === undefined || givenUp.includes(introduction.origin.id)) continue
     const { last, origin } = introduction
     if (last.index > longest.index || (last.index === longest.index && origin.id < longest.lineage.id))
       longest = { index: last.index, lineage: origin }
   }
   return longest.lineage.id === s.lineage.id ? undefined : longest.lineage
+}
+
+/** Returns the parents of the forced recoveries that have taken a command, as far as every member can tell them from `hello` messages. */
+function givenUpLineages(s: State): LineageId[] {
+  // An older member goes by the length alone, and each side would wait for the other.
+  const level = LEVEL_OF_RELEASE['0.9'] + 1
+  const hasOlder = (s.options.maxLevel ?? MAX_LEVEL) < level || s.peers.values().some((peer) => isOlder(peer, level))
+  if (hasOlder || !discardsCommands(s)) return []
+  const others = s.peers.values().map(({ mayVote, introduction }) => (mayVote ? introduction?.origin : undefined))
+  return [factsOf(s), ...others].flatMap((each) =>
+    each?.parent !== undefined && isUsedRecovery(each.id, each.commands) ? each.parent : [],
+  )
 }
 
 /**

@@ -137,11 +137,18 @@ export interface MergeState {
    * current leader cannot reach.
    */
   bridgedAt: number
-  /** The keys of `heard` whose voters do not allow this lineage's level. */
-  readonly older: Set<LineageId>
-  /** The keys of `heard` that are in memory, and neither an ancestor nor a descendant of this lineage. */
-  readonly strangers: Set<LineageId>
+  /** How this leader presents its lineage to each key of `heard`. */
+  readonly postures: Map<LineageId, Posture>
 }
+
+/**
+ * How a lineage shapes its claim in a merge:
+ * - `plain`: not at all.
+ * - `defers`: it poses as an empty child of the other lineage, and loses.
+ * - `withholds`: it says that it cannot hand over its commands.
+ * - `insists`: it also says that it needs none of the other's commands, and wins.
+ */
+export type Posture = 'plain' | 'defers' | 'withholds' | 'insists'
 
 export interface KnownLineage {
   /**
@@ -164,8 +171,7 @@ export function initialMergeState(): MergeState {
     requesters: new Set(),
     markedAt: -Infinity,
     bridgedAt: -Infinity,
-    older: new Set(),
-    strangers: new Set(),
+    postures: new Map(),
   }
 }
 

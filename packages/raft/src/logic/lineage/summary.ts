@@ -4,6 +4,7 @@ import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
+import { backupIndexOf } from './origin.ts'
 
 /**
  * A description of where a lineage's log comes from: the earlier lineages that it continues, and those that it has
@@ -20,7 +21,14 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable: hasDurableVoters(configuration) }
   const handover = { mergesStates: holdings?.hasStamps === true, first: holdings?.first ?? 0, forks }
   const allowed = LEVELS.findLast((level) => votersAllow(s, level)) ?? 0
-  return { ...claim, handover, canUpgrade: true, maxLevel: Math.max(allowed, holdings?.level ?? 0) }
+  const backupIndex = backupIndexOf(binding.line)
+  return {
+    ...claim,
+    ...(backupIndex !== undefined && { backupIndex }),
+    handover,
+    canUpgrade: true,
+    maxLevel: Math.max(allowed, holdings?.level ?? 0),
+  }
 }
 
 function votersAllow({ options, log, peers, absences }: State, level: number): boolean {

@@ -1,0 +1,60 @@
+/** Tells from a lineage's ids whether an operator has made it, by a forced recovery or from a backup. */
+import { deriveId, type GroupId } from '@mosaik/core'
+import type { State } from '../state.ts'
+import type { Index, LineageId } from '../types.ts'
+import type { Lineage, LineageSummary } from './lineage.ts'
+
+/**
+ * The id of a lineage from a forced recovery ends with this mark, and the number of commands that it has inherited. As
+ * part of the id, both survive restarts and pruning, and every release stores them and passes them on.
+ */
+const FORCED_MARK = 'f'.repeat(16)
+const COUNT_DIGITS = 16
+
+export function forcedLineageId(id: LineageId, inherited: number): LineageId {
+  const end = FORCED_MARK + inherited.toString(16).padStart(COUNT_DIGITS, '0')
+  return (id.slice(0, -end.length) + end) as LineageId
+}
+
+/** Whether `id` comes from a forced recovery, and a log that has `commands` in all has taken one since. */
+export function isUsedRecovery(id: LineageId, commands: number): boolean {
+  return id.slice(0, -COUNT_DIGITS).endsWith(FORCED_MARK) && commands > Number.parseInt(id.slice(-COUNT_DIGITS), 16)
+}
+
+/** Whether this member's commands are discarded if its lineage is absorbed. */
+export function discardsCommands({ holdings }: State): boolean {
+  return holdings !== undefined && !holdings.mergesStates && !holdings.resubmits
+}
+
+type Descent = Pick<LineageSummary, 'id' | 'ancestors' | 'took'>
+
+/** Whether `a` has taken a command since a forced recovery, and `b` continues a lineage which that recovery gave up. */
+export function hasGivenUp(a: Descent & Pick<LineageSummary, 'commands'>, b: Descent): boolean {
+  const line = [...a.ancestors, a.id]
+  const lastShared = line.findLastIndex((id) => id === b.id || b.ancestors.includes(id) || b.took.includes(id))
+  return lastShared >= 0 && line.slice(lastShared + 1).some((id) => isUsedRecovery(id, a.commands))
+}
+
+/** Returns the id of the ancestor of all lineages that start from the backup of a machine on disk. */
+export function originOnDisk(source: LineageId, index: Index): LineageId {
+  return deriveId(source, `backup ${index}`)
+}
+
+/** Like {@link originOnDisk}, for a machine in memory. */
+export function originInMemory(group: GroupId, source: string | undefined, index: Index): LineageId {
+  return deriveId(group, `backup ${source} ${index}`)
+}
+
+/** Returns the index of the backup from which a line of lineages has started, if it has. */
+export function backupIndexOf(line: readonly Lineage[]): Index | undefined {
+  return line.find(({ parent, shared }) => parent === undefined && shared !== undefined)?.shared
+}
+
+/** Whether this lineage has started from a backup that `other` has neither made nor started from. */
+export function hasBackupUnknownTo({ log, options }: State, other: Descent): boolean {
+  const { line } = log.binding
+  const index = backupIndexOf(line)
+  if (index === undefined) return false
+  const known = [...other.ancestors, other.id].flatMap((id) => [id, originOnDisk(id, index), originInMemory(options.groupId, id, index)])
+  return !line.some(({ id }) => known.includes(id))
+}
