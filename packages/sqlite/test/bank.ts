@@ -1,4 +1,4 @@
-/** A member of a bank for `ProcessGroup`, or with `inMemory` a client. Each input line is a transfer: `id from to cents`. */
+/** A member of a bank for `ProcessGroup`, or with `inMemory` a client. Each input line is `recover`, or a transfer: `id from to cents`. */
 import { createInterface } from 'node:readline'
 import { createNetwork, groupKey, type MosaikError } from '@mosaik/node'
 import type { MemberArguments, Told } from '../../raft/test/process/processes.ts'
@@ -40,7 +40,7 @@ say({ started: network.local.id, address: `${network.local.addresses[0]}` })
 createInterface({ input: process.stdin })
   .on('close', () => process.exit())
   .on('line', (line) =>
-    bank.execute(line, { timeout }).then(
+    (line === 'recover' && member !== undefined ? member.recover() : bank.execute(line, { timeout })).then(
       () => say({ type: 'done', done: line }),
       ({ code }: MosaikError) => say({ type: 'done', failed: line, code }),
     ),
