@@ -1,9 +1,10 @@
 import type { Index, LineageId } from '@mosaik/raft'
 import type { MemberMachine, MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 import type { Goal } from './liveness.ts'
+import { changesSetAside } from './set-aside.ts'
 
 const RULE =
-  'every successful command is in the surviving lineage or, without `resubmit`, is reported to the application when its lineage ends (docs/consistency.md, promise 5)'
+  'every successful command is in the surviving lineage or, without `resubmit`, is reported to the application or set aside when its lineage ends (docs/consistency.md, promise 5)'
 
 /** A member's move from an ended lineage to another one, as reported by its `superseded` event. */
 interface LineageSwitch {
@@ -16,7 +17,7 @@ interface LineageSwitch {
    * Ids of the commands that the member reported to its application when its lineage ended, in the `superseded` event.
    */
   readonly told: ReadonlySet<number>
-  /** Whether the `superseded` event included the state machine's whole state. For one on disk, it can only say that it is incomplete. */
+  /** Whether the `superseded` event included the state machine's whole state. One on disk has it in a file. */
   readonly hasState: boolean
   /**
    * Number of times that the disk of the member's machine had been replaced when the member switched lineages. A later
@@ -30,6 +31,9 @@ interface LineageSwitch {
  * resubmit the commands of their ended lineage to the surviving one. There are two exceptions:
  * - A change may be lost if all processes and disks that held it are gone.
  * - If resubmission is turned off, a member must instead report all those commands to its application.
+ *
+ * A change that a machine on disk has applied needs more: while that disk lasts, the change must be in an event or in a
+ * file that was set aside, even if the member has crashed or has reported nothing.
  */
 export const nothingLost: MemberInvariant = {
   name: 'no-silent-loss',
@@ -37,27 +41,46 @@ export const nothingLost: MemberInvariant = {
   watch: (sim) => {
     const passages: LineageSwitch[] = []
     /** The highest index that each member has applied in each lineage. */
-    const reached = new WeakMap<MemberRun, Map<LineageId, Index>>()
+    const reached = new Map<MemberRun, Map<LineageId, Index>>()
+    /** The value of `machine.wiped` when each member opened its store. */
+    const disks = new Map<MemberRun, number>()
     const reach = (run: MemberRun, lineage: LineageId | undefined, index: Index): void => {
       if (lineage === undefined) return
       const known = reached.get(run) ?? new Map<LineageId, Index>()
       reached.set(run, known.set(lineage, Math.max(index, known.get(lineage) ?? 0)))
     }
+    const problemOnDisk = ({ oracle }: MemberRun, id: number, aside: ReadonlySet<number>): string | undefined => {
+      if (aside.has(id) || passages.some(({ told }) => told.has(id))) return undefined
+      for (const [run, lineages] of reached) {
+        const { machine } = run.proc
+        // A machine that is off still has its state.
+        if (run.oracle !== oracle || disks.get(run) !== machine.wiped || machine.isCorrupt || machine.proc?.isOpen !== true) continue
+        if (lineages.entries().some(([lineage, upTo]) => hasApplied(run, id, lineage, upTo)))
+          return `and is neither in an event nor set aside, although ${run.name} had applied it and has kept its disk`
+      }
+      return undefined
+    }
     return {
-      onOpened: (run) => reach(run, run.lineage, run.asked.snapshot?.index ?? 0),
+      onOpened: (run) => {
+        disks.set(run, run.proc.machine.wiped)
+        reach(run, run.lineage, run.asked.snapshot?.index ?? 0)
+      },
       onSnapshot: (run, { lineage, index }) => reach(run, lineage.id, index),
       onApply: (run, { entry }) => reach(run, run.lineage, entry.index),
       onEvent: (run, event) => {
         if (event.type !== 'superseded') return
         const told = new Set(event.entries.map(({ command }) => (command as { readonly id: number }).id))
         const upTo = reached.get(run)?.get(event.lineage) ?? 0
-        const hasState = !event.complete && (event.state !== undefined || run.isOnDisk)
+        const hasState = !event.complete && (event.state ?? event.path) !== undefined
         passages.push({ run, from: event.lineage, to: event.by, upTo, told, hasState, wiped: run.proc.machine.wiped })
       },
       lacking: () => {
+        const aside: Set<number>[] = []
         for (const { run, kind, state, change } of sim.calls) {
-          if (state !== 'done' || kind === 'feed') continue
-          const problem = problemOf(sim, run, change.id, passages)
+          if (state !== 'done' || kind === 'feed' || !isMissing(sim, run, change.id)) continue
+          const problem =
+            problemOf(run, change.id, passages) ??
+            (run.isOnDisk ? problemOnDisk(run, change.id, (aside[run.plan.index] ??= changesSetAside(sim, run))) : undefined)
           if (problem !== undefined)
             return `change ${change.id}, acknowledged at ${run.name}, is missing from the surviving lineage, ${problem}`
         }
@@ -73,10 +96,16 @@ export const nothingLost: MemberInvariant = {
  */
 export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (sim) => sim.ask((probe) => probe.lacking?.()) }
 
-function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, passages: readonly LineageSwitch[]): string | undefined {
+function isMissing(sim: MembersSim, { oracle, plan }: MemberRun, id: number): boolean {
   const goesOn = sim.runsOf(plan.index)[0]?.lineage
-  const places = oracle.places.get(id) ?? []
-  if (goesOn === undefined || oracle.refused.has(id) || oracle.includes(goesOn, id)) return undefined
+  return goesOn !== undefined && !oracle.refused.has(id) && !oracle.includes(goesOn, id)
+}
+
+function hasApplied({ oracle }: MemberRun, id: number, lineage: LineageId, upTo: Index): boolean {
+  return oracle.places.get(id)?.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(lineage, entry)) === true
+}
+
+function problemOf({ oracle, plan }: MemberRun, id: number, passages: readonly LineageSwitch[]): string | undefined {
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.oracle !== oracle) continue
@@ -86,7 +115,7 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
     // If `to` includes the write, this member is not to blame. The write survived the move, and keeping it was then up
     // to the members of `to`.
     if (oracle.includes(to, id)) continue
-    const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
+    const hadIt = hasApplied(run, id, from, upTo)
     if (!hadIt || (hasState && !told.has(id))) continue
     const [here, there] = [from.slice(0, 8), to.slice(0, 8)]
     if (!plan.resubmit && !told.has(id)) return `and ${run.name} did not report the change when moving from lineage ${here} to ${there}`

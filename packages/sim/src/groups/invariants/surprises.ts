@@ -17,7 +17,7 @@ export const surprises: MemberInvariant = {
         if (event.type === 'superseded') gaveWay.add(run)
       },
       onReset: (run, dropped) => {
-        // With `replicas`, members that are too few to recover give up their lineage for another, and report that later.
+        // With `replicas`, members that are too few to recover give up their lineage for another. `nothingLost` looks for their commands.
         const mayAbandon = run.isOnDisk && sim.runsOf(run.plan.index).some(({ lineage }) => (lineage ?? run.lineage) !== run.lineage)
         const isExpected = gaveWay.delete(run) || mayAbandon
         if (!isExpected && dropped.length > 0)
