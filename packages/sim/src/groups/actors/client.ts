@@ -124,8 +124,8 @@ export async function read(
   const what = `${isStrong ? 'strong' : 'weak'} query of ${key}`
   const calledAt = sim.moment()
   const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
-  // A member refuses weak queries at once while it opens its machine on disk, and it knows no lineage until then.
-  const mayRefuse = !isStrong && run.isOnDisk && !run.isClient && run.group.lineage === undefined
+  // A member refuses weak queries at once while its machine on disk is empty, or is opening. In the latter case it knows no lineage.
+  const mayRefuse = !isStrong && run.isOnDisk && !run.isClient && (run.applied.index === 0 || run.group.lineage === undefined)
   const work = (mayRefuse ? query : checkIsolation(sim, run, query, what, limits)).then(
     ({ result: seen, index }) => {
       const member = run.isClient ? `client of ${seen.lineage}` : run.memberId
