@@ -121,7 +121,7 @@ export class EffectExecutor {
       case 'fatal':
         return this.#onFatal(effect.reason, effect.isOfState === true)
       case 'departed':
-        return context.shutdown.end()
+        return env.machine.profile.hasFiles ? this.queue.push(() => context.shutdown.end()) : context.shutdown.end()
       case 'lineage':
         return this.#enterLineage(effect.lineage, incarnation)
       case 'ended':

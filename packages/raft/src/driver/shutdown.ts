@@ -5,6 +5,7 @@ import type { CallLanes } from './calls/call-lanes.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
 import type { DriverContext } from './context.ts'
 import type { LineageMigration } from './lineage/migration.ts'
+import type { StateKeeper } from './state-keeper.ts'
 
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
@@ -16,11 +17,14 @@ const DEFAULT_TIMEOUT_MS = 5_000
  * of 5 s, it waits at most 3 s and then starts the handover.
  */
 const HANDOVER_MS = 2_000
+const UNSAVED =
+  'this member was closed before a quorum had committed a last checkpoint, so its latest commands are only in its log. Its next start applies them again; start it with the same apply() as now'
 
 interface ShutdownContext extends DriverContext {
   readonly calls: CallLanes
   readonly reads: PendingReads
   readonly migration: LineageMigration
+  readonly snapshots: StateKeeper
 }
 
 /**
@@ -28,6 +32,7 @@ interface ShutdownContext extends DriverContext {
  * 1. The member finishes any merges with other histories (lineages) of the group.
  * 2. It hands over its leadership and its state to the members that stay.
  * 3. It stops being a voter.
+ * 4. With a machine on disk, it writes the checkpoint of a last mark.
  */
 export class GracefulShutdown {
   readonly #context: ShutdownContext
@@ -112,7 +117,8 @@ export class GracefulShutdown {
   }
 
   #warn(s: State | undefined): void {
-    const { env, migration } = this.#context
+    const { env, migration, snapshots } = this.#context
+    if (snapshots.hasUnsavedChanges && s !== undefined && s.log.commandsUpTo(s.commit) > 0) env.logger.warn(UNSAVED)
     const remaining = [migration.unfinished() ?? [], s?.closing === undefined ? [] : remainingWork(s)].flat()
     if (remaining.length === 0) return
     const advice = this.#isLate ? 'Give network.close() a longer timeout' : 'Close members while the group has a leader'

@@ -6,6 +6,7 @@ import type { RefusalReason } from './effects.ts'
 import { beginsStamps, commandAt, entryCountOf, type RunData, sizeOf } from './entry.ts'
 import type { Event } from './events.ts'
 import { hasMergeName } from './lineage/unmerged.ts'
+import { endsAtLastMark } from './membership/last-mark.ts'
 import { isShuttingDown } from './membership/successors.ts'
 import type { ForwardResponse, Proposal } from './messages.ts'
 import type { Peer } from './peer.ts'
@@ -16,7 +17,7 @@ import type { Index } from './types.ts'
 function rejectionReason(s: State, isUrgent: boolean): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
-  if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s))) return 'leaving'
+  if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s)) || endsAtLastMark(s)) return 'leaving'
   return s.leading.isClosed !== true && hasRoom(s, 0, 0, isUrgent ? 2 : 1) ? undefined : 'busy'
 }
 

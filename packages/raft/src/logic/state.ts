@@ -228,6 +228,10 @@ export function standingOf(s: State): Standing {
   return s.options.preference === 'observer' ? 'observer' : 'learner'
 }
 
+export function hasBondedLeader({ leader, peers }: State): boolean {
+  return leader !== undefined && peers.has(leader)
+}
+
 export function committedCursor(s: State): Cursor {
   return { index: s.commit, term: s.log.termAt(s.commit) ?? 0 }
 }

@@ -8,6 +8,7 @@ import { sendHeartbeats } from '../replication/replication.ts'
 import { isVoterPeer, standingOf, type State } from '../state.ts'
 import type { MemberId } from '../types.ts'
 import { probeFollowers } from './follower-health.ts'
+import { awaitsLastMark, endsAtLastMark, owesLastMark, proposeLastMark } from './last-mark.ts'
 import { isOfOtherLineage, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
 import { mayLeaveSeated } from './reconfiguration.ts'
 import { isShuttingDown, stayingPeers, leaderSuccessors } from './successors.ts'
@@ -42,7 +43,7 @@ export function remindLeader(s: State): void {
 
 /** Lets a closing member leave once it has nothing left to wait for. The driver enforces the timeout. */
 export function advanceDeparture(s: State): void {
-  if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
+  if (s.closing !== undefined && s.halted === undefined && !mustStay(s) && !awaitsLastMark(s) && !owesLastMark(s)) depart(s)
 }
 
 function mustStay(s: State): boolean {
@@ -146,11 +147,15 @@ function depart(s: State): void {
  * Lets each leaving peer go that has lost its vote or keeps its seat. If the whole group shuts down, all keep theirs.
  */
 export function releaseLeavers(s: State): void {
+  if (endsAtLastMark(s) && awaitsLastMark(s)) return proposeLastMark(s)
   for (const peer of s.peers.values()) {
     if (!peer.isLeaving || peer.isReleased) continue
     const needed = s.closing === undefined ? peer.leavingIndex : s.log.lastIndex
     if (outlivesLeader(s, peer) && (peer.progress?.match ?? 0) < needed) continue
-    if (!holdsVote(s, peer.id) || mayLeaveSeated(s, peer) || (s.closing === undefined && isShuttingDown(s))) release(s, peer)
+    if (!holdsVote(s, peer.id) || mayLeaveSeated(s, peer) || (s.closing === undefined && isShuttingDown(s))) {
+      proposeLastMark(s)
+      release(s, peer)
+    }
   }
 }
 

@@ -4,7 +4,7 @@ import { afterMeet, afterYield, yieldIndexOf } from '../lineage/merge.ts'
 import { majorityIndex } from '../quorum.ts'
 import { becomeFollower } from '../role.ts'
 import { settleSnapshot, takeSnapshot } from '../snapshot/snapshot.ts'
-import type { State } from '../state.ts'
+import { hasBondedLeader, type State } from '../state.ts'
 import type { Index } from '../types.ts'
 
 /** Returns the match index of each voter in the latest configuration, or 0 for a voter that is not connected. */
@@ -77,9 +77,17 @@ export function applyCommitted(s: State): void {
     emitApply(s, from, index)
     from = index + 1
     afterCommit(s, entry)
-    if (s.applying !== index || s.commit < index) return
+    if (s.applying !== index || s.commit < index || isAtLastMark(s)) return
   }
   emitApply(s, from, s.commit)
+}
+
+/** Whether a released follower has just reached the latest committed mark. It applies nothing behind that. */
+export function isAtLastMark(s: State): boolean {
+  if (!s.isReleased || s.options.limits.adoptsOwnSnapshot !== true || !hasBondedLeader(s) || s.applying < s.log.first) return false
+  const isMark = (index: Index): boolean => s.log.spanAt(index)?.data.kind === 'snapshot-mark'
+  for (let index = s.commit; index > s.applying; index--) if (isMark(index)) return false
+  return isMark(s.applying)
 }
 
 function emitApply(s: State, from: Index, to: Index): void {
