@@ -127,6 +127,14 @@ groups:
           summary: '{{ $labels.name }} continued without a majority on {{ $labels.instance }}. Writes that only the lost members had are missing.'
           description: Bring the lost members back, so that their writes are merged. Set `replicas` to prevent this.
 
+      - alert: MosaikStatesDiffer
+        expr: (mosaik_groups_state_disputed > 0) * on (network, group) group_left (name) mosaik:group:name
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The voters of {{ $labels.name }} have different states, and no majority agrees on one.
+          description: Roll back a release that has changed apply() without new rules, and start all missing members.
+
       - alert: MosaikMemberDiverged
         expr: mosaik:group:recent_events{event="diverged"}
         labels: { severity: critical }

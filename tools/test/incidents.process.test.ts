@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { networkMetrics, publishNetworkName } from '../../packages/libp2p/src/metrics.ts'
 import { type Deployment, type DeploymentOptions, inDeployment } from '../../packages/node/test/deployment.ts'
+import { sqlMachine } from '../../packages/sqlite/test/support.ts'
 import { canRun } from './prerequisite.ts'
 import { missingPromtool, ruleProblems, RULES } from './promtool.ts'
 import { sized } from './time.ts'
@@ -164,6 +165,22 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
       )
       for (let n = 0; n < 10; n++) await group.execute(n)
       await scrape(3)
+    },
+  },
+  'two releases store different rows while the third member is away': {
+    fires: ['StatesDiffer replica test'],
+    volume: 2 ** 30,
+    async play(shop, scrape) {
+      const groups = shop.replicas.map(({ network }, i) => {
+        const machine = sqlMachine('CREATE TABLE t (v)')
+        const { apply } = machine
+        machine.apply = (_, context) => apply(`INSERT INTO t VALUES (${i})`, context)
+        return network.groups.join({ key: groupKey('test'), machine, replicas: 3 })
+      })
+      await scrape(2)
+      await groups[2].close()
+      await groups[0].execute('')
+      await scrape(4)
     },
   },
   'a volume fills, and then fails': {

@@ -38,6 +38,7 @@ const GAUGES = {
   'groups.disk.shortage': "How short of room the disk of a group's store is: 0 not at all, 1 short, 2 full, 3 exhausted.",
   'groups.disk.size.bytes': "Size of the disk that holds a group's store.",
   'groups.state.bytes': 'Size of the files of a state machine on disk.',
+  'groups.state.disputed': '1 on a leader whose voters have different states on disk, while no majority agrees.',
   'groups.transfer.received.bytes': 'Bytes that this member has received in its running transfer of a state on disk.',
   'groups.transfer.size.bytes': 'Estimated size of the state on disk that this member is fetching, or 0.',
   'groups.bonds.active': 'Peers that this node has a bond with.',

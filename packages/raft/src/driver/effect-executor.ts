@@ -117,7 +117,7 @@ export class EffectExecutor {
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':
-        return effect.isReplay === true ? env.logger.warn(DISPUTED, effect.index) : this.#onDiverged(effect.peerId, effect.index)
+        return effect.isReplay === true ? env.logger.warn(DISPUTED, effect.index) : this.#onDiverged(effect)
       case 'fatal':
         return this.#onFatal(effect.reason, effect.isOfState === true)
       case 'departed':
@@ -195,9 +195,11 @@ export class EffectExecutor {
     else fail(isOfState ? machine.adviceOnState : '')
   }
 
-  #onDiverged(peerId: PeerId, index: number): void {
-    const { env } = this.#context
+  #onDiverged({ peerId, index, isAlone = false }: Extract<Effect, { type: 'diverged' }>): void {
+    const { env, snapshots } = this.#context
     env.metrics.count('raft.diverged')
+    const failure = snapshots.onDiverged?.(index, isAlone)
+    if (failure !== undefined) return this.#context.fail(failure)
     this.#context.rejoin(
       {
         ...CloseReasons.ProtocolViolation,

@@ -25,7 +25,7 @@ import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication/replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election/election-timeout.ts'
-import { noteSnapshotSize, onSnapshotTaken, proposeMark, pruneLog } from './snapshot/snapshot.ts'
+import { noteSnapshotSize, onSnapshotTaken, proposeMark, pruneLog, startFromCheckpoint } from './snapshot/snapshot.ts'
 import { advanceRules, requestRules } from './rules.ts'
 import { initialReadState, type PendingWrite, standingOf, type State } from './state.ts'
 import { onTick } from './tick.ts'
@@ -213,8 +213,7 @@ function restore(s: State, restored: RestoredState): void {
     if (restored.log === undefined) s.log.reset(snapshot)
     s.snapshot = snapshot
     s.lastMark = snapshot.index
-    // A checkpoint may not have been compared yet. A member that has lost its state starts from one without a root.
-    if (s.options.limits.adoptsOwnSnapshot === true && snapshot.root !== '') s.taken.push(snapshot)
+    startFromCheckpoint(s, snapshot)
     noteSnapshotSize(s, restored.size)
   }
   // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.

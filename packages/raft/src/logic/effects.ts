@@ -86,8 +86,8 @@ export type Effect =
    * have to break one of Raft's rules: it would discard a vote that it has cast, or entries that it has acknowledged.
    */
   | { readonly type: 'breach'; readonly reason: string }
-  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. */
-  | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId; readonly isReplay?: true }
+  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. For `isAlone`, see `differsAlone`. */
+  | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId; readonly isReplay?: true; readonly isAlone?: boolean }
   /** The leader appends no `upgrade` entry. `older` is the member that would stop at it, if that is the reason. */
   | { readonly type: 'upgrade-refused'; readonly older: PeerId | undefined; readonly level: number }
   /** Deliver the next tick in `ms` milliseconds, ahead of the regular schedule. */

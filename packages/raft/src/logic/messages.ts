@@ -239,6 +239,8 @@ export interface SnapshotReport {
   readonly type: 'snapshot-report'
   readonly mark: Index
   readonly root: string
+  /** See `State.isUnconfirmed`. */
+  readonly isUnconfirmed?: boolean
 }
 
 /**

@@ -40,7 +40,9 @@ export interface Leadership {
    */
   openings?: SessionOpenings
   /** Each voter's latest snapshot report: the snapshot's log index (`mark`) and its root hash (`root`). */
-  readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
+  readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string; readonly isUnconfirmed: boolean }>
+  /** The latest mark for which voters have reported different roots. */
+  disputed?: Index
   /**
    * Log index of the latest snapshot for which this leader has appended a `snapshot-root` entry. That entry records the
    * snapshot's root hash, once a majority of the voters has computed the same hash.
@@ -174,6 +176,8 @@ export interface State {
   /** The snapshot that this member fetches. `offered` is the index of the offer, if its sender has chosen another checkpoint. */
   installing: (SnapshotMeta & { readonly offered?: Index }) | undefined
   lastMark: Index
+  /** Whether this member has started from a stored or fetched checkpoint, and no majority has confirmed that or a later one. */
+  isUnconfirmed?: boolean
   /** The latest mark that this member has reached while it was catching up. Its root may be that of an earlier, faulty release. */
   replayedMark?: Index
   /** Number of chunks in the latest local snapshot. */

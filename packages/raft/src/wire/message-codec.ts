@@ -125,7 +125,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
   transfer: struct<Of<'transfer'>>({ to: maybe(peerIdShape), stranded: optional(listOf(peerIdShape, MAX_STRANDED)) }),
   'timeout-now': struct<Of<'timeout-now'>>({}),
   'snapshot-offer': struct<Of<'snapshot-offer'>>({ snapshot: snapshotShape, fetched: optional(flag) }),
-  'snapshot-report': struct<Of<'snapshot-report'>>({ mark: count, root: text }),
+  'snapshot-report': struct<Of<'snapshot-report'>>({ mark: count, root: text, isUnconfirmed: optional(flag) }),
   departure: struct<Of<'departure'>>({ isLeaving: flag }),
   'departure-answer': struct<Of<'departure-answer'>>({}),
   absences: struct<Of<'absences'>>({

@@ -45,6 +45,7 @@ export class CheckpointFetcher {
   /** The members whose transfers have broken off. They are asked again only when no other member has a checkpoint to send. */
   readonly #failedSources = new Set<PeerId>()
   #fetch: Fetch | undefined
+  #lastSource: PeerId | undefined
 
   constructor(context: DriverContext, parts: FetcherParts) {
     this.#context = context
@@ -96,6 +97,11 @@ export class CheckpointFetcher {
     })
   }
 
+  /** Makes the next fetch prefer another member, which may run the same release as this one. */
+  avoidLastSource(): void {
+    if (this.#lastSource !== undefined) this.#failedSources.add(this.#lastSource)
+  }
+
   answer(...response: Parameters<SnapshotFetcher['answer']>): void {
     this.#fetch?.fetcher?.answer(...response)
   }
@@ -132,6 +138,7 @@ export class CheckpointFetcher {
     if (this.#fetch !== fetch) return
     this.stop()
     this.#failedSources.clear()
+    this.#lastSource = fetch.transfer.source
     await fetch.request.onFetched(fetch.transfer)
   }
 

@@ -1,6 +1,7 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import { assert, deadline, isBytes } from '@mosaik/core/internal'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
+import { isDisputed } from '../../logic/snapshot/dispute.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { metaOf } from '../../logic/snapshot/snapshot.ts'
 import type { State } from '../../logic/state.ts'
@@ -35,6 +36,7 @@ import type { SnapshotCounts } from '../status/metrics.ts'
 import { decodeStoredState, encodeStoredSnapshot, encodeStoredState } from '../store.ts'
 import { AsideFiles } from './aside-files.ts'
 import { Damage, isDamage } from './damage.ts'
+import { Differences } from './differences.ts'
 import { CheckpointFetcher } from './fetcher.ts'
 import { GuardedDisk } from './guarded-disk.ts'
 import type { IncomingTransfer } from './incoming.ts'
@@ -43,10 +45,6 @@ import { recoverMember } from './recovery.ts'
 
 /** Time after which the leader appends a mark for a change that no checkpoint covers, ms. */
 const MARK_MS = 1_500
-/** Shortest time between two warnings about differing states, ms. */
-const WARN_MS = 60_000
-const DIFFERS =
-  "the state of the member %s differs from this leader's at index %d, so apply() is not deterministic. The minority rejoins as soon as a majority of the voters agrees"
 
 type Context = DriverContext & {
   readonly applier: Applier
@@ -72,6 +70,7 @@ export class CheckpointManager implements StateKeeper {
   readonly #context: Context
   readonly #disk: GuardedDisk
   readonly #damage: Damage
+  readonly #differences: Differences
   readonly #aside: AsideFiles
   readonly #incoming: CheckpointFetcher
   readonly #outgoing: OutgoingTransfers
@@ -86,7 +85,6 @@ export class CheckpointManager implements StateKeeper {
   #expectsData = false
   #repairAt = 0
   #markAt: number | undefined
-  #warnAt = 0
 
   constructor(context: Context) {
     this.#context = context
@@ -96,6 +94,7 @@ export class CheckpointManager implements StateKeeper {
     this.#sender = new SnapshotSender(context, this.counts, this.#outgoing)
     this.room = new DiskRoom(context, this)
     this.#damage = new Damage(context, this.#disk)
+    this.#differences = new Differences(context)
     this.#aside = new AsideFiles(context, this.#disk)
     this.#incoming = new CheckpointFetcher(context, { disk: this.#disk, damage: this.#damage, room: this.room, counts: this.counts })
     this.saver = new SnapshotSaver(context, this.room)
@@ -167,6 +166,11 @@ export class CheckpointManager implements StateKeeper {
 
   changeRules(from: number, to: number): void {
     for (let version = from + 1; version <= to; version++) this.#disk.applyRules(version)
+  }
+
+  onDiverged(index: number, isAlone: boolean): Error | undefined {
+    this.#incoming.avoidLastSource()
+    return this.#differences.onDiverged(index, isAlone)
   }
 
   clear(): void {
@@ -281,14 +285,9 @@ export class CheckpointManager implements StateKeeper {
     this.#removedData.tick(now)
     this.#aside.tick(now)
     if (this.#damage.error !== undefined) this.#repair(now)
-    env.metrics.onDisk(this.describe())
+    this.#differences.tick(now, this.newest?.meta)
+    env.metrics.onDisk(this.describe(), state !== undefined && isDisputed(state))
     if (state?.leading === undefined) return
-    const { index, root } = this.newest?.meta ?? {}
-    const [other] = state.leading.reports.entries().find(([, report]) => report.mark === index && report.root !== root) ?? []
-    if (other !== undefined && now >= this.#warnAt && state.rooted?.mark !== index) {
-      this.#warnAt = now + WARN_MS
-      env.logger.warn(DIFFERS, other, index)
-    }
     if (!this.hasUnsavedChanges || now < (this.#markAt ??= now + MARK_MS)) return
     this.#markAt = undefined
     incarnation?.runner.submit({ type: 'snapshot-due' })
@@ -380,6 +379,7 @@ export class CheckpointManager implements StateKeeper {
     this.#outgoing.close()
     this.#load(transfer.commit())
     this.#damage.onStateReplaced()
+    this.#differences.onFetched()
     this.counts.installed++
   }
 

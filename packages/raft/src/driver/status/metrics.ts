@@ -40,7 +40,7 @@ const GAUGES = [
   'raft.sessions', 'raft.committee.voters', 'raft.committee.non_voters', 'raft.committee.observers', 'raft.committee.size',
   'raft.apart',   'calls.waiting', 'queries.waiting', 'disk.shortage', 'rules.version', 'rules.supported',
 ] as const // prettier-ignore
-const DISK_GAUGES = ['state.bytes', 'transfer.received.bytes', 'transfer.size.bytes']
+const DISK_GAUGES = ['state.bytes', 'transfer.received.bytes', 'transfer.size.bytes', 'state.disputed']
 type GaugeName = (typeof GAUGES)[number]
 
 /** The metrics of one group on this node. They are listed in docs/reference/metrics.md. */
@@ -124,9 +124,9 @@ export class GroupMetrics implements TrafficCounter {
   }
 
   /** Sets the gauges that only a machine on disk has. */
-  onDisk({ stateBytes, transfer }: Pick<GroupDescription, 'stateBytes' | 'transfer'>): void {
+  onDisk({ stateBytes, transfer }: Pick<GroupDescription, 'stateBytes' | 'transfer'>, isDisputed: boolean): void {
     this.#onDisk ??= DISK_GAUGES.map((name) => this.#metrics.gauge(`${PREFIX}.${name}`, this.#labels))
-    const values = [stateBytes, transfer?.received, transfer?.total]
+    const values = [stateBytes, transfer?.received, transfer?.total, Number(isDisputed)]
     for (const [i, gauge] of this.#onDisk.entries()) gauge.set(values[i] ?? 0)
   }
 

@@ -7,7 +7,7 @@ import type { Peer } from '../peer.ts'
 import { resetElectionTimer } from '../election/election-timeout.ts'
 import { becomeFollower, setLeader } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
-import { reportSnapshot } from '../snapshot/snapshot.ts'
+import { reportSnapshot, startFromCheckpoint } from '../snapshot/snapshot.ts'
 import type { State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
 
@@ -153,7 +153,9 @@ export function onSnapshotChosen(s: State, snapshot: SnapshotMeta, term: Term): 
 export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
-  if (isAwaited && snapshot.index > s.commit) startLogAfter(s, snapshot)
+  if (!isAwaited || snapshot.index <= s.commit) return
+  startLogAfter(s, snapshot)
+  startFromCheckpoint(s, snapshot)
 }
 
 export function startLogAfter(s: State, snapshot: SnapshotMeta): void {

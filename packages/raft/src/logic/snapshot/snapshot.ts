@@ -4,9 +4,10 @@ import type { Event } from '../events.ts'
 import { snapshotFieldsOf } from '../lineage/binding.ts'
 import type { Lineage } from '../lineage/lineage.ts'
 import { offerToRequesters } from '../lineage/merge-handoff.ts'
-import type { SnapshotReport } from '../messages.ts'
+import type { Envelope, SnapshotReport } from '../messages.ts'
 import type { Limits } from '../options.ts'
 import type { Peer } from '../peer.ts'
+import { breakTie, differsAlone } from './dispute.ts'
 import type { SnapshotMeta, SnapshotSize } from './snapshot-meta.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import type { Index } from '../types.ts'
@@ -134,19 +135,36 @@ export function onSnapshotTaken(s: State, taken: Extract<Event, { type: 'snapsho
   else reportSnapshot(s)
 }
 
+/** Has the checkpoint from which this member starts compared. A member that has lost its state starts from one without a root. */
+export function startFromCheckpoint(s: State, snapshot: SnapshotMeta): void {
+  if (s.options.limits.adoptsOwnSnapshot !== true || snapshot.root === NO_ROOT) return
+  s.taken.push(snapshot)
+  s.isUnconfirmed = true
+}
+
 /** Reports the root hash of this member's latest snapshot to the leader. It is called again for each new leader. */
 export function reportSnapshot(s: State): void {
   const newest = s.taken.at(-1)
   if (newest === undefined) return
   if (s.leading !== undefined) tallyRoots(s, newest.index, newest.root)
   else if (s.leader !== undefined && s.peers.has(s.leader)) {
-    s.out.send(s.leader, { type: 'snapshot-report', mark: newest.index, root: newest.root }, 'nothing')
+    s.out.send(
+      s.leader,
+      { type: 'snapshot-report', mark: newest.index, root: newest.root, ...(s.isUnconfirmed === true && { isUnconfirmed: true }) },
+      'nothing',
+    )
   }
 }
 
-export function onSnapshotReport(s: State, peer: Peer, m: SnapshotReport): void {
+/** Counts a voter's report. A leader that returns a follower's own report asks it to start over: see `breakTie`. */
+export function onSnapshotReport(s: State, peer: Peer, m: Envelope & SnapshotReport): void {
+  const isReturned = s.options.limits.adoptsOwnSnapshot === true && peer.id.peerId === s.leader && m.term === s.term
+  if (isReturned && s.taken.some(({ index, root }) => index === m.mark && root === m.root)) {
+    s.halted = `no majority shares this member's state at index ${m.mark}`
+    return s.out.emit({ type: 'diverged', index: m.mark, peerId: s.options.me.peerId })
+  }
   if (s.leading === undefined || !isVoterPeer(s, peer)) return
-  s.leading.reports.set(peer.id.peerId, { mark: m.mark, root: m.root })
+  s.leading.reports.set(peer.id.peerId, { mark: m.mark, root: m.root, isUnconfirmed: m.isUnconfirmed === true })
   tallyRoots(s, m.mark, m.root)
 }
 
@@ -163,8 +181,10 @@ function tallyRoots(s: State, mark: Index, root: string): void {
     if (voterOf(configuration, peerId) !== undefined && report.mark === mark) count(report.root)
   }
   const reported = [...counts.values()].reduce((sum, each) => sum + each, 0)
+  if (counts.size > 1) leading.disputed = Math.max(leading.disputed ?? 0, mark)
   if (reported === configuration.voters.length && Math.max(...counts.values()) < majorityOf(configuration)) {
     if (s.options.limits.adoptsOwnSnapshot === true) {
+      if (reported < (s.options.replicas ?? 0) || breakTie(s, leading, mark)) return
       // A last checkpoint brings every acknowledged command into each member's file.
       leading.rooted = s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
       return void appendOwn(s, { kind: 'snapshot-root', mark, root: NO_ROOT })
@@ -197,8 +217,14 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
   if (snapshot.root !== root) {
     if (mark <= (s.replayedMark ?? 0)) return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId, isReplay: true })
     s.halted = `this member's state at index ${mark} differs from the majority's`
-    return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId })
+    return s.out.emit({
+      type: 'diverged',
+      index: mark,
+      peerId: s.options.me.peerId,
+      ...(adoptsOwnSnapshot && { isAlone: differsAlone(s) }),
+    })
   }
+  s.isUnconfirmed = false
   if (adoptsOwnSnapshot) return
   s.out.emit({ type: 'snapshot-settled', snapshot })
   adopt(s, snapshot)

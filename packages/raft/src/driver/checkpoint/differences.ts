@@ -1,0 +1,48 @@
+import { MosaikError } from '@mosaik/core'
+import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
+import type { Index } from '../../logic/types.ts'
+import type { DriverContext } from '../context.ts'
+
+/** Shortest time between two warnings about differing states, ms. */
+const WARN_MS = 60_000
+/** Time after a fetch in which a further divergence stops the member, ms. */
+const REPEAT_MS = 600_000
+const DIFFERS =
+  "the state of the member %s differs from this leader's at index %d, so apply() differs between their releases, or is not deterministic. Roll back a release that has changed it. The minority rejoins as soon as a majority of the voters agrees"
+
+/** Warns of differences between members, and decides when a member gives up. None of this outlasts a restart. */
+export class Differences {
+  readonly #context: DriverContext
+  #warnAt = 0
+  #hasDiverged = false
+  /** Monotonic time of the last fetch that followed a divergence. */
+  #fetchedAt = -Infinity
+
+  constructor(context: DriverContext) {
+    this.#context = context
+  }
+
+  tick(now: number, newest: SnapshotMeta | undefined): void {
+    const { state, env } = this.#context
+    const { index, root } = newest ?? {}
+    const [other] = state?.leading?.reports.entries().find(([, report]) => report.mark === index && report.root !== root) ?? []
+    if (other === undefined || now < this.#warnAt || state?.rooted?.mark === index) return
+    this.#warnAt = now + WARN_MS
+    env.logger.warn(DIFFERS, other, index)
+  }
+
+  onFetched(): void {
+    if (this.#hasDiverged) this.#fetchedAt = this.#context.env.clock.monotonic()
+    this.#hasDiverged = false
+  }
+
+  /** See `StateKeeper.onDiverged`. */
+  onDiverged(index: Index, isAlone: boolean): Error | undefined {
+    this.#hasDiverged = true
+    if (!isAlone || this.#context.env.clock.monotonic() - this.#fetchedAt > REPEAT_MS) return undefined
+    return new MosaikError(
+      'ERR_GROUP_FAILED',
+      `this member's state differs from the majority's again at index ${index}, within ten minutes of fetching it. The likely cause is a release that has changed apply() without new rules. The other voters continue; roll that release back, and then restart this member`,
+    )
+  }
+}
