@@ -183,7 +183,8 @@ export class CheckpointManager implements StateKeeper {
 
   /** This is the only checkpoint that is not at a mark. If a crash lets the member continue from it, its next root differs. */
   async setAside(ended: Readonly<State>, cause: AsideCause): Promise<FormerState> {
-    const { index } = this.#context.view.position.value
+    // After a crash, the member must apply the `yield` entry again, or it would not know that its lineage has ended.
+    const index = Math.min(this.#context.view.position.value.index, (ended.log.yieldIndex ?? Infinity) - 1)
     // A fetched checkpoint is ahead of the log until the store has it too.
     const meta = ended.log.termAt(index) === undefined ? ended.installing : metaOf(ended, index, '')
     if (meta === undefined || meta.commands === 0) return {}
