@@ -1,4 +1,4 @@
-import type { Machine, SnapshotItem, SnapshotReceiver } from './machine.ts'
+import type { AgreedTime, ApplyContext, Machine, SnapshotItem, SnapshotReceiver } from './machine.ts'
 
 /**
  * A machine that keeps its state on disk. Its changes are provisional until `checkpoint`, as in one open transaction.
@@ -30,7 +30,9 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
    */
   digest?(): Uint8Array
   /** Changes the state to a version of the rules. An upgrade calls it once for each version that it passes, in order. */
-  applyRules?(rulesVersion: number): void
+  applyRules?(rulesVersion: number, time?: Pick<ApplyContext, 'now' | 'seed'>): void
+  /** @internal */
+  readonly levelHooks?: LevelHooks
   /** Opens a view of the checkpoint that is the last one at this call. Only transfers and backups open views. */
   source(): CheckpointView | Promise<CheckpointView>
   /**
@@ -60,6 +62,14 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   close?(): void | Promise<void>
 }
 
+/** @internal What SQLite does from `TIME_LEVEL` on. Like `apply`, the methods throw only for a failure of this member. */
+export interface LevelHooks {
+  /** Called at a log's first `time` entry. */
+  begin(time: AgreedTime): void
+  /** Takes the place of `applyRules`. It runs all migrations after `from`, or returns an error and changes nothing. */
+  migrate(from: number, to: number, time: AgreedTime): Error | undefined
+}
+
 /** The items of one checkpoint. Later commands and checkpoints do not change them. They may differ between members. */
 export interface CheckpointView {
   /** Returns the items in ascending bytewise order of their keys, without those below `from`. */
@@ -71,8 +81,8 @@ export interface CheckpointView {
 export interface CheckpointBackup {
   /** The note of the saved checkpoint. Undefined for a file that another program has written. */
   readonly note: Uint8Array | undefined
-  /** Copies the backup beside the open machine's state, as a receiver would. */
-  load(signal: AbortSignal): Promise<Pick<SnapshotReceiver, 'commit'>>
+  /** Copies the backup beside the open machine's state, as a receiver would. The group starts with `rulesVersion`. */
+  load(signal: AbortSignal, rulesVersion?: number): Promise<Pick<SnapshotReceiver, 'commit'>>
 }
 
 export function isOnDisk(machine: unknown): machine is DiskStateMachine<unknown, unknown, unknown, unknown> {

@@ -49,8 +49,9 @@ export function restoredBy(options: JoinOptions, machine: AnyMachine, groupId: G
   if (restore === undefined) return undefined
   const guarded = new GuardedMachine(machine)
   if (!guarded.profile.hasFiles) return initialStateOf(restore as Uint8Array, guarded, groupId, labelOf(options).name)
-  const { from } = Object(restore) as { from?: unknown }
-  if (typeof from === 'string') return initialStateIfAny(from, guarded, groupId)
+  const { from, rulesVersion: given } = Object(restore) as { from?: unknown; rulesVersion?: number }
+  const rulesVersion = check.integer('restore.rulesVersion', given, { min: 0, default: undefined })
+  if (typeof from === 'string') return initialStateIfAny({ from, rulesVersion }, guarded, groupId)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
     `the state machine '${guarded.name}' is on disk, so restore must name a file; give restore: { from: path }`,

@@ -14,7 +14,19 @@ export interface ApplyContext {
   readonly networkId: NetworkId
   /** The version of the rules by which to apply the command. Absent, which means 0, until the group's first `upgrade`. */
   readonly rulesVersion?: number
+  /**
+   * The leader's wall time when it accepted the command, in ms since 1970. It falls only if a leader's clock is over a minute
+   * behind. Absent unless the machine `usesTime`, and while the group could still return to release 0.9.
+   */
+  readonly now?: number
+  /** 64 random hex digits, which reveal nothing about those of another command. They are present with `now`. */
+  readonly seed?: string
+  /** @internal Set for a machine with {@link LevelHooks}, for an entry that must have the outcome that it has in release 0.9. */
+  readonly isBelowLevel?: boolean
 }
+
+/** The part of a command's context that a migration gets too. */
+export type AgreedTime = Pick<ApplyContext, 'now' | 'seed'>
 
 /**
  * The state machine that a group replicates. Every member applies the same commands in the same order, so `apply` must
@@ -35,6 +47,8 @@ export interface Machine<Command, Query, Result, Reply = void> {
    * `context.rulesVersion`, which rises only through `Group.upgrade`.
    */
   readonly rulesVersion?: number
+  /** Whether `apply` needs `context.now` or `context.seed`. Default false. */
+  readonly usesTime?: boolean
   /** Codecs or schemas for the machine's values. Each defaults to CBOR without validation. */
   readonly codecs?: {
     readonly command?: Datum<Command>

@@ -27,9 +27,10 @@ export interface JoinOptions extends ReplicaOptions {
    * The contents of a file from `Group.backup` or `mosaik backup`. If the group does not exist yet, it starts with that
    * state and its `rulesVersion`. The saved group may have had another key, validators and settings. A group that exists
    * keeps its state. `join` throws `ERR_INVALID_DATUM` for a damaged file, and `ERR_INVALID_OPTION` for that of another
-   * machine or of later rules. A machine on disk takes `{ from: path }` instead. Not part of the group's id.
+   * machine or of later rules. A machine on disk takes `{ from: path }` instead, and for a file of another program also its
+   * `rulesVersion`, which for SQLite is the number of migrations that it has had (default 0). Not part of the group's id.
    */
-  restore?: Uint8Array | { readonly from: string } | undefined
+  restore?: Uint8Array | { readonly from: string; readonly rulesVersion?: number | undefined } | undefined
   /** How willing this member is to vote and lead. Default `normal`. */
   preference?: Preference
   /** Members must hold valid tickets for all of these validators. Part of the group's id. */
@@ -345,7 +346,9 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * last heard. Resolves when this member has applied the switch, and has no timeout. Call it once, on any member, when
    * the release no longer needs a rollback. Further calls do nothing.
    *
-   * The switch cannot be undone: a member with an earlier `rulesVersion` stops at it with `ERR_GROUP_FAILED`.
+   * The switch cannot be undone: a member with an earlier `rulesVersion` stops at it with `ERR_GROUP_FAILED`. If a migration of
+   * SQLite throws, the call rejects with `ERR_HANDLER_FAILED`, and the group keeps its rules. For a machine that `usesTime`, the
+   * call also ends the way back to release 0.9, unless a member needs that release or a voter is absent.
    */
   upgrade(options?: WaitOptions): Promise<void>
   /**

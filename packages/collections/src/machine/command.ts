@@ -1,5 +1,5 @@
 import { assert } from '@mosaik/core/internal'
-import { MAX_LEVEL } from '@mosaik/raft/internal'
+import { COMMAND_LEVEL } from '@mosaik/raft/internal'
 import type { Argument } from '../logic/values/argument.ts'
 
 /**
@@ -55,7 +55,7 @@ export interface Traits<A extends readonly unknown[]> {
   readonly role: CommandRole
   /**
    * The *level* that a group needs for the command with all its arguments. A group's level is a version number for the set of
-   * commands that all its members know. A new command or argument takes the level of the release that adds it (`MAX_LEVEL` of
+   * commands that all its members know. A new command or argument takes the level of the release that adds it (`COMMAND_LEVEL` of
    * raft), written as a number.
    */
   readonly level: number
@@ -98,7 +98,7 @@ export function command<A extends readonly unknown[]>(
   { role, level, older = NO_FORMS, grows, removes, result }: NoInfer<Traits<A>>,
   apply: NoInfer<(...args: A) => unknown>,
 ): Method<A> {
-  assert(level <= MAX_LEVEL, `the command has level ${level}; add a release with that level in raft/src/logic/level.ts`)
+  assert(level <= COMMAND_LEVEL, `the command has level ${level}; add a release with that level in raft/src/logic/level.ts`)
   return { args, role, level, older, grows, removes, result, apply } as unknown as Method<A>
 }
 

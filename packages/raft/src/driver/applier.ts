@@ -14,6 +14,7 @@ import {
 import { LEVELS } from '../logic/level.ts'
 import type { SessionCache } from '../logic/session-trimming.ts'
 import type { Index } from '../logic/types.ts'
+import type { AgreedTime, ApplyContext } from '../machine.ts'
 import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '../types.ts'
 import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
@@ -22,6 +23,7 @@ import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
 import { keptSizeOf, type GuardedMachine } from './guarded-machine.ts'
+import { decodeLogTime, encodeLogTime, type LogTime, nextTime, seedAt } from './log-time.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
@@ -51,7 +53,18 @@ export interface ApplyListener {
   /** Called when an `upgrade` entry has been applied, or a snapshot that includes one has been installed. */
   upgraded?(): void
   /** Called at a `rules` entry, before the group follows the version `to`. */
-  changesRules?(from: number, to: number): void
+  changesRules?(from: number, to: number, timeOf: (version: number) => AgreedTime): void
+  /** Called instead for an entry that needs a verdict. No later entry is applied before the last step. */
+  triesRules?(trial: RulesTrial): Steps<void>
+}
+
+/** A `rules` entry whose migrations may fail. */
+export interface RulesTrial {
+  readonly index: Index
+  readonly from: number
+  readonly to: number
+  readonly time: AgreedTime
+  readonly settle: (stands: boolean) => void
 }
 
 /** A command that the machine has begun to apply, such as a large removal. No later entry may be applied before its last step. */
@@ -77,6 +90,7 @@ export class Applier {
   readonly #listener: ApplyListener
   readonly #sessions = new ClientSessions()
   #level = 0
+  #time: LogTime | undefined
   #rulesVersion = 0
   #highestRulesVersion = 0
 
@@ -117,13 +131,35 @@ export class Applier {
     } else if (data.kind === 'upgrade') {
       this.#level = Math.max(this.#level, data.level)
       listener.upgraded?.()
-    } else if (data.kind === 'rules') {
-      const { machine } = this.#env
-      const version = Math.max(this.#rulesVersion, machine.checkRules(data.version))
-      listener.changesRules?.(this.#rulesVersion, version)
-      this.#setRules(version)
-    }
+    } else if (data.kind === 'time') {
+      const isFirst = this.#time === undefined
+      this.#time = nextTime(this.#time, data)
+      if (isFirst) this.#env.machine.withHooks('starting', (hooks) => hooks.begin(this.#timeAt(index, 0)))
+    } else if (data.kind === 'rules') return this.#applyRules(index, data.version, listener)
     return undefined
+  }
+
+  #applyRules(index: Index, to: number, listener: ApplyListener): LongCommand | undefined {
+    const { machine } = this.#env
+    const from = this.#rulesVersion
+    if (to <= from) return undefined
+    if (machine.levelHooks === undefined || this.#time === undefined) {
+      machine.checkRules(to)
+      listener.changesRules?.(from, to, (version) => this.#timeAt(index, version))
+      this.#setRules(to)
+      return undefined
+    }
+    const settle = (stands: boolean): void => {
+      if (stands) this.#setRules(to)
+      else this.#highestRulesVersion = from // or else this member would ask for those rules forever
+    }
+    return { index, steps: listener.triesRules?.({ index, from, to, time: this.#timeAt(index, 0), settle }) }
+  }
+
+  #timeAt(index: Index, offset: number): Pick<ApplyContext, 'now' | 'seed' | 'isBelowLevel'> {
+    const { usesTime, levelHooks } = this.#env.machine
+    if (this.#time === undefined) return levelHooks === undefined ? {} : { isBelowLevel: true }
+    return usesTime ? { now: this.#time.now, seed: seedAt(this.#time, index, offset) } : {}
   }
 
   /**
@@ -190,7 +226,7 @@ export class Applier {
       while (sections.length < section) sections.push(NO_ITEMS)
       sections.push(singleItem(value))
     }
-    if (this.#level > 0) add(sectionOfLevel(this.#level), new Uint8Array())
+    if (this.#level > 0) add(sectionOfLevel(this.#level), encodeLogTime(this.#time))
     if (this.#rulesVersion > 0) add(RULES, canonical(this.#rulesVersion))
     return sections
   }
@@ -213,17 +249,22 @@ export class Applier {
     const { machine } = this.#env
     const sessions = new SessionReceiver(machine)
     let level = 0
+    let time: LogTime | undefined
     let rulesVersion = 0
     return {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
         else if (section === MACHINE) into?.add(items)
         else if (section === RULES) rulesVersion = machine.checkRules(count(decodeCanonical((items[0] as SnapshotItem)[1]), 'rules'))
-        else level = levelOfSection(section)
+        else {
+          level = levelOfSection(section)
+          time = decodeLogTime((items[0] as SnapshotItem)[1])
+        }
       },
       commit: () => {
         into?.commit()
         this.#level = level
+        this.#time = time
         this.#setRules(rulesVersion)
         this.merger.restore(annex)
         this.#restore(sessions.sessions, annex?.evictedUpTo ?? index, this.#listener)
@@ -234,6 +275,7 @@ export class Applier {
   /** Forgets the client sessions and the level. Called when the machine has been cleared, or has loaded a backup. */
   startAt(rulesVersion: number): void {
     this.#level = 0
+    this.#time = undefined
     this.#setRules(rulesVersion)
     this.merger.restore(undefined)
     this.#sessions.restore([])
@@ -294,6 +336,7 @@ export class Applier {
       // A machine may store its context, which must then equal that on a member of release 0.6.
       const context =
         rulesVersion === 0 ? { index, offset, term, groupId, networkId } : { index, offset, term, groupId, networkId, rulesVersion }
+      if (machine.usesTime) Object.assign(context, this.#timeAt(index, offset))
       if (merger.skips(session, number + offset)) hasSkipped = true
       else if (merger.hasStamps) {
         const reply = machine.applyStamped(payload, context, session, number + offset, merger.coverage)

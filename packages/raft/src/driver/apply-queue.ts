@@ -1,4 +1,4 @@
-import type { Clock } from '@mosaik/core'
+import { type Clock, sleep } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
 import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
@@ -32,6 +32,7 @@ export class ApplyQueue {
   readonly #onFailed: (error: Error) => void
   readonly #waiting = createFifo<Task>()
   #busy: { readonly stop: AbortController; readonly done: Promise<void> } | undefined
+  #pause: Promise<void> | undefined
 
   constructor(background: BackgroundQueue, clock: Clock, onFailed: (error: Error) => void) {
     this.#clock = clock
@@ -53,6 +54,12 @@ export class ApplyQueue {
     this.#busy = { stop, done }
   }
 
+  /** Returns the steps with which the running task waits for `ms`. */
+  *pause(ms: number): Steps<void> {
+    this.#pause = sleep(this.#clock, ms)
+    while (this.#pause !== undefined) yield
+  }
+
   /** Resolves when the queue is empty. Never rejects. */
   async drained(): Promise<void> {
     await this.#busy?.done
@@ -62,12 +69,17 @@ export class ApplyQueue {
   clear(): void {
     this.#busy?.stop.abort()
     this.#busy = undefined
+    this.#pause = undefined
     this.#waiting.clear()
   }
 
   async #drain(first: Steps<void>, signal: AbortSignal): Promise<void> {
-    await this.#background.next()
-    await this.#background.run(this.#steps(first), signal)
+    const steps = this.#steps(first)
+    do {
+      await (this.#pause ?? this.#background.next())
+      signal.throwIfAborted()
+      this.#pause = undefined
+    } while (steps.next().done !== true)
   }
 
   *#steps(first: Steps<void>): Steps<void> {

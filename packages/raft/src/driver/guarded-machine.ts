@@ -1,5 +1,7 @@
 import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
 import { diskTroubleOf, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
+import type { LevelHooks } from '../disk-machine.ts'
+import { TIME_LEVEL } from '../logic/level.ts'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, StateMachine } from '../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
@@ -25,6 +27,9 @@ export function isKeyed(machine: AnyMachine | undefined): machine is KeyedStateM
 function mergingOf(machine: AnyMachine): StateMerging<unknown, unknown> | undefined {
   return profileOf(machine).isOwn ? undefined : (machine as MergingStateMachine<unknown, unknown, unknown, unknown>).merging
 }
+
+const LARGE_REPLY =
+  'the reply to the command at index %d has %d bytes. Every member keeps it in memory and in its snapshots until the caller has confirmed it; return less, and read the rest with a query'
 
 /** A reply of up to this many bytes is kept as a string, which costs much less than a buffer of its own. */
 const MAX_TEXT_REPLY = 512
@@ -94,6 +99,8 @@ export class GuardedMachine {
   readonly preferredLevel: number
   /** See `Machine.rulesVersion`. */
   readonly rulesVersion: number
+  readonly usesTime: boolean
+  readonly levelHooks: LevelHooks | undefined
   readonly losses: LossCheck
   /** The program's object. Only the guard of the {@link StateKeeper} calls its other methods. */
   readonly unguarded: AnyMachine
@@ -114,17 +121,23 @@ export class GuardedMachine {
   readonly #replies: Codec<unknown>
   #results: Codec<unknown> | undefined
   readonly #hasReplyCodec: boolean
+  readonly #logger: Logger
+  /** Size in bytes above which the next reply gets a warning. */
+  #warnAbove = 2 ** 20
 
   constructor(machine: AnyMachine, logger: Logger = silentLogger) {
     const { command, query, reply } = machine.codecs ?? {}
     this.unguarded = machine
     this.profile = profileOf(machine)
     this.merging = mergingOf(machine)
+    this.#logger = logger
     this.losses = new LossCheck(logger)
     const levels = machine as Levels
     // An application's machine may have a `levelOf` or a `fallback` that means something else.
     this.#levels = !this.profile.isOwn || levels.needsUpgrade !== undefined ? levels : {}
-    this.preferredLevel = this.#levels.preferredLevel ?? 0
+    this.usesTime = machine.usesTime === true
+    this.levelHooks = (machine as { readonly levelHooks?: LevelHooks }).levelHooks
+    this.preferredLevel = this.usesTime ? TIME_LEVEL : (this.#levels.preferredLevel ?? 0)
     this.rulesVersion = machine.rulesVersion ?? 0
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
@@ -216,6 +229,17 @@ export class GuardedMachine {
     throw new MosaikError('ERR_GROUP_FAILED', message)
   }
 
+  /** Calls one of the machine's `levelHooks`, if it has them. Throws like `apply`. */
+  withHooks<T>(doing: string, call: (hooks: LevelHooks) => T): T | undefined {
+    if (this.levelHooks === undefined) return undefined
+    this.hasChanges = true
+    try {
+      return call(this.levelHooks)
+    } catch (cause) {
+      throw this.failure(doing, cause)
+    }
+  }
+
   /** Decodes a command for the application. */
   decodeCommand(payload: Uint8Array): unknown {
     const command = this.#commands.decode(payload)
@@ -226,7 +250,9 @@ export class GuardedMachine {
   apply(payload: Uint8Array, context: ApplyContext): unknown {
     this.hasChanges = true
     try {
-      return this.#keep(this.unguarded.apply(this.#commands.decode(payload), context))
+      const kept = this.#keep(this.unguarded.apply(this.#commands.decode(payload), context))
+      if (this.profile.isOwn && keptSizeOf(kept) > this.#warnAbove) this.#warnOfReply(keptSizeOf(kept), context)
+      return kept
     } catch (cause) {
       throw this.failure(applying(context), cause)
     }
@@ -260,6 +286,11 @@ export class GuardedMachine {
     } catch (cause) {
       throw this.failure(applying(context), cause)
     }
+  }
+
+  #warnOfReply(bytes: number, { index }: ApplyContext): void {
+    this.#warnAbove = 2 * bytes
+    this.#logger.warn(LARGE_REPLY, index, bytes)
   }
 
   #keep(reply: unknown): unknown {

@@ -165,6 +165,7 @@ class RunningIncarnation implements Incarnation {
     this.runner = new Runner({
       core: this.core,
       clock,
+      wallTime: context.env.machine.profile.isOwn ? () => clock.now() : undefined,
       send: (effect) => this.#send(effect),
       afterSends: context.env.afterSends,
       calls: context.calls,

@@ -34,7 +34,7 @@ const NOTIFY_ITERATIONS = 3
 
 /** The part of the Raft core that a runner needs. */
 export interface SteppedCore {
-  step(event: Event): readonly Effect[]
+  step(event: Event, wallTime?: number): readonly Effect[]
 }
 
 /**
@@ -48,6 +48,7 @@ export interface OwnCalls {
 }
 
 export interface RunnerInit {
+  readonly wallTime?: (() => number) | undefined
   readonly core: SteppedCore
   readonly clock: Clock
   readonly send: (effect: SendEffect) => void
@@ -239,7 +240,7 @@ export class Runner {
 
   #step(event: Event): readonly Effect[] {
     if (event.type === 'stored') this.#release()
-    const effects = this.#init.core.step(event)
+    const effects = this.#init.core.step(event, this.#init.wallTime?.())
     this.#init.onStep?.()
     if (!this.#hasActivity && (event.type !== 'tick' || effects.length > 0)) {
       this.#hasActivity = true

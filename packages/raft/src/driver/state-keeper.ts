@@ -3,6 +3,7 @@ import type { RestoredState } from '../logic/effects.ts'
 import type { SnapshotMeta, SnapshotSize } from '../logic/snapshot/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
 import type { LineageId } from '../logic/types.ts'
+import type { AgreedTime } from '../machine.ts'
 import type { GroupDescription, SnapshotItem } from '../types.ts'
 import type { Contribution } from '../wire/annex.ts'
 import type { StateHead } from '../wire/state-copy.ts'
@@ -53,7 +54,7 @@ export interface StateKeeper {
   /** Returns the error with which a diverged member stops, if another fetch would not help. */
   onDiverged?(index: number, isAlone: boolean): Error | undefined
   /** Changes the state from one version of the rules to another, if the machine has to. */
-  changeRules?(from: number, to: number): void
+  changeRules?(from: number, to: number, timeOf: (version: number) => AgreedTime): void
   /** Resets the state to what it was before the first command. */
   clear(): void
   /** Keeps the state of the stopped core `ended`, before it is replaced: as a file, or as a value if the caller `needsValue`. */

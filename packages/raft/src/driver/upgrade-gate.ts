@@ -1,7 +1,9 @@
-import type { PeerId } from '@mosaik/core'
+import { type PeerId, sleep } from '@mosaik/core'
 import { explained } from '@mosaik/core/internal'
+import { missingVoters } from '../logic/membership/reachability.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
-import { rulesObstacle, rulesOf } from '../logic/rules.ts'
+import { hasPendingRules, rulesObstacle, rulesOf } from '../logic/rules.ts'
+import type { Index } from '../logic/types.ts'
 import { knowsOlderMember } from '../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from './context.ts'
@@ -18,6 +20,12 @@ const MERGE_WAITS =
 const ROLLBACK_MS = 3_600_000
 /** Time for which a program may call `upgrade()` before the leader reminds it, ms. */
 const REMIND_MS = 5_000
+/** Time for which a failed upgrade waits for a caller, ms. The command line asks again and again, and must not start it again. */
+const FAILURE_MS = 10_000
+/** Number of election timeouts for which `upgrade()` waits for a leader and the voters, if it only raises the level. */
+const RAISE_ELECTIONS = 2
+const NOT_RAISED =
+  'the group stays compatible with Mosaik 0.9, because a member needs that or a voter is absent; call upgrade() again later'
 const OLDER_CALLER = 'upgrade() switches only to rulesVersion %d, which this member has, but the member %s has %d; call it on that member'
 const OLDER_RULES =
   'the group follows rulesVersion %d, although all its members have %d. A new group starts at 0; call upgrade() once the release needs no rollback'
@@ -39,6 +47,10 @@ export class UpgradeGate implements Gate {
   #blamed: PeerId | undefined
   /** Number of pending calls of `upgradeRules`. */
   #upgrades = 0
+  /** The index that this member had applied when it first asked for the rules. */
+  #askedAfter = Infinity
+  /** The error of the migrations that this member has asked for, until a call has reported it. */
+  #failure: { readonly error: Error; readonly until: number } | undefined
   /** The obstacle to later rules that this member has last logged. */
   #awaited: string | undefined
   /** Monotonic time at which this leader says that the group could be upgraded. It is infinite once it has. */
@@ -91,10 +103,40 @@ export class UpgradeGate implements Gate {
     this.#upgrades++
     try {
       this.#requestRules()
-      const applied = view.position.until(() => applier.rulesVersion >= rulesVersion, { signal })
-      await explained(applied, signal, () => this.whyNotUpgraded())
+      const settled = view.position.until(() => applier.rulesVersion >= rulesVersion || this.#failure !== undefined, { signal })
+      await explained(settled, signal, () => this.whyNotUpgraded())
+      if (this.#failure !== undefined && applier.rulesVersion < rulesVersion) throw this.#failure.error
     } finally {
-      this.#upgrades--
+      if (--this.#upgrades === 0 && !signal.aborted) this.#failure = undefined
+    }
+    if (env.machine.usesTime) await this.#raiseLevel(signal)
+  }
+
+  /** Called when the migrations of the `rules` entry at `index` have failed. A replayed failure fails no call. */
+  rulesFailed(index: Index, error: Error): void {
+    const { env, applier } = this.#context
+    env.logger.error(
+      'the upgrade at index %d has failed, and the group keeps rulesVersion %d: %s',
+      index,
+      applier.rulesVersion,
+      error.message,
+    )
+    this.#remindAt = Infinity
+    if (index <= this.#askedAfter) return
+    this.#askedAfter = Infinity
+    this.#failure = { error, until: env.clock.monotonic() + FAILURE_MS }
+  }
+
+  /** Raises the group to its machine's preferred level, unless that would mean waiting for a member. */
+  async #raiseLevel(signal: AbortSignal): Promise<void> {
+    const { clock, settings, machine, logger } = this.#context.env
+    const level = machine.preferredLevel
+    const until = clock.monotonic() + RAISE_ELECTIONS * settings.timing.electionTimeout
+    while (this.level < level) {
+      const { state } = this.#context
+      if (clock.monotonic() >= until || (state !== undefined && knowsOlderMember(state, level))) return logger.info(NOT_RAISED)
+      if (state?.leader !== undefined && missingVoters(state).length === 0) this.request('write', level)
+      await sleep(clock, settings.timing.heartbeatInterval / 10, { signal })
     }
   }
 
@@ -129,9 +171,12 @@ export class UpgradeGate implements Gate {
   }
 
   #requestRules(): void {
-    const { applier, env, incarnation, state } = this.#context
+    const { applier, env, incarnation, state, readiness } = this.#context
     const version = this.#upgrades > 0 ? env.machine.rulesVersion : applier.highestRulesVersion
-    if (applier.rulesVersion >= version || state?.leader === undefined) return
+    if (applier.rulesVersion >= version || state?.leader === undefined || this.#failure !== undefined) return
+    // A member that is behind could take an earlier failure for the response.
+    if (readiness.phase === 'behind' || hasPendingRules(state)) return
+    this.#askedAfter = Math.min(this.#askedAfter, state.applied)
     const obstacle = this.#explainRules(version)
     if (obstacle === undefined) incarnation?.runner.submit({ type: 'upgrade', rulesVersion: version })
     else if (obstacle !== this.#awaited) env.logger.info('%s', obstacle)
@@ -154,6 +199,7 @@ export class UpgradeGate implements Gate {
    * no older member for `ROLLBACK_MS`.
    */
   tick(now: number): void {
+    if (this.#failure !== undefined && now > this.#failure.until) this.#failure = undefined
     this.#requestRules()
     this.#remind(now)
     const { env, state } = this.#context

@@ -6,7 +6,7 @@
 export type { ClientGroups, GroupClient } from '../client/client.ts'
 export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from '../link/feed.ts'
 export { CLIENT_PROTOCOL } from '../link/wire.ts'
-export { MAX_LEVEL, RELEASES } from '../logic/level.ts'
+export { COMMAND_LEVEL, MAX_LEVEL, RELEASES } from '../logic/level.ts'
 export type { Coverage, MergeCoverages, MergingStateMachine, PreparedMerge, StateMerging, Steps } from '../merging.ts'
 export type { ProcedureHandler, ProcedureRouter } from '../procedures/types.ts'
 export type { GroupDescription } from '../types.ts'

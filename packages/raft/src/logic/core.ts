@@ -44,7 +44,7 @@ export interface Core {
   /** The current state, for reading only. Only `step` changes it. */
   readonly state: Readonly<State>
   /** Handles one event and returns the effects that the driver must execute, in order. */
-  step(event: Event): Effect[]
+  step(event: Event, wallTime?: number): Effect[]
 }
 
 /**
@@ -61,7 +61,8 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
   applyCommitted(state)
   return {
     state,
-    step(event) {
+    step(event, wallTime = 0) {
+      state.wallTime = Math.max(0, Math.floor(wallTime))
       if (state.halted === undefined) {
         dispatch(state, event)
         // Handling the event may have halted this member, so that it processes no further events. If it was the leader,

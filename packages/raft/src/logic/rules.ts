@@ -6,6 +6,7 @@ import { missingVoters } from './membership/reachability.ts'
 import type { Peer } from './peer.ts'
 import { unquiesce } from './quiescence.ts'
 import { hasQuorumOf, isVoterPeer, type State } from './state.ts'
+import { raiseBeforeRules } from './upgrade.ts'
 
 // A `rules` entry switches a program's state machine to a later `rulesVersion`, and stops each member that lacks it.
 // An appended entry can commit at any later time, also after a rollback. So the leader appends it only when every voter
@@ -42,6 +43,7 @@ export function advanceRules(s: State): void {
   if (!hasQuorumOf(s, (peer) => peer.progress !== undefined && !peer.isProbed)) return
   leading.rulesProbe = undefined
   leading.rulesVersion = version
+  raiseBeforeRules(s)
   appendOwn(s, { kind: 'rules', version })
   advanceCommit(s)
 }
@@ -50,7 +52,12 @@ function mayAppendRules(s: State, version: number): boolean {
   const { leading, log } = s
   if (leading === undefined || leading.transfer !== undefined || log.yieldIndex !== undefined || s.closing !== undefined) return false
   if (s.commit < Math.max(leading.start, log.configurationIndex)) return false
-  return version > (leading.rulesVersion ?? 0) && rulesObstacle(s, version) === undefined
+  return version > (leading.rulesVersion ?? 0) && rulesObstacle(s, version) === undefined && !hasPendingRules(s)
+}
+
+/** Whether the log has a `rules` entry that this member has yet to apply. */
+export function hasPendingRules({ log, applied }: Readonly<State>): boolean {
+  return log.spans(applied + 1, log.lastIndex).some(({ data }) => data.kind === 'rules')
 }
 
 /**

@@ -59,6 +59,10 @@ export interface Leadership {
   stampsIndex?: Index
   /** Level of the last `upgrade` entry that this leader has appended. */
   level?: number
+  /** Whether the entries of earlier terms have raised the group to `TIME_LEVEL`. */
+  inheritsTime?: boolean
+  /** Time in the last `time` entry that this leader has appended. */
+  timedAt?: number
   /** Version in the last `rules` entry that this leader has appended. */
   rulesVersion?: number
   /** The requested `rules` entry for which this leader awaits the voters' responses, `until` that uptime. */
@@ -178,6 +182,8 @@ export interface State {
   lastMark: Index
   /** Whether this member has started from a stored or fetched checkpoint, and no majority has confirmed that or a later one. */
   isUnconfirmed?: boolean
+  /** Wall time of the current event, in whole ms. It goes into `time` entries, and decides nothing. */
+  wallTime?: number
   /** The latest mark that this member has reached while it was catching up. Its root may be that of an earlier, faulty release. */
   replayedMark?: Index
   /** Number of chunks in the latest local snapshot. */

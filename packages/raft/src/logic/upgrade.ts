@@ -1,8 +1,8 @@
 import type { PeerId } from '@mosaik/core'
-import { appendOwn } from './replication/append.ts'
+import { appendOwn, appendTime } from './replication/append.ts'
 import { advanceCommit } from './replication/commit.ts'
 import { isVoter } from './configuration.ts'
-import { MAX_LEVEL } from './level.ts'
+import { MAX_LEVEL, TIME_LEVEL } from './level.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
 import type { Upgrade, UpgradeRequest } from './messages.ts'
 import { type Absence, isOlder, type Peer } from './peer.ts'
@@ -37,8 +37,13 @@ export function beginAtPreferredLevel(s: State): void {
   if (level > 0 && isNewGroup(s)) appendUpgrade(s, { cause: 'preference', level })
 }
 
-function isNewGroup({ leading }: State): boolean {
-  return leading?.start === 1 && leading.level === undefined && leading.hasMetOlder !== true
+/** Raises the group to `TIME_LEVEL` before new rules, which end the way back to an earlier release anyway. */
+export function raiseBeforeRules(s: State): void {
+  if (s.options.preferredLevel === TIME_LEVEL && !knowsOlderMember(s, TIME_LEVEL)) appendUpgrade(s, { cause: 'write', level: TIME_LEVEL })
+}
+
+function isNewGroup({ leading, bootstrap }: State): boolean {
+  return leading?.start === 1 + (bootstrap.restoredIndex ?? 0) && leading.level === undefined && leading.hasMetOlder !== true
 }
 
 /**
@@ -60,6 +65,7 @@ function appendUpgrade(s: State, { cause, level }: Upgrade): Refusal | undefined
   if (level > 1 && peers.some(({ version }) => version === undefined)) return undefined
   leading.level = level
   appendOwn(s, { kind: 'upgrade', level })
+  if (level >= TIME_LEVEL) appendTime(s)
   advanceCommit(s)
   return undefined
 }

@@ -12,6 +12,7 @@ import { joinPieces, PieceSender } from '../link/pieces.ts'
 import type { FeedClient, FeedSource, FeedSubscription } from '../link/feed.ts'
 import { BEAT_MS, type ReplicaError, FeedEnded, type Lane, MAX_REQUEST_BYTES, type Outcome, type ReplicaStatus } from '../link/wire.ts'
 import { type Fork, OTHER_LINEAGE, type Request, REVISION, URGENT_LANE } from '../link/wire.ts'
+import { COMMAND_LEVEL } from '../logic/level.ts'
 
 /** Time for which a frame that answers no call waits for more changes, ms. */
 const GATHER_MS = 10
@@ -163,7 +164,8 @@ export class ServedClient implements CallingClient, FeedClient {
     this.#phase = 'greeted'
     const subscribe = (): void => {
       const { view, gate } = this.#member
-      if (count(level, 'level') < gate.level) return this.drop('the group has commands that this client does not know; upgrade it')
+      if (count(level, 'level') < Math.min(gate.level, COMMAND_LEVEL))
+        return this.drop('the group has commands that this client does not know; upgrade it')
       const isSame = lineage === view.lineage
       if (!isSame && lineage !== null && !mayLeave) return this.drop(OTHER_LINEAGE)
       this.#lineage = view.lineage

@@ -1,5 +1,5 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
-import { MAX_LEVEL } from '../../logic/level.ts'
+import { COMMAND_LEVEL } from '../../logic/level.ts'
 import type { Upgrade } from '../../logic/messages.ts'
 import type { CommandSealer } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
@@ -31,7 +31,7 @@ export class CallLevels {
   /** Notes the level of a new call. Parks it and returns true if it would otherwise overtake a parked call of its level. */
   parksNew(call: AnyCall): boolean {
     const { gate, env } = this.#context
-    if (gate.level >= MAX_LEVEL) return false
+    if (gate.level >= COMMAND_LEVEL) return false
     call.level = env.machine.levelOf(call.commands)
     if (this.parked.size === 0) return false
     const awaited = this.fit(call)
@@ -46,7 +46,7 @@ export class CallLevels {
    */
   fit(call: AnyCall): Upgrade | undefined {
     const { gate, env } = this.#context
-    if (gate.level >= (call.level ?? MAX_LEVEL)) return undefined
+    if (gate.level >= (call.level ?? COMMAND_LEVEL)) return undefined
     const { session, number, lowWater, payloads } = call.data.open()
     call.level ??= env.machine.levelOfEncoded(payloads)
     if (call.level <= gate.level) return undefined

@@ -2,7 +2,7 @@ import { type CloseReason, CloseReasons, type PeerId } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
 import { sizeOfCall, URGENT_LANE, WINDOW, type Lane } from '../../link/wire.ts'
 import { entryCountOf } from '../../logic/entry.ts'
-import { MAX_LEVEL } from '../../logic/level.ts'
+import { COMMAND_LEVEL } from '../../logic/level.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Index } from '../../logic/types.ts'
 import type { GroupDescription } from '../../types.ts'
@@ -239,7 +239,7 @@ export class ForwardedCalls {
     for (let call = waiting?.first; call !== undefined; call = waiting?.first) {
       if (lane !== URGENT_LANE && this.#inFlightBytes > 0 && this.#inFlightBytes + call.bytes > WINDOW.bytes) return
       if (!call.isChecked && isPending(call)) this.#check(call)
-      const level = gate.level < MAX_LEVEL && isPending(call) ? env.machine.levelOfEncoded(call.data.open().payloads) : 0
+      const level = gate.level < COMMAND_LEVEL && isPending(call) ? env.machine.levelOfEncoded(call.data.open().payloads) : 0
       if (level > gate.level) return gate.request('write', level)
       waiting?.shift()
       if (!isPending(call)) continue

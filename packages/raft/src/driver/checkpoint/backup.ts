@@ -13,6 +13,12 @@ import type { StateKeeper } from '../state-keeper.ts'
 import { GuardedDisk } from './guarded-disk.ts'
 import { writeWhole } from './whole-file.ts'
 
+/** The option `restore` of a machine on disk. */
+interface BackupFile {
+  readonly from: string
+  readonly rulesVersion: number | undefined
+}
+
 /** See `Group.backup`. */
 export async function saveBackup(
   member: DriverContext & { readonly snapshots: StateKeeper },
@@ -34,9 +40,13 @@ export async function saveBackup(
 }
 
 /** Checks the file in `restore.from`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
-function initialStateIn(path: string, machine: GuardedMachine, groupId: GroupId): InitialState {
+function initialStateIn({ from: path, rulesVersion: given }: BackupFile, machine: GuardedMachine, groupId: GroupId): InitialState {
   const backup = new GuardedDisk(machine).openBackup(path)
-  const { meta, rulesVersion = 0 } = (backup.note && noteOf(path, backup.note)) ?? {}
+  const { meta, rulesVersion = given ?? 0 } = (backup.note && noteOf(path, backup.note)) ?? {}
+  if (rulesVersion !== (given ?? rulesVersion)) {
+    const message = `restore.rulesVersion is ${given}, but ${path} is a backup with rulesVersion ${rulesVersion}; give it only for a file of another program`
+    throw new MosaikError('ERR_INVALID_OPTION', message)
+  }
   if (rulesVersion > machine.rulesVersion) {
     const message = `${path} has rulesVersion ${rulesVersion}, but the state machine '${machine.name}' has ${machine.rulesVersion}; run a later release`
     throw new MosaikError('ERR_INVALID_OPTION', message)
@@ -50,9 +60,9 @@ function initialStateIn(path: string, machine: GuardedMachine, groupId: GroupId)
 }
 
 /** Like `initialStateIn`, but returns the error for a missing file, which a member that has the group's data does not need. */
-export function initialStateIfAny(path: string, machine: GuardedMachine, groupId: GroupId): InitialState | Error {
+export function initialStateIfAny(file: BackupFile, machine: GuardedMachine, groupId: GroupId): InitialState | Error {
   try {
-    return initialStateIn(path, machine, groupId)
+    return initialStateIn(file, machine, groupId)
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return error as Error
     throw error

@@ -1,6 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { assert } from '@mosaik/core/internal'
 import { type CheckpointBackup, type CheckpointView, type DiskStateMachine, isOnDisk } from '../../disk-machine.ts'
+import type { AgreedTime } from '../../machine.ts'
 import { thrownText } from '../../storage/errors.ts'
 import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
 import type { GuardedMachine } from '../guarded-machine.ts'
@@ -68,9 +69,9 @@ export class GuardedDisk {
     this.#guard.hasChanges = false
   }
 
-  applyRules(version: number): void {
+  applyRules(version: number, time: AgreedTime): void {
     this.#guard.hasChanges = true
-    this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version)))
+    this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version, time)))
   }
 
   /** Opens a view of the last checkpoint. It fails with `ERR_OFFLINE` once the state is replaced or the machine is closed. */
@@ -119,9 +120,9 @@ export class GuardedDisk {
     }
   }
 
-  async load(backup: CheckpointBackup, signal: AbortSignal): Promise<Commit> {
+  async load(backup: CheckpointBackup, signal: AbortSignal, rulesVersion: number): Promise<Commit> {
     try {
-      return this.#committing(await backup.load(signal))
+      return this.#committing(await backup.load(signal, rulesVersion))
     } catch (cause) {
       throw this.#guard.failure('loading the backup', cause)
     }

@@ -6,6 +6,7 @@ import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { metaOf } from '../../logic/snapshot/snapshot.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
+import type { AgreedTime } from '../../machine.ts'
 import { AnnexReceiver, annexSections, NO_ITEMS } from '../../wire/annex.ts'
 import { DAMAGED_PART, decodeNote, encodeNote, type Note, packSection, type TransferHead, unpackSections } from '../../wire/checkpoint.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
@@ -164,8 +165,8 @@ export class CheckpointManager implements StateKeeper {
     return state !== undefined && this.#damage.loseState(error, state.log.configuration)
   }
 
-  changeRules(from: number, to: number): void {
-    for (let version = from + 1; version <= to; version++) this.#disk.applyRules(version)
+  changeRules(from: number, to: number, timeOf: (version: number) => AgreedTime): void {
+    for (let version = from + 1; version <= to; version++) this.#disk.applyRules(version, timeOf(version))
   }
 
   onDiverged(index: number, isAlone: boolean): Error | undefined {
@@ -195,7 +196,7 @@ export class CheckpointManager implements StateKeeper {
 
   async loadBackup({ origin, rulesVersion, items }: InitialState, signal: AbortSignal): Promise<LoadedBackup> {
     assert(!isBytes(items), 'the backup of a machine on disk is a file')
-    const loaded = await this.#disk.load(items, signal)
+    const loaded = await this.#disk.load(items, signal, rulesVersion)
     signal.throwIfAborted()
     loaded.commit()
     this.#context.applier.startAt(rulesVersion)

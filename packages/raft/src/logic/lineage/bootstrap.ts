@@ -1,5 +1,6 @@
 import { deriveId, type PeerId } from '@mosaik/core'
 import { rulesOf } from '../rules.ts'
+import { beginAtPreferredLevel } from '../upgrade.ts'
 import { appendOwn } from '../replication/append.ts'
 import { advanceCommit } from '../replication/commit.ts'
 import { type Configuration, withVoter } from '../configuration.ts'
@@ -240,7 +241,9 @@ function concludeBootstrap(s: State, isLate: boolean): void {
   createLineage(s, { id: ask.lineageToBe }, granters)
   // No earlier release can run a new group on disk, so it starts with the newest rules that all its members have.
   const version = Math.min(s.options.rulesVersion ?? 0, ...s.peers.values().map(rulesOf))
-  if (s.options.startsAtNewestRules === true && version > 0) appendOwn(s, { kind: 'rules', version })
+  if (s.options.startsAtNewestRules !== true || version === 0) return
+  beginAtPreferredLevel(s)
+  appendOwn(s, { kind: 'rules', version })
 }
 
 /** Creates a lineage whose log begins after a backup, so that no member can take part without that state. */

@@ -67,7 +67,7 @@ export function applyCommitted(s: State): void {
       continue
     }
     const { kind } = entry.data
-    if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
+    if (kind === 'commands' || kind === 'time' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
       // This entry may take many event-loop iterations to apply, so it gets an `apply` effect of its own. First emit
       // the entries that come before it.
@@ -120,6 +120,10 @@ function afterCommit(s: State, entry: Entry): void {
     case 'piece':
     case 'upgrade':
     case 'rules':
+    case 'time':
+      return
+    case 'verdict':
+      if (data.failure !== undefined && s.leading !== undefined) s.leading.rulesVersion = 0 // a member may ask again
       return
     default:
       data satisfies never

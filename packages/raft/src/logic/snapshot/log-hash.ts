@@ -59,6 +59,10 @@ function textOf(data: EntryData): string {
       return `${data.kind} ${data.other}`
     case 'yield':
       return `${data.kind} ${data.to}`
+    case 'time':
+      return `${data.kind} ${data.now}`
+    case 'verdict':
+      return `${data.kind} ${data.of} ${data.failure === undefined}`
     case 'rules':
       return `${data.kind} ${data.version}`
     case 'piece':

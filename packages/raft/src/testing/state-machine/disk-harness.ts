@@ -176,7 +176,7 @@ export class OpenMachine {
 
   #apply(command: unknown, context: ApplyContext): unknown {
     const { rulesVersion = 0 } = context
-    for (let next = this.position.rulesVersion + 1; next <= rulesVersion; next++) this.machine.applyRules?.(next)
+    for (let next = this.position.rulesVersion + 1; next <= rulesVersion; next++) this.machine.applyRules?.(next, context)
     this.position = { commands: this.position.commands + 1, rulesVersion }
     const reply = this.machine.apply(command, context)
     return reply instanceof Error ? AN_ERROR : reply

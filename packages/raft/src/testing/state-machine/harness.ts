@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { type Codec, datumCodec, type Prng, seededPrng, uniqueId } from '@mosaik/core'
 import { isKeyed } from '../../driver/guarded-machine.ts'
@@ -5,6 +6,9 @@ import type { ApplyContext, Machine, SnapshotItem, SnapshotReceiver, StateMachin
 import { haveSameBytes, viewOf } from '../machine-state.ts'
 import type { AnySimMachine, SimMachine } from '../sim-group/types.ts'
 import { sealed } from './sealed.ts'
+
+/** The `context.now` of a history's first command. */
+const FIRST_TIME = 1_800_000_000_000
 
 /** The command type of a machine. */
 export type CommandOf<M> = M extends Machine<infer Command, infer _Query, infer _Result, infer _Reply> ? Command : never
@@ -219,7 +223,8 @@ export class TestedMachine {
     const command = this.#history.through('command', commands[i], i + 1)
     // Each version of the rules gets an equal share of the commands.
     const rulesVersion = Math.floor((i * (newestRules + 1)) / commands.length)
-    const all = { index: i + 1, offset: 0, term: 1, ...ids, ...(rulesVersion > 0 && { rulesVersion }), ...context }
+    const time = this.machine.usesTime === true && { now: FIRST_TIME + 1_000 * i, seed: hash('sha256', `${i}`) }
+    const all = { index: i + 1, offset: 0, term: 1, ...ids, ...time, ...(rulesVersion > 0 && { rulesVersion }), ...context }
     return this.#answer(i + 1, 'apply', () => this.machine.apply(command, all))
   }
 

@@ -1,0 +1,76 @@
+import { sleep } from '@mosaik/core'
+import { groupKey } from '@mosaik/node'
+import { simWorld } from '@mosaik/node/testing'
+import { expect, it } from 'vitest'
+import { stage } from './support.ts'
+
+function diary(usesTime) {
+  let lines = []
+  return {
+    name: 'diary',
+    usesTime,
+    apply: (isKept, { now, seed }) => (isKept && lines.push({ now, seed }), { now, seed }),
+    query: () => [...lines],
+    snapshot: () => [...lines],
+    install: (saved) => (lines = [...saved]),
+  }
+}
+
+const join = (node, usesTime = true, more = {}) => node.groups.join({ key: groupKey('diary'), machine: diary(usesTime), ...more })
+const hasTime = async (group) => (await group.execute(false)).reply.now !== undefined
+const QUIET = { logger: false }
+
+it('all members get the same times and seeds, also one that starts from a snapshot, and each command has its own seed', () =>
+  stage(1, async (scene) => {
+    const nodes = await scene.nodes(3, QUIET)
+    const groups = nodes.slice(1).map((node) => join(node, true, { retention: { entries: 2 } }))
+    const { clock } = nodes[0].discovery.endpoint
+    for (let i = 0; i < 20; i++) {
+      if (i === 10) groups.push(join(nodes[0], true, { retention: { entries: 2 } }))
+      const before = Math.floor(clock.now())
+      const { replies } = await groups[0].executeMany([true, true])
+      expect(replies[0].now).toSatisfy((now) => now >= before && now <= clock.now())
+      await scene.pass(500)
+    }
+    const [first, ...others] = await Promise.all(groups.map(async (group) => (await group.query(null)).result))
+    expect(others).toEqual([first, first])
+    expect(new Set(first.map(({ seed }) => seed)).size).toBe(40)
+  }))
+
+it('a leader whose machine does not ask writes the time too, and a group in which none asks keeps its level', () =>
+  stage(2, async (scene) => {
+    const nodes = await scene.nodes(2, QUIET)
+    const leader = join(nodes[0], false)
+    await leader.upgrade()
+    await leader.execute(false)
+    expect(leader.level).toBe(0)
+    const asking = join(nodes[1])
+    expect(await hasTime(asking)).toBe(false)
+    await asking.upgrade()
+    const { reply } = await asking.execute(false)
+    await scene.pass(1_000)
+    expect((await asking.execute(false)).reply.now).toBeGreaterThanOrEqual(reply.now + 1_000)
+    expect([leader.isLeader, await hasTime(leader)]).toEqual([true, false])
+  }))
+
+it.each([
+  ['upgrade()', (group) => group.upgrade()],
+  ['an hour', (_, clock) => sleep(clock, 3_610_000)],
+])('a member that needs release 0.9 holds the group back, and after it has left, %s raises the level', async (_, raise) => {
+  await using world = simWorld({ seed: 3 })
+  const play = async () => {
+    const first = await world.node('diary', { ...QUIET, groups: { compatibleWith: '0.9' } })
+    const second = await world.node('diary', { ...QUIET, bootstrap: first.local.addresses })
+    const [old, group] = [first, second].map((node) => join(node, true, { consensus: { minMembers: 2 } }))
+    await group.when.online()
+    await group.upgrade()
+    await old.upgrade()
+    expect(await hasTime(group)).toBe(false)
+    await first.close()
+    await sleep(world.clock, 60_000)
+    expect(await hasTime(group)).toBe(false)
+    await raise(group, world.clock)
+    expect(await hasTime(group)).toBe(true)
+  }
+  await world.run(play, { within: '2h' })
+})

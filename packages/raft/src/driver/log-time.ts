@@ -1,0 +1,35 @@
+import { hash } from 'node:crypto'
+import { canonical, decodeCanonical } from '@mosaik/core'
+import type { TimeData } from '../logic/entry.ts'
+import type { Index } from '../logic/types.ts'
+import { count, struct, text } from '../wire/shape.ts'
+
+/** Time stands still for a leader whose clock is behind by up to this many ms. Beyond that, the earlier leader's clock counts as wrong. */
+const MAX_WAIT_MS = 60_000
+
+/** What the `time` entries of a log have set. It is part of the replicated state. */
+export interface LogTime {
+  readonly now: number
+  /** The key of the last entry, in hex. */
+  readonly key: string
+}
+
+const logTimeShape = struct<LogTime>({ now: count, key: text })
+
+export function nextTime(last: LogTime | undefined, { now, key }: TimeData): LogTime {
+  const isBehind = last !== undefined && last.now > now && last.now - now <= MAX_WAIT_MS
+  return { now: isBehind ? last.now : now, key: Buffer.from(key).toString('hex') }
+}
+
+/** Returns the seed of a place in the log. No place extends another by SHA-256's padding, so the key needs no HMAC. */
+export function seedAt({ key }: LogTime, index: Index, offset: number): string {
+  return hash('sha256', `${key} ${index} ${offset}`)
+}
+
+export function encodeLogTime(time: LogTime | undefined): Uint8Array {
+  return time === undefined ? new Uint8Array() : canonical({ ...time })
+}
+
+export function decodeLogTime(bytes: Uint8Array): LogTime | undefined {
+  return bytes.length === 0 ? undefined : logTimeShape(decodeCanonical(bytes), 'time')
+}
