@@ -21,7 +21,7 @@ export interface SqliteMachineOptions<Command, Query, Result, Reply = void> exte
   readonly setup?: (db: SqliteDatabase) => void
   /**
    * The later changes of the schema. Their number is the machine's `rulesVersion`, and `Group.upgrade` runs the new ones.
-   * If one throws, the members stop at their checkpoints, and a corrected release continues.
+   * If one throws, all the new ones are undone, and that call rejects with its error.
    */
   readonly migrations?: readonly ((db: SqliteDatabase) => void)[]
   /** Runs a command on every member. If it throws, its changes are undone, and its call rejects with `ERR_HANDLER_FAILED`. */

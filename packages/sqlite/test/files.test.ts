@@ -153,7 +153,7 @@ it('a damaged file is never a reply', () => {
   machine.save()
   void machine.close()
   const path = join(machine.directory, '1.db')
-  writeFileSync(path, readFileSync(path).fill(7, 8192))
+  writeFileSync(path, readFileSync(path).fill(7, 12_288))
   machine.restart()
   expect(() => machine.run('INSERT INTO t VALUES (1)')).toThrow(/malformed; move this group's store away/)
 })

@@ -70,7 +70,7 @@ it('a client gets rows and late errors, and the digest catches Math.random()', a
   await expect.poll(() => odd.read(null)).toMatchObject([{ tag: 0 }, { tag: 0 }])
 })
 
-it('a failing migration stops the member at its checkpoint, and a corrected release continues', async () => {
+it('a failing migration changes nothing, and a corrected release continues', async () => {
   const dataDir = temporary()
   const start = starter(1)
   const release = (...migrations) => start(sqlMachine('CREATE TABLE t (v)', ['ALTER TABLE t ADD w', ...migrations]), { dataDir })
@@ -81,5 +81,6 @@ it('a failing migration stops the member at its checkpoint, and a corrected rele
   await expect(broken.group.upgrade()).rejects.toThrow(/migration 2 of the machine "test" failed: UNIQUE/)
   await broken.network.close()
   const corrected = await release('UPDATE t SET v = w; CREATE UNIQUE INDEX i ON t (v)')
+  await corrected.group.upgrade()
   expect(await corrected.read('SELECT v FROM t INDEXED BY i')).toEqual([1, 2])
 })

@@ -2,7 +2,10 @@ import { hash } from 'node:crypto'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
 import { isNamed } from '../logic/parameters.ts'
-import { hasAutoincrement, quotedName, withoutLayout } from '../logic/sql-text.ts'
+import { valueBytes } from '../logic/sizes.ts'
+import { quotedName, withoutLayout } from '../logic/sql-text.ts'
+import { idGuards } from './last-id.ts'
+import { rowChecksum } from './row-checksum.ts'
 
 /** The columns of `_mosaik_rows` for values. A wider row is recorded in several parts. */
 const SLOTS = ['a', 'b', 'c', 'd', 'e', 'f']
@@ -10,100 +13,169 @@ const SLOTS = ['a', 'b', 'c', 'd', 'e', 'f']
 const SCHEMA = `SELECT name, sql, iif(type = 'table' AND rootpage = 0, 'virtual', type) AS type FROM sqlite_schema
   WHERE name NOT GLOB 'sqlite_*' AND name != '_mosaik' AND name NOT IN (SELECT name FROM pragma_table_list WHERE type = 'shadow')
   ORDER BY name, type`
-/** After the last id, SQLite would report a full disk on every member. */
-const LAST_ID = `SELECT RAISE(ABORT, 'AUTOINCREMENT has reached its last id; use smaller ids') WHERE new._rowid_ = 9223372036854775807;`
-
-function rowChecksum(values: readonly unknown[], sum = 0): number {
-  for (const value of values) {
-    const data = ArrayBuffer.isView(value) ? (value as Uint8Array) : String(value ?? '')
-    if (value !== null) sum += typeof value === 'string' ? 1 : 2
-    if (data.length > 0) sum = crc32(data, sum >>> 0)
-    // A CRC is linear, so without this step the changes of two rows could cancel out.
-    sum = Math.imul(sum ^ (sum >>> 15), 0x85ebca6b) + 1
-  }
-  return sum
-}
+const TABLE = `SELECT list.type, sql FROM pragma_table_list(:name) AS list, main.sqlite_schema AS stored
+  WHERE list.schema = 'main' AND stored.type = 'table' AND stored.name = :name AND :name NOT GLOB 'sqlite_*'`
+const PLAIN_TABLE = "SELECT iif(rootpage = 0, 'virtual', type) AS type, sql FROM main.sqlite_schema WHERE type = 'table' AND name = :name"
+/** Heap that the rows of one statement may take before its further rows are recorded in a table, in bytes. */
+const HEAP_BYTES = 8 * 2 ** 20
+/** Heap that an argument of a function takes beside its data, in bytes. */
+const ARGUMENT_BYTES = 24
+/** A function takes at most 1 000 arguments. */
+const MAX_COLUMNS = 990
 
 /**
  * Sums up the changes of a database. It adds a checksum of each new row and subtracts that of each old one, so the order
- * of the writes does not matter. Temporary triggers record the rows in a temporary table, which can spill to disk. A
- * session would keep them all in memory, and so would Node if the triggers called a function.
+ * of the writes does not matter. Temporary triggers keep the sum in a temporary table, so SQLite undoes it with the rows.
+ *
+ * The triggers pass each row to a function. Node keeps its arguments until the statement ends, so a large statement records its
+ * further rows in another temporary table, which can spill to disk.
  */
 export class ChangeDigest {
-  /** Sum of the checksums since the last checkpoint. The caller puts an earlier value back when it undoes changes. */
-  sum = 0
-  readonly virtualTables: Set<string> = new Set()
   readonly #db: DatabaseSync
   readonly #recorded: StatementSync
-  readonly #clear: StatementSync
-  /** Hash of the schema, while the triggers exist. */
+  readonly #add: StatementSync
+  readonly #tally: StatementSync
+  /** The type of each table that has its triggers, or needs none. */
+  readonly #watched = new Map<string, unknown>()
+  /** Hash of the schema, while all tables are watched. */
   #schema: string | undefined
+  /** Heap that the running statement has taken, and the size of its last row, in bytes. */
+  #heap = 0
+  #rowBytes = 0
+  #hasRecorded = false
 
   constructor(db: DatabaseSync) {
     this.#db = db
-    db.exec(`CREATE TEMP TABLE _mosaik_rows (sign REAL, seed REAL, ${SLOTS.join()})`)
+    db.exec(`CREATE TEMP TABLE _mosaik_rows (sign REAL, seed REAL, ${SLOTS.join()});
+      CREATE TEMP TABLE _mosaik_tally (sum INTEGER, bytes INTEGER); INSERT INTO _mosaik_tally VALUES (0, 0)`)
+    db.function('_mosaik_fits', (columns) => {
+      const fits = this.#heap < HEAP_BYTES && (columns as number) <= MAX_COLUMNS
+      this.#hasRecorded ||= !fits
+      return Number(fits)
+    })
+    db.function('_mosaik_sum', { varargs: true, useBigIntArguments: true }, (seed, ...values) => {
+      const length = Math.ceil(values.length / SLOTS.length) * SLOTS.length
+      this.#rowBytes = rowBytes(values, length)
+      this.#heap += this.#rowBytes + ARGUMENT_BYTES * length
+      return rowChecksum(values, seed as number, length)
+    })
+    db.function('_mosaik_bytes', () => this.#rowBytes)
     this.#recorded = db.prepare('SELECT * FROM _mosaik_rows ORDER BY rowid')
     this.#recorded.setReturnArrays(true)
-    this.#clear = db.prepare('DELETE FROM _mosaik_rows')
+    this.#add = db.prepare('UPDATE _mosaik_tally SET sum = (sum + ?) & 0xffffffff, bytes = bytes + ?')
+    this.#tally = db.prepare('SELECT * FROM _mosaik_tally')
   }
 
-  /** Moves the recorded rows into the sum. Only a row's first part has a seed, and only its last part has a sign. */
-  addRecorded(): void {
-    let checksum = 0
+  get watchesAll(): boolean {
+    return this.#schema !== undefined
+  }
+
+  /** Bytes by which the rows have grown since the last checkpoint, as of the last `settle`. */
+  get growth(): number {
+    return Number(this.#tally.get()?.['bytes'])
+  }
+
+  onStatement(): void {
+    this.#heap = 0
+  }
+
+  /** Adds a command's `extra` checksum, and its recorded rows. Only a row's first part has a seed, and only its last part has a sign. */
+  settle(extra: number): void {
+    if (extra !== 0) this.#add.run(extra, 0)
+    if (!this.#hasRecorded) return
+    const total = { sum: 0, bytes: 0 }
+    const row = { sum: 0, bytes: 0 }
     for (const [sign, seed, ...values] of this.#recorded.iterate() as Iterable<unknown> as Iterable<[number, number | null]>) {
-      checksum = rowChecksum(values, seed ?? checksum)
-      this.sum = (this.sum + sign * checksum) | 0
+      row.sum = rowChecksum(values, seed ?? row.sum)
+      row.bytes = (seed === null ? row.bytes : 0) + rowBytes(values, SLOTS.length)
+      total.sum = (total.sum + sign * row.sum) | 0
+      total.bytes += sign * row.bytes
     }
-    this.#clear.run()
+    this.#db.exec('DELETE FROM _mosaik_rows')
+    this.#add.run(total.sum, total.bytes)
+    this.#hasRecorded = false
   }
 
-  /** Counts the parameters of a write to a virtual table, which cannot have triggers. */
-  addParameters(parameters: readonly unknown[]): void {
-    const values = parameters.flatMap((one) => (isNamed(one) ? Object.values(one) : [one]))
-    for (const value of values) this.sum = (this.sum + rowChecksum([value])) | 0
+  reset(): void {
+    this.#db.exec('UPDATE _mosaik_tally SET sum = 0, bytes = 0')
   }
 
-  /** Creates the triggers, unless they exist. */
-  watch(): void {
-    if (this.#schema !== undefined) return
+  watchAll(): void {
+    if (this.watchesAll) return
     const schema = this.#db.prepare(SCHEMA).all() as { name: string; sql: string; type: string }[]
-    this.virtualTables.clear()
-    for (const { name, sql, type } of schema) {
-      if (type === 'virtual') this.virtualTables.add(name)
-      if (type === 'table') this.#watchTable(name, sql)
-    }
+    for (const { name, sql, type } of schema) if (type !== 'trigger' && !this.#watched.has(name)) this.#watchTable(name, type, sql)
     this.#schema = hash('sha256', schema.map(({ sql }) => withoutLayout(sql)).join(';'))
   }
 
-  #watchTable(table: string, sql: string): void {
-    const columns = this.#db.prepare('SELECT name FROM pragma_table_info(?)').all(table)
-    const count = (sign: number, row: string): string => {
-      const values = columns.map(({ name }) => `${row}.${quotedName(name)}`)
-      let inserts = ''
-      while (values.length > 0) {
-        const part = SLOTS.map(() => values.shift() ?? 'NULL').join()
-        inserts += `INSERT INTO _mosaik_rows VALUES (${values.length === 0 ? sign : 0}, ${inserts === '' ? crc32(table) : 'NULL'}, ${part});`
-      }
-      return inserts
+  /** Creates the triggers of one table, because a migration's next statement may drop them again. Returns whether it is virtual. */
+  watch(name: string): boolean {
+    if (!this.watchesAll && !this.#watched.has(name)) {
+      // Only a name with an underscore can be that of a shadow table, and the pragma compiles all views.
+      const { type, sql } = this.#db.prepare(name.includes('_') ? TABLE : PLAIN_TABLE).get({ name }) ?? {}
+      this.#watchTable(name, type, sql as string)
     }
-    const [added, removed] = [count(1, 'new') + (hasAutoincrement(sql) ? LAST_ID : ''), count(-1, 'old')]
-    for (const [event, body] of Object.entries({ INSERT: added, UPDATE: removed + added, DELETE: removed })) {
-      this.#db.exec(
-        `CREATE TEMP TRIGGER ${quotedName(`_mosaik ${event} ${table}`)} AFTER ${event} ON main.${quotedName(table)} BEGIN ${body} END`,
-      )
+    return this.#watched.get(name) === 'virtual'
+  }
+
+  #watchTable(table: string, type: unknown, sql: string): void {
+    this.#watched.set(table, type)
+    if (type !== 'table') return
+    const described = this.#db.prepare("SELECT name FROM pragma_table_info(?, 'main')").all(table)
+    const columns = described.map(({ name }) => name as string)
+    const added = countRow(table, columns, 'new')
+    const removed = countRow(table, columns, 'old')
+    const guards = idGuards(table, sql, columns)
+    const bodies = {
+      'BEFORE INSERT': guards.beforeInsert,
+      'AFTER INSERT': added + guards.afterInsert,
+      'AFTER UPDATE': removed + added + guards.afterUpdate,
+      'AFTER DELETE': removed,
+    }
+    for (const [event, body] of Object.entries(bodies)) {
+      if (body !== '')
+        this.#db.exec(
+          `CREATE TEMP TRIGGER ${quotedName(`_mosaik ${event} ${table}`)} ${event} ON main.${quotedName(table)} BEGIN ${body} END`,
+        )
     }
   }
 
   /** Drops the triggers, which would hinder a change of the schema and be outdated by it. */
   unwatch(): void {
     this.#schema = undefined
-    const triggers = this.#db.prepare("SELECT name FROM sqlite_temp_schema WHERE type = 'trigger'").all()
+    this.#watched.clear()
+    const triggers = this.#db.prepare("SELECT name FROM sqlite_temp_schema WHERE type = 'trigger' AND name GLOB '_mosaik *'").all()
     for (const { name } of triggers) this.#db.exec(`DROP TRIGGER temp.${quotedName(name)}`)
   }
 
   digest(): Uint8Array {
-    this.watch()
+    this.watchAll()
     const header = this.#db.prepare('SELECT * FROM pragma_user_version, pragma_application_id').get()
-    return hash('sha256', [this.sum, this.#schema, ...Object.values(header ?? {})].join(), 'buffer')
+    return hash('sha256', [Number(this.#tally.get()?.['sum']) | 0, this.#schema, ...Object.values(header ?? {})].join(), 'buffer')
   }
+}
+
+/** Returns the checksum of a write to a virtual table, which cannot have triggers. */
+export function parametersChecksum(parameters: readonly unknown[]): number {
+  const values = parameters.flatMap((one): unknown[] => (isNamed(one) ? Object.values(one) : [one]))
+  return values.reduce<number>((sum, value) => (sum + rowChecksum([value], 0)) | 0, 0)
+}
+
+function rowBytes(values: readonly unknown[], length: number): number {
+  let bytes = 0
+  for (let i = 0; i < length; i++) bytes += valueBytes(values[i])
+  return bytes
+}
+
+/** Returns the statements of a trigger that count a row. Each part is recorded only if the tally or the part before it says so. */
+function countRow(table: string, columns: readonly string[], row: 'new' | 'old'): string {
+  const sign = row === 'new' ? 1 : -1
+  const seed = `${crc32(table)}.0`
+  const values = columns.map((name) => `${row}.${quotedName(name)}`)
+  let statements = `UPDATE _mosaik_tally SET sum = (sum + ${sign} * _mosaik_sum(${seed}, ${values.slice(0, MAX_COLUMNS).join()})) & 0xffffffff,
+    bytes = bytes + ${sign} * _mosaik_bytes() WHERE rowid = 1 AND _mosaik_fits(${values.length});`
+  for (let isFirst = true; values.length > 0; isFirst = false) {
+    const part = SLOTS.map(() => values.shift() ?? 'NULL').join()
+    statements += `INSERT INTO _mosaik_rows SELECT ${values.length === 0 ? sign : 0}, ${isFirst ? seed : 'NULL'}, ${part} WHERE changes() = ${isFirst ? 0 : 1};`
+  }
+  return statements
 }

@@ -1,21 +1,27 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
-import { splitStatements, statementKind, type StatementKind, withoutDeferredKeys, withoutRollbacks } from '../logic/sql-text.ts'
-import { ChangeDigest } from './change-digest.ts'
-import { actionRefusal, checkDrop, guardFunctions, refused, writeInQuery } from './refusals.ts'
-import { localFailure, sqlite } from './runtime.ts'
+import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
+import { scriptStepOf, splitStatements, statementKind, type StatementKind, withoutRollbacks } from '../logic/sql-text.ts'
+import { ChangeDigest, parametersChecksum } from './change-digest.ts'
+import { CommandScope, type ScopeHost, sqliteError } from './command-scope.ts'
+import { type CompiledStatement, type Footprint, type Mode, StatementCompiler } from './compiler.ts'
+import { countsViolations, deferKeys, reloadSchema, takeViolations } from './foreign-keys.ts'
+import { ReplacedFunctions, type StatementRun } from './functions.ts'
+import { lastIdQueries, lastIdRefusal } from './last-id.ts'
+import { checkDrop, checkTemporaryTables, refused, untilUpgrade, writeInQuery } from './refusals.ts'
+import { collectRows, OpenRows } from './rows.ts'
+import { finalize, localFailure } from './runtime.ts'
 
-const MAX_CACHED_STATEMENTS = 256
-const MAX_CACHED_LENGTH = 16_384
+const CONSTRAINT_FOREIGNKEY = 787
 
-interface CompiledStatement {
-  readonly statement: StatementSync
-  readonly kind: StatementKind
-  readonly writesVirtualTable: boolean
+/** What the log says about a command. */
+export interface CommandTerms {
+  readonly now?: number | undefined
+  readonly seed?: string | undefined
+  readonly isBelowLevel?: boolean | undefined
+  /** Whether the command is undone if it makes the database grow. */
+  readonly isFull?: boolean | undefined
 }
-
-/** Frees a statement before the garbage collector does, which does not know its size. Early versions of Node 24 cannot. */
-const finalize = ({ statement }: CompiledStatement): void => (statement as Partial<Disposable>)[Symbol.dispose]?.()
 
 /** Runs the user's statements within a database's open transaction, which they can neither end nor leave. */
 export class GuardedConnection {
@@ -24,40 +30,39 @@ export class GuardedConnection {
   queryFailure: Error | undefined
   readonly #db: DatabaseSync
   readonly #path: string
+  readonly #compiler: StatementCompiler
+  readonly #functions: ReplacedFunctions
+  readonly #host: ScopeHost
   readonly #begin: StatementSync[]
   readonly #release: StatementSync
-  /** Idle statements, least recently used first. The authorizer runs only when one is compiled, so each mode has its own. */
-  readonly #caches = { apply: new Map<string, CompiledStatement>(), query: new Map<string, CompiledStatement>() }
-  readonly #iterators = new Set<Generator>()
-  #mode: 'apply' | 'query' = 'apply'
-  #isGuarding = false
-  #hasChangedSchema = false
-  #writesVirtualTable = false
-  /** The tables that the statement being compiled would drop. */
-  #dropped: string[] = []
-  #refusal: Error | undefined
+  readonly #iterators = new Set<OpenRows>()
+  /** Undefined outside a command. */
+  #scope: CommandScope | undefined
+  /** Whether the schema has had a deferred key since the file was opened. */
+  #hasDeferredKeys = false
   #failure: Error | undefined
 
   constructor(db: DatabaseSync, path: string) {
     this.#db = db
     this.#path = path
+    this.#host = { db, forgetSchema: () => this.#forgetSchema(), readAhead: () => this.#readAhead() }
     this.changes = new ChangeDigest(db)
-    guardFunctions(db, () => this.#mode === 'query')
-    const { SQLITE_OK, SQLITE_DENY, SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_DROP_TABLE } = sqlite.constants
-    db.setAuthorizer((action, ...names) => {
-      if (!this.#isGuarding || names[3]?.startsWith('_mosaik ') === true) return SQLITE_OK
-      const isDirectWrite = [SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE].includes(action) && names[3] === null
-      this.#writesVirtualTable ||= isDirectWrite && this.changes.virtualTables.has(`${names[0]}`)
-      if (action === SQLITE_DROP_TABLE) this.#dropped.push(`${names[0]}`)
-      const refusal = actionRefusal(action, names, this.#mode === 'query')
-      this.#refusal ??= refusal
-      return refusal === undefined ? SQLITE_OK : SQLITE_DENY
+    this.#functions = new ReplacedFunctions(db)
+    this.#compiler = new StatementCompiler(db)
+    db.function('_mosaik_last_id', (table) => {
+      if (this.mode === 'below level') return null
+      throw lastIdRefusal(table)
     })
+    this.#readSchema()
     // Each command starts with `last_insert_rowid()` and `changes()` at 0, as it would after a restart.
     db.exec('CREATE TEMP TABLE _mosaik_reset (id INTEGER PRIMARY KEY)')
     const begin = ['REPLACE INTO _mosaik_reset VALUES (0)', 'DELETE FROM _mosaik_reset WHERE 0', 'SAVEPOINT _mosaik']
     this.#begin = begin.map((sql) => db.prepare(sql))
     this.#release = db.prepare('RELEASE _mosaik')
+  }
+
+  get mode(): Mode {
+    return this.#compiler.mode
   }
 
   /** Throws if this member has failed, even if the user's code has caught that error. */
@@ -67,28 +72,61 @@ export class GuardedConnection {
       throw new MosaikError('ERR_STORAGE', `SQLite has ended the transaction of ${this.#path}; restart this member`)
   }
 
-  /** Runs `work` atomically. If it throws, its changes are undone and the error is returned. */
-  write<Reply>(work: () => Reply): Reply | Error {
+  /** Gives a restored file its deferred keys back, and all members the same statistics. */
+  beginLevel(): void {
+    this.#forgetSchema()
+    deferKeys(this.#db)
+    reloadSchema(this.#db)
+    this.#readSchema()
+  }
+
+  /** Runs a command atomically. If `work` throws, its changes are undone and the error is returned. */
+  write<Reply>(work: () => Reply, { now, seed, isBelowLevel, isFull }: CommandTerms): Reply | Error {
     this.throwIfFailed()
-    this.changes.watch()
-    const { sum } = this.changes
+    const room = isFull === true ? this.changes.growth : undefined
     for (const statement of this.#begin) statement.run()
-    this.#hasChangedSchema = false
+    const scope = (this.#scope = new CommandScope(this.#host, { now, seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll))
     let reply: Reply | Error
     try {
-      reply = this.#call('apply', work)
+      reply = this.#call(isBelowLevel === true ? 'below level' : 'command', work)
+      if (!Error.isError(reply)) this.#attempt(() => this.#finish(scope, room))
     } catch (cause) {
       reply = Error.isError(cause) ? cause : new Error(String(cause), { cause })
     }
+    this.#scope = undefined
     this.throwIfFailed()
     if (Error.isError(reply)) {
       this.#db.exec('ROLLBACK TO _mosaik')
-      this.changes.sum = sum
-      if (this.#hasChangedSchema) this.#forgetSchema()
+      if (scope.defersKeys) this.#db.exec('PRAGMA defer_foreign_keys = OFF')
+      scope.onUndone()
     }
     this.#release.run()
-    this.changes.addRecorded()
-    return reply
+    return scope.doom ?? reply
+  }
+
+  /** Gives the following statements of the running command another time and seed. */
+  setTime({ now, seed }: CommandTerms): void {
+    if (this.#scope !== undefined) this.#scope.agreed = { now, seed, streams: 0 }
+  }
+
+  /** Runs several commands, and undoes them all unless `stands` accepts the result. */
+  together<Result>(work: () => Result, stands: (result: Result) => boolean): Result {
+    this.throwIfFailed()
+    this.#db.exec('SAVEPOINT _mosaik_together')
+    let isKept = false
+    try {
+      const result = work()
+      isKept = stands(result)
+      return result
+    } finally {
+      this.throwIfFailed()
+      if (!isKept) {
+        this.#db.exec('ROLLBACK TO _mosaik_together')
+        reloadSchema(this.#db)
+        this.#forgetSchema()
+      }
+      this.#db.exec('RELEASE _mosaik_together')
+    }
   }
 
   read<Result>(work: () => Result): Result {
@@ -96,110 +134,207 @@ export class GuardedConnection {
     return this.#call('query', work)
   }
 
-  #call<Result>(mode: 'apply' | 'query', work: () => Result): Result {
-    this.#mode = mode
-    try {
-      return work()
-    } finally {
-      for (const iterator of this.#iterators) iterator.return(undefined)
-      this.#iterators.clear()
-    }
-  }
-
   /** Passes the compiled form of `sql` to `use`, which runs it to its end with `parameters`. */
-  execute<Result>(sql: string, parameters: unknown[], use: (statement: StatementSync) => Result): Result {
+  execute<Result>(sql: string, parameters: unknown[], use: (statement: StatementSync, kind: StatementKind) => Result): Result {
     return this.#attempt(() => {
+      const scope = this.#scope
       const compiled = this.#take(sql)
+      const undoes = compiled.kind === 'savepoint' && /ROLLBACK/i.test(sql)
       try {
-        const result = this.#guarded(() => use(compiled.statement))
-        if (compiled.writesVirtualTable) this.changes.addParameters(parameters)
-        if (compiled.kind === 'savepoint' && this.#hasChangedSchema && /ROLLBACK/i.test(sql)) this.#forgetSchema()
+        if (undoes || compiled.changesStatistics === true) this.#readAhead()
+        const result = this.#step({ agreed: scope?.agreed, pure: compiled.pure }, () => use(compiled.statement, compiled.kind))
+        if (scope !== undefined && compiled.writesVirtualTable === true)
+          scope.checksum = (scope.checksum + parametersChecksum(parameters)) | 0
+        if (undoes) scope?.onUndone()
         return result
       } finally {
-        this.#putBack(sql, compiled)
+        this.#compiler.putBack(sql, compiled)
+        if (scope !== undefined && this.mode === 'command' && this.#db.isTransaction) this.#afterStatement(scope, compiled)
       }
     })
   }
 
   /** Like `execute`, but reads rows on demand until the call ends. A write runs at once, because it would block savepoints. */
   iterate(sql: string, parameters: unknown[], use: (statement: StatementSync) => IterableIterator<unknown>): Iterator<unknown> {
-    if (statementKind(splitStatements(sql)[0] ?? '') !== 'read') return this.execute(sql, parameters, (one) => [...use(one)]).values()
-    const rows: Generator = this.#rows(sql, use, () => this.#iterators.delete(rows))
+    if (statementKind(splitStatements(sql)[0] ?? '', this.mode === 'below level') !== 'read')
+      return this.execute(sql, parameters, (one) => collectRows(use(one), this.mode)).values()
+    const rows: OpenRows = new OpenRows(this.#rows(sql, use, () => rows))
     this.#iterators.add(rows)
     return rows
   }
 
-  *#rows(sql: string, use: (statement: StatementSync) => Iterator<unknown>, onEnd: () => void): Generator {
-    const compiled = this.#attempt(() => this.#take(sql))
+  *#rows(sql: string, use: (statement: StatementSync) => Iterator<unknown>, self: () => OpenRows): Generator {
+    const compiled = this.#attempt(() => {
+      if (this.mode !== 'query') this.#functions.replace()
+      return this.#take(sql)
+    })
+    const run = { agreed: this.#scope?.agreed, pure: undefined }
     let rows: Iterator<unknown> | undefined
-    const next = (): IteratorResult<unknown> => this.#attempt(() => this.#guarded(() => (rows ??= use(compiled.statement)).next()))
+    const next = (): IteratorResult<unknown> => this.#attempt(() => this.#step(run, () => (rows ??= use(compiled.statement)).next()))
     try {
+      // A trigger that is created while this statement runs could affect it, and members need not create theirs at the same time.
+      if (this.mode !== 'query') this.#attempt(() => this.changes.watchAll())
+      self().hasStarted = true
       for (let row = next(); row.done !== true; row = next()) yield row.value
     } finally {
-      onEnd()
+      this.#iterators.delete(self())
       rows?.return?.()
-      this.#putBack(sql, compiled)
+      this.#compiler.putBack(sql, compiled)
     }
   }
 
-  #take(sql: string): CompiledStatement {
-    const cache = this.#caches[this.#mode]
-    const cached = cache.get(sql)
-    cache.delete(sql)
-    if (cached !== undefined) return cached
-    const [text, ...others] = splitStatements(withoutRollbacks(sql))
-    if (text === undefined || others.length > 0)
-      throw refused(`prepare(${JSON.stringify(sql)})`, 'it takes exactly one statement; use exec')
-    if (withoutDeferredKeys(text) !== text) throw refused('INITIALLY DEFERRED', 'one transaction spans many commands; remove the clause')
-    const kind = statementKind(text)
-    if (this.#mode === 'query' && kind !== 'read' && kind !== 'pragma') throw writeInQuery()
-    if (kind === 'schema') this.#forgetSchema()
-    else if (this.#mode === 'apply') this.changes.watch()
-    this.#writesVirtualTable = false
-    this.#dropped = []
-    const statement = this.#guarded(() => this.#db.prepare(text))
-    for (const table of this.#dropped) checkDrop(this.#db, table)
-    return { statement, kind, writesVirtualTable: kind === 'write' && this.#writesVirtualTable }
-  }
-
-  #putBack(sql: string, compiled: CompiledStatement): void {
-    if (compiled.kind === 'schema' || compiled.kind === 'pragma' || sql.length > MAX_CACHED_LENGTH) return finalize(compiled)
-    this.#shrink(this.#caches[this.#mode].set(sql, compiled), MAX_CACHED_STATEMENTS)
-  }
-
-  #shrink(cache: Map<string, CompiledStatement>, size: number): void {
-    if (cache.size <= size) return
-    for (const [sql, compiled] of cache.entries().take(cache.size - size)) {
-      cache.delete(sql)
-      finalize(compiled)
-    }
-  }
-
-  #forgetSchema(): void {
-    this.#hasChangedSchema = true
-    for (const cache of Object.values(this.#caches)) this.#shrink(cache, 0)
-    this.changes.unwatch()
-  }
-
-  #guarded<Result>(work: () => Result): Result {
-    this.#isGuarding = true
+  #call<Result>(mode: Mode, work: () => Result): Result {
+    this.#compiler.mode = mode
     try {
       return work()
     } finally {
-      this.#isGuarding = false
+      for (const iterator of this.#iterators) iterator.return()
+      this.#iterators.clear()
     }
+  }
+
+  #step<Result>(run: StatementRun, work: () => Result): Result {
+    this.#functions.run = run
+    this.changes.onStatement()
+    return this.#compiler.guarded(work)
+  }
+
+  /** Does for a command what a COMMIT and the end of a connection would do. While the volume is full, it may not grow beyond `room`. */
+  #finish(scope: CommandScope, room: number | undefined): void {
+    scope.end()
+    if ((this.#hasDeferredKeys || scope.defersKeys) && takeViolations(this.#db))
+      throw sqliteError('FOREIGN KEY constraint failed', CONSTRAINT_FOREIGNKEY)
+    this.changes.settle(scope.checksum)
+    if (room !== undefined && (scope.hasGrown || this.changes.growth > room))
+      throw new MosaikError(
+        'ERR_FULL',
+        "the command would make the database grow, and the members' volumes are full; delete rows, or enlarge the volumes",
+      )
+  }
+
+  #afterStatement(scope: CommandScope, { kind, grows, changesStatistics, lastIds }: CompiledStatement): void {
+    scope.hasGrown ||= grows === true
+    // SQLite reads the statistics only with the schema, so a member that has restarted would choose other plans.
+    if (changesStatistics === true) {
+      scope.hasEditedSchema = true
+      reloadSchema(this.#db)
+    }
+    if (kind === 'schema' && scope.usesTemp) scope.orDoom(checkTemporaryTables)
+    for (const { table, query } of lastIds ?? []) if (query.get() !== undefined) throw (scope.doom ??= lastIdRefusal(table))
+  }
+
+  #take(sql: string): CompiledStatement {
+    const scope = this.#scope
+    const cached = this.#compiler.take(sql)
+    if (cached !== undefined && scope?.prepareKeys(cached.keyNeed ?? 'either') !== true) return cached
+    const [text, ...others] = splitStatements(withoutRollbacks(sql))
+    if (text === undefined || others.length > 0)
+      throw refused(`prepare(${JSON.stringify(sql)})`, 'it takes exactly one statement; use exec')
+    const kind = statementKind(text, this.mode === 'below level')
+    if (scope === undefined) return this.#compileQuery(text, kind)
+    return this.mode === 'command' ? this.#compileCommand(scope, text, kind) : this.#compileBelowLevel(text, kind)
+  }
+
+  #compileQuery(text: string, kind: StatementKind): CompiledStatement {
+    if (kind !== 'read' && kind !== 'pragma') throw writeInQuery()
+    if (!this.#iterators.values().some(({ hasStarted }) => hasStarted)) this.#replacing(() => this.#functions.expectQuery(text))
+    return { statement: this.#compiler.compile(text).statement, kind }
+  }
+
+  #compileBelowLevel(text: string, kind: StatementKind): CompiledStatement {
+    if (hasDeferredKey(text)) throw untilUpgrade(refused('INITIALLY DEFERRED', 'one transaction spans many commands; remove the clause'))
+    try {
+      return this.#compileWatched(text, kind)
+    } catch (error) {
+      const { refusal } = this.#compiler
+      if (refusal !== undefined && scriptStepOf(text) !== undefined) this.#compiler.refusal = untilUpgrade(refusal)
+      throw error
+    }
+  }
+
+  #compileCommand(scope: CommandScope, given: string, kind: StatementKind): CompiledStatement {
+    const step = scriptStepOf(given)
+    if (step !== undefined) return { statement: this.#db.prepare(scope.carryOut(step)), kind: 'pragma' }
+    if (kind === 'schema' && given.includes(HIDDEN_MARK)) throw refused(HIDDEN_MARK, 'such comments belong to Mosaik; remove it')
+    const keyNeed = keyNeedOf(given, kind)
+    scope.prepareKeys(keyNeed)
+    const text = scope.areKeysOff && keyNeed === 'adds' ? withHiddenKeys(given) : given
+    // SQLite would not check a hidden key.
+    if (text !== given) finalize(this.#compileWatched(given, kind).statement)
+    const { statement, writesVirtualTable, written, writtenTemp, defersKeys, virtual } = this.#compileWatched(text, kind)
+    this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(given)
+    scope.defersKeys ||= defersKeys
+    scope.usesTemp ||= writtenTemp.size > 0
+    if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
+    const unguarded =
+      kind === 'write'
+        ? [...virtual.map((table) => ['main', table] as const), ...writtenTemp.values().map((table) => ['temp', table] as const)]
+        : []
+    return {
+      statement,
+      kind,
+      keyNeed,
+      writesVirtualTable,
+      grows: writesVirtualTable ? !/^DELETE/i.test(text) : /^CREATE\s+(?!TEMP)/i.test(text),
+      changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
+      pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
+      lastIds: unguarded.flatMap(([schema, table]) =>
+        lastIdQueries(this.#db, schema, table).map((sql) => ({ table, query: this.#db.prepare(sql) })),
+      ),
+    }
+  }
+
+  /** Compiles a statement of a command, and lets the digest watch the tables that it writes. */
+  #compileWatched(text: string, kind: StatementKind): CompiledStatement & Footprint & { writesVirtualTable: boolean; virtual: string[] } {
+    if (kind === 'schema') this.#forgetSchema()
+    this.#replacing(() => this.#functions.expect(text, kind === 'schema'))
+    const compiled = this.#compiler.compile(text)
+    for (const table of compiled.dropped) checkDrop(this.#db, table)
+    const virtual = kind === 'schema' ? [] : [...compiled.written.keys()].filter((table) => this.changes.watch(table))
+    return { ...compiled, kind, virtual, writesVirtualTable: kind === 'write' && virtual.some((table) => compiled.written.get(table)) }
+  }
+
+  /** A cached query that calls a newly replaced function must replace its others too. */
+  #replacing(work: () => void): void {
+    const { replaced } = this.#functions
+    work()
+    if (this.#functions.replaced > replaced) this.#compiler.clear()
+  }
+
+  #readSchema(): void {
+    const texts = this.#db.prepare('SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL').all() as { sql: string }[]
+    for (const { sql } of texts) this.#functions.expect(sql, true)
+    this.#hasDeferredKeys = texts.some(({ sql }) => hasDeferredKey(sql))
+    if (this.#hasDeferredKeys) this.#needViolations()
+  }
+
+  /** Stops a member that could give a command with deferred keys another outcome than the others. */
+  #needViolations(): void {
+    if (!countsViolations())
+      throw (this.#failure = refused('a deferred foreign key', 'this runtime cannot check it; use Node 24.12 or newer'))
+  }
+
+  /** Whether a ROLLBACK TO ends the running statements depends on all that a member has undone since its last checkpoint. */
+  #readAhead(): void {
+    if (this.mode === 'command') for (const iterator of this.#iterators) this.#scope?.orDoom(() => iterator.readAhead())
+  }
+
+  #forgetSchema(): void {
+    if (this.#scope !== undefined) this.#scope.hasChangedSchema = true
+    this.#compiler.clear()
+    this.changes.unwatch()
   }
 
   #attempt<Result>(work: () => Result): Result {
     this.throwIfFailed()
-    this.#refusal = undefined
+    this.#compiler.refusal = undefined
     try {
       return work()
     } catch (error) {
       const failure = localFailure(error, this.#path)
-      if (this.#mode === 'apply' || !this.#db.isTransaction) this.#failure = failure
-      if (this.#mode === 'query' && MosaikError.is(failure)) this.queryFailure = failure
-      throw failure ?? this.#refusal ?? error
+      if (this.mode !== 'query' || !this.#db.isTransaction) this.#failure ??= failure
+      if (this.mode === 'query') this.queryFailure = this.#failure ?? (MosaikError.is(failure) ? failure : this.queryFailure)
+      throw failure ?? this.#compiler.refusal ?? error
     }
   }
 }

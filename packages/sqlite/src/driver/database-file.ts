@@ -7,6 +7,8 @@ import { sqlite } from './runtime.ts'
 
 const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;
   PRAGMA journal_size_limit = ${32 * 2 ** 20}; PRAGMA cache_size = -8192; PRAGMA temp.auto_vacuum = FULL`
+/** Most pages that one checkpoint gives back to the file system. The limit keeps it short. */
+const VACUUM_PAGES = 2_048
 // The format of the write-ahead log: https://sqlite.org/fileformat2.html#the_write_ahead_log
 const WAL_HEADER_BYTES = 32
 const FRAME_HEADER_BYTES = 24
@@ -44,6 +46,7 @@ export class DatabaseFile {
     this.#fd = resources.adopt(openSync(path, 'a+', 0o600), closeSync)
     fdatasyncSync(this.#fd)
     const db = (this.#db = resources.use(new sqlite.DatabaseSync(path, { defensive: true, readBigInts: true })))
+    if (pragmaNumber(db, 'page_count') === 0) db.exec('PRAGMA auto_vacuum = INCREMENTAL')
     db.exec(SETTINGS)
     db.exec('CREATE TABLE IF NOT EXISTS _mosaik AS SELECT NULL AS note, 0 AS rules')
     this.note = storedNote(db)
@@ -67,8 +70,10 @@ export class DatabaseFile {
   commit(note: Uint8Array): void {
     this.connection.throwIfFailed()
     this.#db.prepare('UPDATE _mosaik SET note = ?, rules = CAST(? AS INTEGER)').run(note, this.rulesVersion)
+    // Pages are not part of the replicated state, so each member decides alone.
+    if (pragmaNumber(this.#db, 'freelist_count') > this.#last.pages / 10) this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`)
+    this.connection.changes.reset()
     this.#db.exec('COMMIT')
-    this.connection.changes.sum = 0
     this.#copyBackAndBegin()
   }
 
@@ -90,7 +95,7 @@ export class DatabaseFile {
       this.#last = { pages, salt, frames: Number(log), isCopied: log === checkpointed }
     })
     // After a change of the schema in the same transaction, ROLLBACK TO would abort open iterators, on this member only.
-    this.connection.changes.watch()
+    this.connection.changes.watchAll()
     this.#db.exec('BEGIN IMMEDIATE')
   }
 

@@ -2,7 +2,8 @@ import { readFileSync, realpathSync } from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
 import { pathToFileURL } from 'node:url'
 import { MosaikError } from '@mosaik/core'
-import { withoutDeferredKeys, withoutRollbacks } from '../logic/sql-text.ts'
+import { withImmediateKeys } from '../logic/key-clauses.ts'
+import { withoutRollbacks } from '../logic/sql-text.ts'
 import { pragmaNumber, storedNote } from './database-file.ts'
 import { appendInSteps, fileBytes, readAt, withFile } from './files.ts'
 import { checkFile, checkPages } from './page-check.ts'
@@ -55,6 +56,6 @@ export async function copyBackup(from: string, to: string, signal: AbortSignal):
   }
   signal.throwIfAborted()
   using db = new sqlite.DatabaseSync(to, { defensive: false })
-  db.function('confined', (sql) => withoutDeferredKeys(withoutRollbacks(String(sql))))
+  db.function('confined', (sql) => withImmediateKeys(withoutRollbacks(String(sql))))
   db.exec('PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = confined(sql) WHERE sql != confined(sql)')
 }

@@ -51,3 +51,11 @@ export function damageError(message: string, cause?: unknown): MosaikError {
   const { errcode } = Object(cause) as { errcode?: number }
   return new MosaikError('ERR_STORAGE', message, { cause: Object.assign(new Error(message, { cause }), { code: 'EBADMSG', errcode }) })
 }
+
+/** Frees a statement before the garbage collector does, which does not know its size. Early versions of Node 24 cannot. */
+export const finalize = (statement: NodeSqlite.StatementSync): void => (statement as Partial<Disposable>)[Symbol.dispose]?.()
+
+let scratch: NodeSqlite.DatabaseSync | undefined
+
+/** Returns an empty database, on which no function is replaced. */
+export const scratchDatabase = (): NodeSqlite.DatabaseSync => (scratch ??= new sqlite.DatabaseSync(':memory:', { readBigInts: true }))

@@ -4,6 +4,7 @@ import { assert } from '@mosaik/core/internal'
 import type { CheckpointView } from '@mosaik/raft'
 import { DatabaseFile, fileInUse } from './database-file.ts'
 import { appendInSteps, fileBytes, removeDatabase, syncEntries } from './files.ts'
+import { offerDirectory, withdrawDirectory } from './temporary-files.ts'
 
 /**
  * The files of an open machine. The last checkpoint is in the `N.db` with the highest number. A new, received or restored
@@ -24,6 +25,7 @@ export class StateDirectory {
 
   /** Opens the last checkpoint and removes all other databases. Returns whether it has opened one. */
   open(isDamaged: boolean): boolean {
+    offerDirectory(this.path)
     const names = readdirSync(this.path).filter((name) => /^\d+\.(?:db|partial)(?:-\w+)?$/.test(name))
     names.sort((a, b) => parseInt(b) - parseInt(a))
     this.#number = parseInt(names[0] ?? '0')
@@ -108,6 +110,7 @@ export class StateDirectory {
   close(): void {
     const incoming = this.#incoming
     this.#incoming = undefined
+    withdrawDirectory(this.path)
     this.#saved?.close()
     try {
       discardFile(this.#provisional)

@@ -1,8 +1,9 @@
 import type { StatementResultingChanges, StatementSync } from 'node:sqlite'
-import { portableParameters } from '../logic/parameters.ts'
-import { splitStatements } from '../logic/sql-text.ts'
+import { checkedParameters, portableParameters } from '../logic/parameters.ts'
+import { splitStatements, type StatementKind } from '../logic/sql-text.ts'
 import type { SqliteDatabase, SqliteStatement } from '../types.ts'
 import type { GuardedConnection } from './connection.ts'
+import { collectRows } from './rows.ts'
 
 /** Returns a rowid beyond 2⁵³ as a bigint, where Node would throw after the write or round it, depending on its version. */
 function runStatement(statement: StatementSync, values: never[], readBigInts: boolean): StatementResultingChanges {
@@ -18,9 +19,14 @@ function runStatement(statement: StatementSync, values: never[], readBigInts: bo
  * still works after a transfer has replaced the file. `connection` throws outside those functions.
  */
 export function userDatabase(connection: () => GuardedConnection): SqliteDatabase {
+  const runToEnd = (statement: StatementSync, kind: StatementKind): unknown => {
+    if (connection().mode === 'below level' || (kind !== 'read' && kind !== 'pragma')) return runStatement(statement, [], true)
+    statement.setReadBigInts(true)
+    return statement.iterate().forEach(() => {})
+  }
   return {
     exec(sql) {
-      for (const text of splitStatements(sql)) connection().execute(text, [], (one) => runStatement(one, [], true))
+      for (const text of splitStatements(sql)) connection().execute(text, [], runToEnd)
     },
     prepare(sql, { readBigInts = false, returnArrays = false } = {}) {
       const configured = (statement: StatementSync): StatementSync => {
@@ -28,18 +34,20 @@ export function userDatabase(connection: () => GuardedConnection): SqliteDatabas
         statement.setReturnArrays(returnArrays)
         return statement
       }
+      const bound = (given: unknown[]): never[] =>
+        (connection().mode === 'below level' ? portableParameters(given) : checkedParameters(sql, given)) as never[]
       const method =
         (use: (statement: StatementSync, values: never[]) => unknown) =>
         (...given: unknown[]) => {
-          const values = portableParameters(given) as never[]
+          const values = bound(given)
           return connection().execute(sql, values, (one) => use(one, values))
         }
       return {
         run: method((one, values) => runStatement(one, values, readBigInts)),
         get: method((one, values) => configured(one).get(...values)),
-        all: method((one, values) => configured(one).all(...values)),
+        all: method((one, values) => collectRows(configured(one).iterate(...values), connection().mode)),
         iterate(...given: unknown[]) {
-          const values = portableParameters(given) as never[]
+          const values = bound(given)
           const rows = connection().iterate(sql, values, (one) => configured(one).iterate(...values))
           return Iterator.from({
             next() {

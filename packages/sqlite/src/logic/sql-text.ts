@@ -1,13 +1,12 @@
 const COMMENT_OR_QUOTED = /--[^\n]*|\/\*[^]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]/g
 const ROLLBACK_CLAUSE = /\b((?:INSERT|UPDATE)\s+OR\s+|ON\s+CONFLICT\s+|RAISE\s*\(\s*)ROLLBACK\b/gi
-const DEFERRED_CLAUSE = /\b(DEFERRABLE\s+INITIALLY\s+)DEFERRED\b/gi
 
 /** Blanks out comments, strings and quoted names, so that patterns find only keywords. Every position stays the same. */
-function masked(sql: string): string {
+export function masked(sql: string): string {
   return sql.replace(COMMENT_OR_QUOTED, (text) => (/^[-/]/.test(text) ? ' ' : '?').repeat(text.length))
 }
 
-function replaceLastWord(sql: string, clause: RegExp, word: string): string {
+export function replaceLastWord(sql: string, clause: RegExp, word: string): string {
   return [...masked(sql).matchAll(clause)].reduceRight(
     (text, { 0: whole, 1: start = '', index }) => text.slice(0, index + start.length) + word + text.slice(index + whole.length),
     sql,
@@ -16,9 +15,6 @@ function replaceLastWord(sql: string, clause: RegExp, word: string): string {
 
 /** A conflict that rolls back would undo every command since the last checkpoint, so it aborts its statement instead. */
 export const withoutRollbacks = (sql: string): string => replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT')
-
-/** SQLite would check a deferred foreign key only at the checkpoint, when its command has long been acknowledged. */
-export const withoutDeferredKeys = (sql: string): string => replaceLastWord(sql, DEFERRED_CLAUSE, 'IMMEDIATE')
 
 export const hasAutoincrement = (sql: string): boolean => /\bAUTOINCREMENT\b/i.test(masked(sql))
 
@@ -31,8 +27,8 @@ export function splitStatements(sql: string): string[] {
 export type StatementKind = 'read' | 'pragma' | 'write' | 'savepoint' | 'schema'
 
 /** The authorizer cannot classify a statement, because it also sees those that a virtual table compiles for itself. */
-export function statementKind(statement: string): StatementKind {
-  const text = masked(statement)
+export function statementKind(statement: string, isBelowLevel: boolean): StatementKind {
+  const text = isBelowLevel ? masked(statement) : masked(statement).replace(/[:@$]\w+/g, '?')
   if (/^(?:INSERT|UPDATE|DELETE|REPLACE|WITH\b[^]*\b(?:INSERT|UPDATE|DELETE|INTO))\b/i.test(text)) return 'write'
   if (/^(?:CREATE|ALTER|DROP|ANALYZE|REINDEX|VACUUM)\b/i.test(text)) return 'schema'
   if (/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(text)) return 'savepoint'
@@ -45,3 +41,30 @@ export function withoutLayout(sql: string): string {
 }
 
 export const quotedName = (name: unknown): string => `"${String(name).replaceAll('"', '""')}"`
+
+/** Returns the number of `?` in a statement that has no other parameters, and otherwise 0. */
+export function anonymousParameters(statement: string): number {
+  if (!statement.includes('?')) return 0
+  const text = statement.replace(COMMENT_OR_QUOTED, ' ')
+  return /[:@$]\w|\?\d/.test(text) ? 0 : text.split('?').length - 1
+}
+
+const SCRIPT_STEPS = {
+  begin: /^BEGIN(?:DEFERRED|IMMEDIATE|EXCLUSIVE)?(?:TRANSACTION)?$/i,
+  commit: /^(?:COMMIT|END)(?:TRANSACTION)?$/i,
+  rollback: /^ROLLBACK(?:TRANSACTION)?$/i,
+  'keys off': /^PRAGMA(?:main\.)?foreign_keys[=(](?:off|0|false|no)\)?$/i,
+  'keys on': /^PRAGMA(?:main\.)?foreign_keys[=(](?:on|1|true|yes)\)?$/i,
+  'read keys': /^PRAGMA(?:main\.)?foreign_keys$/i,
+  tuning:
+    /^(?:VACUUM(?:main)?$|PRAGMA(?:main\.)?(?:optimize|analysis_limit|journal_(?:mode|size_limit)|synchronous|busy_timeout|cache_size|temp_store|mmap_size|(?:auto|incremental)_vacuum|wal_(?:auto)?checkpoint|page_size(?=[=(]))\b)/i,
+}
+
+/** A statement of a script that SQLite cannot run within the open transaction, so that the machine carries it out. */
+export type ScriptStep = keyof typeof SCRIPT_STEPS
+
+export function scriptStepOf(statement: string): ScriptStep | undefined {
+  if (!/^(?:BEGIN|COMMIT|END|ROLLBACK|PRAGMA|VACUUM)/i.test(statement)) return undefined
+  const text = withoutLayout(statement)
+  return (Object.keys(SCRIPT_STEPS) as ScriptStep[]).find((step) => SCRIPT_STEPS[step].test(text))
+}

@@ -1,0 +1,117 @@
+import type { DatabaseSync } from 'node:sqlite'
+import type { KeyNeed } from '../logic/key-clauses.ts'
+import { quotedName, type ScriptStep } from '../logic/sql-text.ts'
+import { hideKeys, reloadSchema, showKeys } from './foreign-keys.ts'
+import type { AgreedValues } from './functions.ts'
+import { refused } from './refusals.ts'
+
+const TEMPORARY_OBJECTS = `SELECT type, name FROM sqlite_temp_schema WHERE type != 'index'
+  AND name NOT IN ('_mosaik_rows', '_mosaik_tally', '_mosaik_reset') ORDER BY rowid DESC`
+
+export const sqliteError = (message: string, errcode: number): Error =>
+  Object.assign(new Error(message), { code: 'ERR_SQLITE_ERROR', errcode })
+
+/** What a command needs of its connection. */
+export interface ScopeHost {
+  readonly db: DatabaseSync
+  /** Drops all that was derived from the schema. */
+  forgetSchema(): void
+  /** Ends the running statements, whose iterators continue from memory. */
+  readAhead(): void
+}
+
+/** The state that lasts for one command, as it would last for one connection in plain SQLite. */
+export class CommandScope {
+  /** The time and the seed of the following statements. */
+  agreed: AgreedValues
+  /** Whether an undo may change the schema, or the triggers of the digest. */
+  hasChangedSchema: boolean
+  /** Whether SQLite would not notice that, because the schema's text or the statistics were written as rows. */
+  hasEditedSchema = false
+  usesTemp = false
+  defersKeys = false
+  /** See `CompiledStatement.grows`. */
+  hasGrown = false
+  /** Checksum of the writes to virtual tables. */
+  checksum = 0
+  /** An error that undoes the command, even if the user's code catches it. */
+  doom: Error | undefined
+  areKeysOff = false
+  readonly #host: ScopeHost
+  #hasBegun = false
+  /** `PRAGMA foreign_keys` does nothing within a transaction, so the keys are hidden in the schema's text instead. */
+  #keys: 'shown' | 'hidden' | 'mixed' = 'shown'
+
+  constructor(host: ScopeHost, agreed: AgreedValues, hasChangedSchema: boolean) {
+    this.#host = host
+    this.agreed = agreed
+    this.hasChangedSchema = hasChangedSchema
+  }
+
+  /** Carries out a step, and returns the query that gives its rows. */
+  carryOut(step: ScriptStep): string {
+    const { db } = this.#host
+    if (step === 'begin') {
+      if (this.#hasBegun) throw sqliteError('cannot start a transaction within a transaction', 1)
+      db.exec('SAVEPOINT _mosaik_script')
+      this.#hasBegun = true
+    } else if (step === 'rollback') {
+      if (!this.#hasBegun) throw refused('ROLLBACK without BEGIN', 'each command is atomic already; throw to undo it')
+      this.#host.readAhead()
+      db.exec('ROLLBACK TO _mosaik_script')
+      this.onUndone()
+      this.carryOut('commit')
+    } else if (step === 'commit' && this.#hasBegun) {
+      this.#hasBegun = false
+      db.exec('RELEASE _mosaik_script')
+    } else if ((step === 'keys off' || step === 'keys on') && !this.#hasBegun) this.areKeysOff = step === 'keys off'
+    return step === 'read keys' ? `SELECT ${Number(!this.areKeysOff)} AS foreign_keys` : 'SELECT 1 WHERE 0'
+  }
+
+  /** Hides or shows the keys for the next statement. Returns whether that has changed the schema. */
+  prepareKeys(need: KeyNeed): boolean {
+    const wanted = this.areKeysOff ? need : 'shown'
+    if (wanted === 'adds') {
+      this.hasEditedSchema = true
+      if (this.#keys === 'shown') this.#keys = 'mixed'
+    }
+    if (wanted === 'adds' || wanted === 'either' || wanted === this.#keys) return false
+    this.#host.readAhead()
+    this.hasEditedSchema = true
+    this.#host.forgetSchema()
+    this.orDoom(wanted === 'hidden' ? hideKeys : showKeys)
+    this.#keys = wanted
+    return true
+  }
+
+  /** Runs a check or a change that the command must not outlive if it fails. */
+  orDoom(work: (db: DatabaseSync) => void): void {
+    try {
+      work(this.#host.db)
+    } catch (error) {
+      this.doom ??= error as Error
+      throw error
+    }
+  }
+
+  /** Called after a ROLLBACK TO. */
+  onUndone(): void {
+    if (this.hasEditedSchema) {
+      reloadSchema(this.#host.db)
+      this.#keys = 'mixed'
+    }
+    if (this.hasChangedSchema) this.#host.forgetSchema()
+  }
+
+  /** Puts the keys back and drops the temporary objects. A command that is undone needs neither. */
+  end(): void {
+    if (this.doom !== undefined) throw this.doom
+    this.areKeysOff = false
+    this.prepareKeys('shown')
+    if (!this.usesTemp) return
+    const { db } = this.#host
+    this.#host.forgetSchema()
+    for (const { type, name } of db.prepare(TEMPORARY_OBJECTS).all()) db.exec(`DROP ${String(type)} IF EXISTS temp.${quotedName(name)}`)
+    this.usesTemp = false
+  }
+}

@@ -1,0 +1,121 @@
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import type { KeyNeed } from '../logic/key-clauses.ts'
+import type { StatementKind } from '../logic/sql-text.ts'
+import { actionRefusal, refused, untilUpgrade } from './refusals.ts'
+import { finalize, sqlite } from './runtime.ts'
+
+const MAX_CACHED_STATEMENTS = 256
+const MAX_CACHED_LENGTH = 16_384
+
+/** The rules by which a statement runs. Below the level, a command has the outcome that it has in release 0.9. */
+export type Mode = 'query' | 'command' | 'below level'
+
+/** What the authorizer has seen of a statement, with its triggers and the actions of its keys. */
+export interface Footprint {
+  /** The tables that it writes, and whether it does so outside a trigger. */
+  readonly written: Map<string, boolean>
+  readonly writtenTemp: Set<string>
+  readonly dropped: string[]
+  defersKeys: boolean
+}
+
+export interface CompiledStatement {
+  readonly statement: StatementSync
+  readonly kind: StatementKind
+  readonly keyNeed?: KeyNeed
+  readonly writesVirtualTable?: boolean
+  /** Whether it may take room that the digest does not count as rows. */
+  readonly grows?: boolean
+  readonly changesStatistics?: boolean
+  /** See `StatementRun.pure`. */
+  readonly pure?: ReadonlySet<string> | undefined
+  /** See `lastIdQueries`. */
+  readonly lastIds?: readonly { readonly table: string; readonly query: StatementSync }[]
+}
+
+/** Compiles the user's statements under SQLite's authorizer, and keeps the idle ones. */
+export class StatementCompiler {
+  mode: Mode = 'command'
+  /** The reason for the authorizer's first denial, until the caller clears it. */
+  refusal: Error | undefined
+  readonly #db: DatabaseSync
+  /** Least recently used first. The authorizer runs only when a statement is compiled, so each mode has its own. */
+  readonly #caches: Record<Mode, Map<string, CompiledStatement>> = { query: new Map(), command: new Map(), 'below level': new Map() }
+  #isGuarding = false
+  #footprint: Footprint | undefined
+
+  constructor(db: DatabaseSync) {
+    this.#db = db
+    const { SQLITE_OK, SQLITE_DENY } = sqlite.constants
+    db.setAuthorizer((action, ...names) => {
+      if (!this.#isGuarding || names[3]?.startsWith('_mosaik ') === true) return SQLITE_OK
+      const refusal = this.#judge(action, names)
+      this.refusal ??= refusal
+      return refusal === undefined ? SQLITE_OK : SQLITE_DENY
+    })
+  }
+
+  /** Runs the user's SQL. SQLite compiles a statement again when it runs after a change of the schema. */
+  guarded<Result>(work: () => Result): Result {
+    this.#isGuarding = true
+    try {
+      return work()
+    } finally {
+      this.#isGuarding = false
+    }
+  }
+
+  compile(text: string): Footprint & { readonly statement: StatementSync } {
+    const footprint: Footprint = (this.#footprint = { written: new Map(), writtenTemp: new Set(), dropped: [], defersKeys: false })
+    try {
+      return { statement: this.guarded(() => this.#db.prepare(text)), ...footprint }
+    } finally {
+      this.#footprint = undefined
+    }
+  }
+
+  /** Removes an idle statement from the cache, for as long as it runs. */
+  take(sql: string): CompiledStatement | undefined {
+    const cache = this.#caches[this.mode]
+    const cached = cache.get(sql)
+    cache.delete(sql)
+    return cached
+  }
+
+  putBack(sql: string, compiled: CompiledStatement): void {
+    const { kind, changesStatistics = false } = compiled
+    if (kind === 'schema' || kind === 'pragma' || changesStatistics || sql.length > MAX_CACHED_LENGTH) return finalize(compiled.statement)
+    shrink(this.#caches[this.mode].set(sql, compiled), MAX_CACHED_STATEMENTS)
+  }
+
+  clear(): void {
+    for (const cache of Object.values(this.#caches)) shrink(cache, 0)
+  }
+
+  #judge(action: number, names: (string | null)[]): Error | undefined {
+    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_DROP_TABLE, SQLITE_PRAGMA } = sqlite.constants
+    const [first, , schema, trigger] = names
+    const name = `${first}`
+    const footprint = this.#footprint
+    if (action === SQLITE_DROP_TABLE) footprint?.dropped.push(name)
+    if (action === SQLITE_INSERT || action === SQLITE_UPDATE || action === SQLITE_DELETE) {
+      if (schema === 'temp') footprint?.writtenTemp.add(name)
+      else footprint?.written.set(name, trigger === null || footprint.written.get(name) === true)
+    }
+    const refusal = actionRefusal(action, names, this.mode === 'query')
+    if (action === SQLITE_PRAGMA && /^defer_foreign_keys$/i.test(name) && this.mode !== 'query') {
+      if (footprint !== undefined) footprint.defersKeys = true
+      return this.mode === 'command' ? undefined : untilUpgrade(refusal as Error)
+    }
+    if (action !== SQLITE_INSERT || schema !== 'temp' || this.mode === 'command') return refusal
+    return untilUpgrade(refused('TEMP', 'a restart would lose the object; create an ordinary one'))
+  }
+}
+
+function shrink(cache: Map<string, CompiledStatement>, size: number): void {
+  if (cache.size <= size) return
+  for (const [sql, { statement }] of cache.entries().take(cache.size - size)) {
+    cache.delete(sql)
+    finalize(statement)
+  }
+}

@@ -1,0 +1,177 @@
+import { createHash } from 'node:crypto'
+import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite'
+import { cutIsoTime } from '../logic/iso-dates.ts'
+import { withoutLayout } from '../logic/sql-text.ts'
+import { differing, refused, untilUpgrade } from './refusals.ts'
+import { finalize, scratchDatabase } from './runtime.ts'
+
+const VARYING_FUNCTIONS = ['random', 'randomblob', 'sqlite_version', 'sqlite_source_id']
+const DATE_FUNCTIONS = ['date', 'time', 'datetime', 'julianday', 'unixepoch', 'strftime', 'timediff']
+const CURRENT: Readonly<Record<string, string>> = { current_date: 'date', current_time: 'time', current_timestamp: 'datetime' }
+const CLOCK_FUNCTIONS = [...DATE_FUNCTIONS, ...Object.keys(CURRENT)]
+/** SQLite's limit for a value. */
+const MAX_BLOB_BYTES = 1e9
+
+/** The time and the seed of a command, which are the same on every member. A test that calls a machine may give neither. */
+export interface AgreedValues {
+  readonly now?: number | undefined
+  readonly seed?: string | undefined
+  readonly isBelowLevel?: boolean | undefined
+  /** Number of statements that have drawn random values. */
+  streams: number
+}
+
+/** One run of a statement. */
+export interface StatementRun {
+  /** Undefined in a query. */
+  readonly agreed: AgreedValues | undefined
+  /** The functions that the statement calls for an index, a CHECK or a generated column. They get no time. */
+  readonly pure: ReadonlySet<string> | undefined
+  now?: SQLOutputValue
+  /** Each statement has its own stream, so that the number of draws in its plan does not reach the next one. */
+  stream?: { readonly number: number; draws: number }
+}
+
+const builtIns = new Map<string, StatementSync[]>()
+
+/** Calls SQLite's own function. */
+function callBuiltIn(name: string, values: SQLOutputValue[]): SQLOutputValue {
+  const byLength = builtIns.get(name) ?? []
+  let statement = byLength[values.length]
+  if (statement === undefined) {
+    statement = scratchDatabase().prepare(`SELECT "${name}"(${values.map(() => '?').join()})`)
+    statement.setReturnArrays(true)
+    byLength[values.length] = statement
+    builtIns.set(name, byLength)
+  }
+  return (statement.get(...values) as unknown as [SQLOutputValue])[0]
+}
+
+function isWord(value: SQLOutputValue | undefined, words: RegExp): boolean {
+  if (typeof value === 'string') return words.test(value)
+  return ArrayBuffer.isView(value) && words.test(String(Buffer.from(value)))
+}
+
+/** Whether a date function would read the clock or the time zone. */
+function readsClock(name: string, values: SQLOutputValue[]): boolean {
+  const at = name === 'strftime' ? 1 : 0
+  return (
+    values.length <= at ||
+    values.some((value, i) => i >= at && isWord(value, i === at ? /^(?:now|subsec|subsecond)$/i : /^(?:now|localtime|utc)$/i))
+  )
+}
+
+/** Puts the time where a date function would read the clock. */
+function withTime(name: string, values: SQLOutputValue[], now: SQLOutputValue): SQLOutputValue[] {
+  const at = name === 'strftime' ? 1 : 0
+  return (values.length === at ? [...values, now] : values).flatMap((value, i) => {
+    if ((i !== at && name !== 'timediff') || !isWord(value, /^(?:now|subsec|subsecond)$/i)) return [value]
+    return name === 'timediff' || isWord(value, /^now$/i) ? [now] : [now, value]
+  })
+}
+
+/** SQLite reads a blob as text, up to its first NUL. */
+const asText = (value: SQLOutputValue): SQLOutputValue =>
+  ArrayBuffer.isView(value) ? String(Buffer.from(value)).replace(/\0[^]*/, '') : value
+
+/** Returns the clock functions that a text may call. It may name too many. */
+function clockFunctionsIn(sql: string): string[] {
+  if (!/date|time|julianday|unixepoch/i.test(sql)) return []
+  const text = withoutLayout(sql).toLowerCase()
+  return CLOCK_FUNCTIONS.filter((name) => text.includes(name in CURRENT ? name : `${name}(`))
+}
+
+/**
+ * Replaces the functions whose values differ between members. Unlike the authorizer, this also covers defaults and bound values.
+ * A replaced function is slower, so one that can read the clock stays SQLite's own until the schema or a command names it.
+ */
+export class ReplacedFunctions {
+  /** The statement that is running. */
+  run: StatementRun = { agreed: undefined, pure: undefined }
+  readonly #db: DatabaseSync
+  readonly #native = new Set(CLOCK_FUNCTIONS)
+  /** Whether an index, a CHECK or a generated column may call a clock function. */
+  #hasPureCalls = false
+
+  constructor(db: DatabaseSync) {
+    this.#db = db
+    for (const name of VARYING_FUNCTIONS)
+      db.function(name, { varargs: true, useBigIntArguments: true }, (...values) => this.#varying(name, values))
+    db.function('total_changes', () => {
+      throw refused('total_changes()', 'a restart resets it; use changes()')
+    })
+  }
+
+  /** Prepares for a statement of a command, or for a part of the schema. */
+  expect(sql: string, isSchema: boolean): void {
+    const names = clockFunctionsIn(sql)
+    this.#hasPureCalls ||= isSchema && names.length > 0 && /INDEX|CHECK\(|AS\(/i.test(withoutLayout(sql))
+    this.replace(names)
+  }
+
+  /** Lets a query call only replaced clock functions or only SQLite's, so that it has one 'now'. */
+  expectQuery(sql: string): void {
+    const names = clockFunctionsIn(sql)
+    if (names.some((name) => !this.#native.has(name))) this.replace(names)
+  }
+
+  get replaced(): number {
+    return CLOCK_FUNCTIONS.length - this.#native.size
+  }
+
+  /** SQLite refuses this while a statement is running. */
+  replace(names: readonly string[] = CLOCK_FUNCTIONS): void {
+    for (const name of names.filter((each) => this.#native.has(each))) {
+      const options = { varargs: true, useBigIntArguments: true, deterministic: !(name in CURRENT) }
+      this.#db.function(name, options, (...values) => cutIsoTime(name, values) ?? this.#date(name, values))
+      this.#native.delete(name)
+    }
+  }
+
+  /** See `StatementRun.pure`. SQLite's own functions notice such a place, but a replaced one would damage the index. */
+  pureCallsOf(sql: string): ReadonlySet<string> | undefined {
+    if (!this.#hasPureCalls) return undefined
+    const explained = this.#db.prepare(`EXPLAIN ${sql}`)
+    explained.setReturnArrays(true)
+    const program = explained.all() as unknown as string[][]
+    finalize(explained)
+    return new Set(program.filter(([, opcode]) => opcode === 'PureFunc').map((step) => `${step[5]}`.replace(/\(.*/, '')))
+  }
+
+  #date(called: string, given: SQLOutputValue[]): SQLOutputValue {
+    const { run } = this
+    const { agreed } = run
+    const name = CURRENT[called] ?? called
+    const isBelowLevel = agreed?.isBelowLevel === true
+    const values = isBelowLevel ? given : given.map(asText)
+    const readsSecond = !isBelowLevel && name === 'timediff' && readsClock(name, values.slice(1))
+    if (name === called && !readsSecond && !readsClock(name, values)) return callBuiltIn(name, values)
+    const what = name === called ? `${name}() with the current time or the time zone` : `${called}()`
+    if (agreed !== undefined && readsClock(name, withTime(name, values, 0))) throw differing(what)
+    if (agreed !== undefined && agreed.now === undefined) throw lacking(what, agreed)
+    if (run.pure?.has(called) === true)
+      throw refused(what, 'this statement also calls it for an index, a CHECK or a generated column; take the time from another function')
+    run.now ??= callBuiltIn('strftime', ['%Y-%m-%d %H:%M:%fZ', ...(agreed?.now === undefined ? [] : [agreed.now / 1_000, 'unixepoch'])])
+    return callBuiltIn(name, withTime(name, values, run.now))
+  }
+
+  #varying(name: string, values: SQLOutputValue[]): SQLOutputValue {
+    const { run } = this
+    const { agreed } = run
+    if (agreed === undefined) return callBuiltIn(name, values)
+    if (!name.startsWith('random')) throw differing(`${name}()`)
+    if (agreed.seed === undefined) throw lacking(`${name}()`, agreed)
+    const outputLength = name === 'random' ? 8 : Math.max(1, Math.trunc(Number(values[0])) || 1)
+    if (outputLength > MAX_BLOB_BYTES) throw new RangeError('string or blob too big')
+    const stream = (run.stream ??= { number: agreed.streams++, draws: 0 })
+    const bytes = createHash('shake128', { outputLength })
+      .update(`${agreed.seed} ${stream.number} ${stream.draws++}`)
+      .digest()
+    return name === 'random' ? bytes.readBigInt64BE() : bytes
+  }
+}
+
+function lacking(what: string, { isBelowLevel }: AgreedValues): Error {
+  if (isBelowLevel === true) return untilUpgrade(differing(what))
+  return refused(what, 'the context lacks now or seed; give them, or put the value into the command')
+}

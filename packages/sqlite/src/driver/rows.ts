@@ -1,0 +1,51 @@
+import { getHeapStatistics } from 'node:v8'
+import { MosaikError } from '@mosaik/core'
+import { rowHeapBytes } from '../logic/sizes.ts'
+import type { Mode } from './compiler.ts'
+
+const MIB = 2 ** 20
+/** Heap that the rows of one statement may take. In a command, the limit must be the same on every member. */
+const MAX_BYTES: Readonly<Record<Mode, number>> = {
+  query: Math.min(1_024 * MIB, getHeapStatistics().heap_size_limit / 4),
+  command: 128 * MIB,
+  'below level': Infinity,
+}
+
+/** Reads all rows. Throws `ERR_TOO_LARGE` before they fill the heap. */
+export function collectRows(rows: Iterable<unknown>, mode: Mode): unknown[] {
+  const all: unknown[] = []
+  let bytes = 0
+  for (const row of rows) {
+    bytes += rowHeapBytes(row as object)
+    all.push(row)
+    if (bytes <= MAX_BYTES[mode]) continue
+    const message = `the first ${all.length} rows of a statement take over ${Math.round(MAX_BYTES[mode] / MIB)} MiB; add a LIMIT, or read them with iterate()`
+    throw new MosaikError('ERR_TOO_LARGE', message)
+  }
+  return all
+}
+
+/** The rows of a statement, which are read on demand. */
+export class OpenRows implements Iterator<unknown> {
+  hasStarted = false
+  #rows: IterableIterator<unknown>
+
+  constructor(rows: Generator) {
+    this.#rows = rows
+  }
+
+  next(): IteratorResult<unknown> {
+    return this.#rows.next()
+  }
+
+  return(): IteratorResult<unknown> {
+    this.#rows.return?.()
+    this.#rows = [].values()
+    return { done: true, value: undefined }
+  }
+
+  /** Reads the remaining rows at once, so that the statement no longer runs. */
+  readAhead(): void {
+    if (this.hasStarted) this.#rows = collectRows(this.#rows, 'command').values()
+  }
+}

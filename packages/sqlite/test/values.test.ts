@@ -1,0 +1,221 @@
+/** Values with which members could differ or fail. */
+import { DatabaseSync } from 'node:sqlite'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { manyRows, opened, temporary } from './support.ts'
+
+const LAST = '9223372036854775807'
+const TIME = { now: Date.UTC(2031, 1, 3, 4, 5, 6, 789), seed: 'a seed' }
+const OLD = { isBelowLevel: true }
+const select = (sql) => (db) => db.prepare(`SELECT ${sql}`, { returnArrays: true, readBigInts: true }).get()
+
+function catching(sql) {
+  return (db) => {
+    try {
+      return db.exec(sql)
+    } catch {
+      return 'caught'
+    }
+  }
+}
+
+describe('the last id', () => {
+  const SCHEMA = `CREATE TABLE t (v); CREATE TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT, v UNIQUE);
+    CREATE VIRTUAL TABLE search USING fts5 (v); CREATE VIRTUAL TABLE boxes USING rtree (id, low, high);
+    CREATE TABLE pairs (id INTEGER PRIMARY KEY) WITHOUT ROWID; INSERT INTO t VALUES (1); INSERT INTO counted VALUES (1, 1)`
+  it.each([
+    `INSERT INTO t (rowid) VALUES ('${LAST}')`,
+    `INSERT INTO t (rowid) VALUES (${LAST} - 1), (NULL), (NULL)`,
+    `UPDATE t SET rowid = ${LAST}`,
+    `INSERT OR IGNORE INTO counted VALUES (${LAST}, 1), (NULL, 2)`,
+    `UPDATE sqlite_sequence SET seq = 1e30; INSERT INTO counted (v) VALUES (2)`,
+    `CREATE TEMP TABLE x (v); INSERT INTO x (rowid) VALUES (${LAST})`,
+    `INSERT INTO boxes VALUES (${LAST}, 1, 2)`,
+    catching(`INSERT INTO search (rowid, v) VALUES (${LAST}, 'a'), (NULL, 'b')`),
+  ])('is refused: %s', (work) => {
+    const machine = opened(SCHEMA)
+    expect(machine.run(work).message).toContain('last id')
+    expect(
+      machine.run(`INSERT INTO counted (v) VALUES (3); INSERT INTO search VALUES (''); INSERT INTO pairs VALUES (${LAST})`),
+    ).toBeUndefined()
+  })
+
+  it('is accepted below the level, and from then on no id is picked at random', () => {
+    const machine = opened(SCHEMA)
+    expect(machine.apply(`INSERT INTO t (rowid) VALUES (${LAST})`, OLD)).toBeUndefined()
+    expect(machine.run('INSERT INTO t VALUES (2)').message).toContain('last id')
+    expect(machine.run('INSERT INTO t (rowid) VALUES (7); UPDATE t SET v = 0')).toBeUndefined()
+  })
+})
+
+it.each([
+  ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000')", 'a'],
+  ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000'); SELECT fails", 'b'],
+  ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000'); DROP TABLE sqlite_stat1", 'b'],
+])('a restart changes no plan after %s', (sql, index) => {
+  const machine = opened('CREATE TABLE t (a, b); CREATE INDEX a ON t (a); CREATE INDEX b ON t (b); ANALYZE sqlite_schema')
+  const plan = () => machine.query('EXPLAIN QUERY PLAN SELECT * FROM t WHERE a = 1 AND b = 1').at(-1)
+  machine.save()
+  machine.run(sql)
+  expect(plan()).toContain(`INDEX ${index}`)
+  machine.save()
+  machine.restart()
+  expect(plan()).toContain(`INDEX ${index}`)
+})
+
+it.each([[new Date(0)], [[]], [new Map()], [{}], [() => {}]])('%o is refused as a parameter in any place', (value) => {
+  const machine = opened()
+  for (const values of [
+    [value, 1],
+    [1, value],
+  ]) {
+    const work = (db) => db.prepare('SELECT ?, ?').get(...values)
+    expect(machine.run(work).message).toContain('cannot be bound')
+    expect(() => machine.query(work)).toThrow('cannot be bound')
+  }
+})
+
+it.each([
+  ['a Date', (db) => db.prepare('SELECT ?').run(new Date(0))],
+  // oxlint-disable-next-line no-thenable -- it stands for an ORM's query
+  ['a thenable', () => ({ then() {} })],
+  ['a reply of 30 MB', () => [{ text: 'x'.repeat(30e6) }]],
+  ['an error in the second row', (db) => db.exec("SELECT json(column1) FROM (VALUES ('1'), ('{'))")],
+])('%s undoes a command, but not below the level', (_, work) => {
+  const machine = opened()
+  const command = (db) => (db.exec('INSERT INTO t VALUES (1)'), work(db))
+  expect(machine.run(command)).toBeInstanceOf(Error)
+  expect(machine.apply(command, OLD)).not.toBeInstanceOf(Error)
+})
+
+it('a reply may have 20 MB, and endless rows are refused while they are read', () => {
+  const machine = opened()
+  const endless = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT zeroblob(1e6) FROM n'
+  expect(machine.run((db) => db.prepare(`${endless} LIMIT 20`).all())).toHaveLength(20)
+  expect(machine.run((db) => db.prepare(endless).all().length).code).toBe('ERR_TOO_LARGE')
+})
+
+it('a parameter named :update makes no write', () => {
+  expect(opened().query((db) => db.prepare('WITH x AS (SELECT :update AS v) SELECT v FROM x').get({ update: 1 }))).toEqual({ v: 1 })
+})
+
+it('an undone change of the schema ends no later iterator', () => {
+  const machine = opened('CREATE TABLE t (v); INSERT INTO t VALUES (1), (2)')
+  machine.save()
+  machine.run('ALTER TABLE t ADD w; SELECT fails')
+  const undoing = (db) => Array.from(db.prepare('SELECT v FROM t').iterate(), ({ v }) => (db.exec('SAVEPOINT s; ROLLBACK TO s'), v))
+  expect(machine.run(undoing)).toEqual([1, 2])
+})
+
+it('temporary files go beside the database, unless the application has chosen a place', () => {
+  using own = new DatabaseSync(':memory:')
+  const place = () => own.prepare('PRAGMA temp_store_directory').get()?.temp_store_directory
+  const machine = opened()
+  expect(place()).toMatch(/mosaik-/)
+  const chosen = temporary()
+  own.exec(`PRAGMA temp_store_directory = '${chosen}'`)
+  machine.restart()
+  expect(place()).toBe(chosen)
+  own.exec("PRAGMA temp_store_directory = ''")
+})
+
+it('checkpoints give the space of deleted rows back', () => {
+  const machine = opened('CREATE TABLE t (v)')
+  for (const sql of [manyRows(2_000), 'DELETE FROM t']) {
+    machine.run(sql)
+    machine.save()
+  }
+  expect(machine.query('PRAGMA page_count')[0]).toBeLessThan(10)
+})
+
+describe('time and random values', () => {
+  it('come from the context, also in defaults', () => {
+    const machine = opened(
+      "CREATE TABLE t (a DEFAULT CURRENT_TIMESTAMP, b DEFAULT (unixepoch('subsec')), c DEFAULT (date('now', '+1 day')))",
+    )
+    machine.apply('INSERT INTO t DEFAULT VALUES', TIME)
+    expect(machine.query('SELECT * FROM t')).toEqual(['2031-02-03 04:05:06', TIME.now / 1_000, '2031-02-04'])
+    const forms =
+      "strftime('%f'), time(CAST('NOW' AS BLOB)), date(x'6e6f7700ff'), timediff('2031-02-03', 'subsec'), datetime('now', 'auto')"
+    expect(machine.apply(select(forms), TIME)).toEqual([
+      '06.789',
+      '04:05:06',
+      '2031-02-03',
+      '-0000-00-00 04:05:06.789',
+      '2031-02-03 04:05:06',
+    ])
+    for (const zone of ['localtime', 'utc']) expect(machine.apply(select(`date('now', '${zone}')`), TIME).code).toBe('ERR_UNSUPPORTED')
+  })
+
+  it("differ for each draw, and the user's seed does not give them", () => {
+    const draw = (db, { seed }) => [seed, ...[1, 2].flatMap(() => select('random(), hex(randomblob(8))')(db))]
+    const drawn = opened().apply(draw, TIME)
+    expect(opened().apply(draw, TIME)).toEqual(drawn)
+    expect(new Set([...drawn, ...opened().apply(draw, { ...TIME, seed: drawn[0] })]).size).toBe(10)
+  })
+
+  it.each(['(v); CREATE INDEX i ON t (date(v))', '(v CHECK (date(v)))', '(v, w AS (date(v)) STORED)'])("keep 'now' out of t %s", (rest) => {
+    const machine = opened(`CREATE TABLE t ${rest}`)
+    expect(machine.apply("INSERT INTO t VALUES ('now')", TIME).message).toContain('for an index, a CHECK')
+    expect(machine.apply('INSERT INTO t VALUES (CURRENT_TIMESTAMP)', TIME)).toBeUndefined()
+  })
+
+  it("give a query one 'now'", () => {
+    const machine = opened("CREATE TABLE t (v DEFAULT (julianday('now')))")
+    const rows = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 5000)'
+    expect(machine.query(`${rows} SELECT count(DISTINCT julianday(iif(i, 'now', 0))) FROM n`)).toEqual([1])
+  })
+
+  it("give SQLite's results for times in ISO form", () => {
+    const machine = opened()
+    using plain = new DatabaseSync(':memory:')
+    const times = fc.stringMatching(
+      /^(2024|2023|0000|9999)-[01][0-4]-[0-3][0189]([ T][0-2][034]:[056][09](:[056][09](\.9{1,4})?)?(Z|\+01:00)?)?$/,
+    )
+    const check = (time) => {
+      const work = (db) => db.prepare("SELECT date(:t), time(:t), datetime(:t), strftime('%d.%m.%Y %H%M%S', :t)").get({ t: time })
+      expect(machine.run(work)).toEqual(work(plain))
+    }
+    fc.assert(fc.property(times, check), { numRuns: 2_000 })
+  })
+})
+
+it.each([
+  'BEGIN',
+  'PRAGMA foreign_keys = OFF',
+  'PRAGMA defer_foreign_keys = 1',
+  'CREATE TEMP TABLE x (v)',
+  'SELECT random()',
+  'SELECT date()',
+])('below the level, the refusal of %s says how to get the new behaviour', (sql) => {
+  const machine = opened()
+  expect(machine.apply(sql, TIME)).toBeUndefined()
+  expect(machine.apply(sql, OLD).message).toContain('call group.upgrade()')
+})
+
+it.each([
+  "ATTACH ':memory:' AS other",
+  'ROLLBACK',
+  'PRAGMA writable_schema = 1',
+  'PRAGMA locking_mode = EXCLUSIVE',
+  'DELETE FROM _mosaik_tally',
+  'RELEASE _mosaik',
+  'SELECT sqlite_version()',
+  'SELECT _mosaik_bytes()',
+  'CREATE TABLE x (v CHECK(1/*_mosaik key 29*/))',
+  catching('CREATE TEMP TABLE x (id INTEGER PRIMARY KEY AUTOINCREMENT)'),
+  catching('CREATE TEMP TABLE x (id PRIMARY KEY, up REFERENCES x)'),
+  catching('CREATE VIRTUAL TABLE temp.x USING fts5 (v)'),
+])('%s stays refused at any level', (work) => {
+  expect(opened().apply(work, TIME).code).toBe('ERR_UNSUPPORTED')
+})
+
+it('the digest of a large statement equals that of many small ones', () => {
+  const [whole, parts] = [1, 20].map((count) => {
+    const machine = opened('CREATE TABLE t (v, a, b, c, d, e, f)')
+    const rows = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${20 / count})`
+    for (let i = 0; i < count; i++) machine.run(`${rows} INSERT INTO t (v, a, f) SELECT zeroblob(1e6), 'ü', 0.5 FROM n`)
+    return machine.digest()
+  })
+  expect(whole).toEqual(parts)
+})
