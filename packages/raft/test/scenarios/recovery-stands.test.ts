@@ -17,7 +17,7 @@ async function split(options = {}) {
   }
   async function recover(member) {
     cluster.partition(member)
-    await cluster.until(() => member.group.leader.value === undefined, 'the loss of the leader')
+    await cluster.until(() => member.group.leader === undefined, 'the loss of the leader')
     await cluster.run(member.group.recover())
   }
   async function survivors() {
@@ -97,4 +97,31 @@ it.each([1, 2])('a second recovery keeps the commands of the first when %d old m
   for (const member of old.slice(0, count)) await cluster.restart(member)
   await cluster.pass('5s')
   expect(await rig.survivors()).toEqual(['before', 'recovered'])
+})
+
+it('members that are too few in both lineages gather in the recovered one, although the parent is longer', async () => {
+  await using cluster = await simGroup({
+    machine: () => new Journal(),
+    seed: 1,
+    storage: 'durable',
+    replicas: 3,
+    retention: { entries: 8 },
+  })
+  const old = await cluster.settled()
+  const [lone, lost] = cluster.members.filter((each) => each !== old)
+  await cluster.run(old.group.execute('before'))
+  await cluster.converged()
+  cluster.crash(lone)
+  for (let i = 0; i < 80; i++) await cluster.run(old.group.execute('given up'))
+  cluster.crash(old)
+  cluster.crash(lost)
+  await cluster.restart(lone)
+  const added = await cluster.add()
+  await cluster.run(lone.group.recover())
+  await cluster.run(lone.group.execute('recovered'))
+  cluster.crash(added)
+  await cluster.until(() => lone.group.leader === undefined, 'the loss of the leader')
+  await cluster.restart(old)
+  await cluster.run(Promise.all([lone.group.recover(), old.group.recover()]))
+  expect((await cluster.converged()).machine.lines).toEqual(['before', 'recovered'])
 })
