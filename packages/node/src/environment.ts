@@ -22,6 +22,7 @@ const VARIABLES: readonly string[] = [
   'MOSAIK_ZONE',
   'MOSAIK_MEMORY_LIMIT',
   'MOSAIK_COMPATIBLE_WITH',
+  'MOSAIK_REJECT_ENTRY',
   'MOSAIK_DATA_DIR',
   SECRET,
   PREVIOUS_SECRET,
@@ -54,7 +55,7 @@ function bootstrapVariable(env: Environment): string {
 
 /** Completes the options from the variables that apply even without the option `env`. Throws `ERR_INVALID_OPTION`. */
 export function withGroupVariables(options: NetworkOptions, env: Environment): NetworkOptions {
-  const groups = withCompatibility(options.groups, env)
+  const groups = withRejectedEntry(withCompatibility(options.groups, env), env)
   return withDefaults(
     { ...options, ...(groups !== undefined && { groups }) },
     {
@@ -79,6 +80,11 @@ function withCompatibility(groups: NetworkOptions['groups'], env: Environment): 
   const text = env['MOSAIK_COMPATIBLE_WITH']?.trim()
   if (!text || check.options('groups', groups).compatibleWith !== undefined) return groups
   return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', RELEASES) }
+}
+
+function withRejectedEntry(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
+  const text = env['MOSAIK_REJECT_ENTRY']?.trim()
+  return text ? { ...groups, rejectEntry: check.options('groups', groups).rejectEntry ?? text } : groups
 }
 
 function membersVariable(env: Environment, name: string): number | undefined {

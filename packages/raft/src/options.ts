@@ -6,6 +6,8 @@ import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { LEVEL_OF_RELEASE, MAX_LEVEL, RELEASES } from './logic/level.ts'
 import type { Limits, Timing } from './logic/options.ts'
 import type { CallOptions, GroupsOptions, JoinOptions, Preference, ReplicaOptions } from './types.ts'
+import { type EntryName, parseEntryName } from './logic/entry-name.ts'
+import { rejectArgument } from './storage/errors.ts'
 
 /** {@link ReplicaOptions} with defaults applied. */
 export interface Sizing {
@@ -164,6 +166,13 @@ function limitsFor(retention: JoinOptions['retention'], defaults: Limits): Limit
   }
 }
 
+export function rejectEntryOf({ rejectEntry }: GroupsOptions): EntryName | undefined {
+  const text = check.text('rejectEntry', rejectEntry, { default: undefined })
+  if (text === undefined) return undefined
+  const advice = 'it must be LINEAGE-TERM-INDEX; copy it from the log of a member that got stuck'
+  return parseEntryName(text) ?? rejectArgument(`rejectEntry (MOSAIK_REJECT_ENTRY) is ${JSON.stringify(text)}; ${advice}`)
+}
+
 export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {
   return compatibleWith === undefined ? MAX_LEVEL : LEVEL_OF_RELEASE[check.oneOf('compatibleWith', compatibleWith, RELEASES)]
 }
@@ -215,6 +224,7 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
 export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
   client: true,
   compatibleWith: true,
+  rejectEntry: true,
   zone: true,
   handshakeTimeout: true,
   replicas: true,

@@ -20,6 +20,7 @@ import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '../types.ts
 import { type AnnexView, NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
 import { singleItem } from '../wire/chunks.ts'
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
+import { encodeRejection } from './checkpoint/rejection.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
 import { keptSizeOf, type GuardedMachine } from './guarded-machine.ts'
@@ -162,6 +163,16 @@ export class Applier {
     return usesTime ? { now: this.#time.now, seed: seedAt(this.#time, index, offset) } : {}
   }
 
+  /** Passes over an entry without giving it to the machine. Each of its commands fails with `error`, also when it is resent. */
+  reject({ index, term, data }: Entry, error: Error): void {
+    const { machine } = this.#env
+    machine.hasChanges = true
+    if (data.kind !== 'commands') return
+    const reply = machine.decodeReply(encodeRejection(error))
+    const replies = data.payloads.map(() => reply)
+    this.#applyBatch(index, term, data, this.#listener, replies)
+  }
+
   /**
    * Applies a log entry that takes long to apply, such as one that completes a merge. The generator does the work in
    * steps, so that other tasks can run in between. The state changes only in the last step. Throws `ERR_GROUP_FAILED`.
@@ -298,13 +309,19 @@ export class Applier {
     if (this.#level > 0) listener.upgraded?.()
   }
 
-  #applyBatch(index: Index, term: number, data: CommandsData, listener: ApplyListener): LongCommand | void {
+  #applyBatch(
+    index: Index,
+    term: number,
+    data: CommandsData,
+    listener: ApplyListener,
+    rejections?: readonly unknown[],
+  ): LongCommand | void {
     const { session, number, caller } = data
     const admission = this.#sessions.admit(session, number)
     if (admission === 'unknown') return listener.expired(session)
     if (admission !== 'new') return listener.applied(session, number, admission.outcome)
     const isNew = caller === undefined || !this.#sessions.hasHad(caller)
-    const replies = isNew ? this.#run(index, term, data) : []
+    const replies = isNew ? (rejections ?? this.#run(index, term, data)) : []
     if (replies instanceof Unfinished) return { index, steps: replies.andThen(this.#settle.bind(this, index, data, isNew, listener)).steps }
     this.#settle(index, data, isNew, listener, replies)
   }

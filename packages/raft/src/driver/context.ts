@@ -4,6 +4,7 @@ import type { Bonds, GroupLabel, GroupTransport } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { Core } from '../logic/core.ts'
 import type { RestoredState } from '../logic/effects.ts'
+import type { EntryName } from '../logic/entry-name.ts'
 import type { Readiness } from '../logic/lineage/readiness.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
@@ -59,6 +60,8 @@ export interface MemberEnvironment {
   readonly isIsolated: () => boolean
   /** Returns true if the node knows no peer and looks for none. Others may still dial it. */
   readonly hasNobodyToDial: () => boolean
+  /** The entry that `MOSAIK_REJECT_ENTRY` names. It may be of another group. */
+  readonly rejectEntry: EntryName | undefined
   readonly zone: string | undefined
   readonly memory: () => NodeMemory
   /** Whether the node has `VISITOR_TAG`. Its copy of the state must not bring back data that an operator has wiped. */

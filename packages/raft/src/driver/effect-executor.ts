@@ -1,6 +1,6 @@
 import { CloseReasons, MosaikError, type PeerId } from '@mosaik/core'
 import type { Effect, PersistEffect, SendEffect } from '../logic/effects.ts'
-import { type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../logic/entry.ts'
+import { entriesOf, type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../logic/entry.ts'
 import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
@@ -17,7 +17,7 @@ import type { LineageMigration } from './lineage/migration.ts'
 import type { Resubmission } from './lineage/resubmission.ts'
 import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
-import type { StateKeeper } from './state-keeper.ts'
+import type { EntryWatch, StateKeeper } from './state-keeper.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
 export interface ExecutorContext extends DriverContext {
@@ -214,8 +214,26 @@ export class EffectExecutor {
     const last = entries.at(-1)
     if (last === undefined || this.#context.snapshots.isStateLost === true) return
     if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
+    const { watch } = this.#context.snapshots
+    if (watch?.covers(entries[0] as Span, last) === true) return this.#applyWatched(entries, watch)
     const slice = this.#applySlice(entries, 0)
     if (slice !== entries.length) return this.#applyRest(entries, slice)
+  }
+
+  *#applyWatched(spans: readonly Span[], watch: EntryWatch): Steps<void> {
+    const { clock, metrics } = this.#context.env
+    const last = lastIndexOf(spans.at(-1) as Span)
+    let began = clock.monotonic()
+    for (const entry of spans.values().flatMap(entriesOf)) {
+      yield* watch.apply(entry)?.steps ?? []
+      if (watch.isHeld) return
+      if (entry.data.kind === 'commands') compactEntryData(entry.data)
+      if (entry.index < last && entry.index % STEP_ENTRIES !== 0 && clock.monotonic() - began < STEP_MS) continue
+      metrics.appliedSince(began)
+      this.#applied(entry)
+      if (entry.index < last) yield
+      began = clock.monotonic()
+    }
   }
 
   *#applyRest(entries: readonly Span[], first: number | Steps<number>): Steps<void> {

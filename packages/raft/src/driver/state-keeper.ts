@@ -1,5 +1,6 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import type { RestoredState } from '../logic/effects.ts'
+import type { Entry, Span } from '../logic/entry.ts'
 import type { SnapshotMeta, SnapshotSize } from '../logic/snapshot/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
 import type { LineageId } from '../logic/types.ts'
@@ -7,7 +8,7 @@ import type { AgreedTime } from '../machine.ts'
 import type { GroupDescription, SnapshotItem } from '../types.ts'
 import type { Contribution } from '../wire/annex.ts'
 import type { StateHead } from '../wire/state-copy.ts'
-import type { Applier } from './applier.ts'
+import type { Applier, LongCommand } from './applier.ts'
 import type { CallLimits } from './calls/call.ts'
 import type { DriverContext } from './context.ts'
 import type { InitialState } from './snapshot/backup.ts'
@@ -33,12 +34,13 @@ export interface StateKeeper {
   readonly hasUnsavedChanges: boolean
   /** Size of the machine's own files, in bytes. */
   readonly diskBytes: number
-  /** Set while the machine's files are known to be damaged. */
+  /** Set while the machine's files are known to be damaged, or its state awaits the rejection of an entry. */
   readonly whyDamaged?: string | undefined
   /** Whether a damaged state is out of use, or about to be. */
   readonly isRepairing?: boolean
   /** Whether no entry may be applied until the state has been fetched. */
   readonly isStateLost?: boolean
+  readonly watch?: EntryWatch
   /** Absent for a machine on disk, which cannot merge. */
   readonly contributions?: StoredContributions
   describe(): Pick<GroupDescription, 'stateBytes' | 'transfer' | 'setAside'>
@@ -89,6 +91,15 @@ export interface StoredContributions {
   encode(): Promise<StoredChunks>
   /** Throws `ERR_STORAGE`. */
   read(): Promise<Contribution[]>
+}
+
+/** Applies the entries at which a member may get stuck, or which an operator rejects. */
+export interface EntryWatch {
+  /** Whether `apply` has stopped before an entry. No later one may follow. */
+  readonly isHeld: boolean
+  /** Whether the entries from `first` to `last` must pass through `apply`. */
+  covers(first: Span, last: Span): boolean
+  apply(entry: Entry): LongCommand | void
 }
 
 export interface RecoveredMember {

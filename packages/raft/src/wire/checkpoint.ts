@@ -17,6 +17,8 @@ export const NOTE_SECTION = 0
 export const FAREWELL_PART = 0xffff_ffff
 /** The part that a member requests in order to say that the state it has received is damaged. */
 export const DAMAGED_PART = 0xffff_fffe
+/** The parts with which members ask and answer whether the entry at the frame's index may be rejected. */
+export const POLL_PARTS = { question: 0xffff_fffd, willing: 0xffff_fffc, passed: 0xffff_fffb, rejected: 0xffff_fffa } as const
 /** The response to the request for a part while the view is still opening. */
 export const NOT_YET: Uint8Array = new Uint8Array()
 

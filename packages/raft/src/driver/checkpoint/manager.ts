@@ -8,7 +8,16 @@ import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
 import type { AgreedTime } from '../../machine.ts'
 import { AnnexReceiver, annexSections, NO_ITEMS } from '../../wire/annex.ts'
-import { DAMAGED_PART, decodeNote, encodeNote, type Note, packSection, type TransferHead, unpackSections } from '../../wire/checkpoint.ts'
+import {
+  DAMAGED_PART,
+  decodeNote,
+  encodeNote,
+  type Note,
+  packSection,
+  POLL_PARTS,
+  type TransferHead,
+  unpackSections,
+} from '../../wire/checkpoint.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../applier.ts'
 import type { CallLimits } from '../calls/call.ts'
@@ -43,6 +52,7 @@ import { GuardedDisk } from './guarded-disk.ts'
 import type { IncomingTransfer } from './incoming.ts'
 import { type Checkpoint, OutgoingTransfers } from './outgoing.ts'
 import { recoverMember } from './recovery.ts'
+import { StuckEntries } from './stuck-entries.ts'
 
 /** Time after which the leader appends a mark for a change that no checkpoint covers, ms. */
 const MARK_MS = 1_500
@@ -63,6 +73,7 @@ export class CheckpointManager implements StateKeeper {
   readonly room: DiskRoom
   readonly saver: SnapshotSaver
   readonly skips: SnapshotSkips
+  readonly watch: StuckEntries
   /** A checkpoint costs the same at any size. */
   readonly size: undefined
   readonly hasFetched = false
@@ -99,6 +110,7 @@ export class CheckpointManager implements StateKeeper {
     this.#aside = new AsideFiles(context, this.#disk)
     this.#incoming = new CheckpointFetcher(context, { disk: this.#disk, damage: this.#damage, room: this.room, counts: this.counts })
     this.saver = new SnapshotSaver(context, this.room)
+    this.watch = new StuckEntries(context)
     this.skips = new SnapshotSkips(context)
   }
 
@@ -116,7 +128,7 @@ export class CheckpointManager implements StateKeeper {
 
   get whyDamaged(): string | undefined {
     const { error } = this.#damage
-    return error && `its state is damaged, and no other member has sent a whole one yet: ${error.message}`
+    return error === undefined ? this.watch.whyHeld : `its state is damaged, and no other member has sent a whole one yet: ${error.message}`
   }
 
   get isRepairing(): boolean {
@@ -124,7 +136,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   get isStateLost(): boolean {
-    return this.#damage.isStateLost
+    return this.#damage.isStateLost || this.watch.isHeld
   }
 
   describe(): ReturnType<StateKeeper['describe']> {
@@ -137,6 +149,7 @@ export class CheckpointManager implements StateKeeper {
     const recovered = await recoverMember(this.#context, this.#disk, this.#damage, this.#aside)
     this.newest = recovered.note && { meta: recovered.restored.snapshot as SnapshotMeta, note: recovered.note }
     this.#root = this.newest?.meta.root ?? ''
+    await this.watch.open(recovered.restored.log?.lastIndex ?? 0)
     return recovered
   }
 
@@ -178,6 +191,7 @@ export class CheckpointManager implements StateKeeper {
     this.#disk.receiver().commit()
     this.#context.applier.startAt(0)
     this.#damage.onStateReplaced()
+    this.watch.release()
     this.#root = ''
     this.#expectsData = true
   }
@@ -189,7 +203,7 @@ export class CheckpointManager implements StateKeeper {
     // A fetched checkpoint is ahead of the log until the store has it too.
     const meta = ended.log.termAt(index) === undefined ? ended.installing : metaOf(ended, index, '')
     if (meta === undefined || meta.commands === 0) return {}
-    if (this.hasUnsavedChanges && !this.isStateLost) this.#write({ ...meta, root: this.#nextRoot() }, ended)
+    if (this.hasUnsavedChanges && !this.#damage.isStateLost) this.#write({ ...meta, root: this.#nextRoot() }, ended)
     this.newest = undefined
     return { path: await this.#aside.add(cause, meta) }
   }
@@ -224,6 +238,7 @@ export class CheckpointManager implements StateKeeper {
     if (this.isStateLost) return Promise.resolve(undefined)
     const root = this.#nextRoot()
     this.#write({ ...meta, root })
+    this.watch.onCheckpoint(meta.index)
     this.counts.taken++
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
   }
@@ -278,6 +293,8 @@ export class CheckpointManager implements StateKeeper {
     const frame = decodeSnapshotFrame(bytes, true)
     if (frame.type !== 'ask') this.#incoming.answer(peer, frame)
     else if (frame.part === DAMAGED_PART) this.#damage.suspect(this.signal)
+    else if (Object.values<number>(POLL_PARTS).includes(frame.part))
+      this.watch.receive(peer, frame.index, frame.part, this.newest?.meta.index ?? 0)
     else this.#sender.ask(peer, frame.index, frame.part)
   }
 
@@ -286,10 +303,11 @@ export class CheckpointManager implements StateKeeper {
     this.room.tick(now)
     this.#removedData.tick(now)
     this.#aside.tick(now)
-    if (this.#damage.error !== undefined) this.#repair(now)
+    this.watch.tick(this.signal)
+    if (this.#damage.error !== undefined || this.watch.fetchFrom !== undefined) this.#repair(now)
     this.#differences.tick(now, this.newest?.meta)
     env.metrics.onDisk(this.describe(), state !== undefined && isDisputed(state))
-    if (state?.leading === undefined) return
+    if (state?.leading === undefined || this.watch.isHeld) return
     if (!this.hasUnsavedChanges || now < (this.#markAt ??= now + MARK_MS)) return
     this.#markAt = undefined
     incarnation?.runner.submit({ type: 'snapshot-due' })
@@ -316,6 +334,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   closeFiles(): Promise<void> {
+    this.watch.close()
     return this.#disk.close()
   }
 
@@ -354,10 +373,12 @@ export class CheckpointManager implements StateKeeper {
     receiver.commit()
   }
 
-  /** Fetches a state in place of a damaged one. The core takes no part: the member starts again from that state and its own log. */
+  /** Fetches a state in place of a damaged or held one. The core takes no part: the member starts again from that state and its own log. */
   #repair(now: number): void {
     const { env, incarnation, state, life } = this.#context
-    if (state?.snapshot === undefined || now < this.#repairAt) return
+    const { fetchFrom } = this.watch
+    const offered = fetchFrom === undefined ? state?.snapshot : state && metaOf(state, fetchFrom, '')
+    if (state === undefined || offered === undefined || now < this.#repairAt) return
     this.#repairAt = now + 2 * env.settings.timing.electionTimeout
     if (state.leading !== undefined && this.isRepairing) incarnation?.runner.submit({ type: 'transfer' })
     const lineage = state.lineage?.id
@@ -371,16 +392,14 @@ export class CheckpointManager implements StateKeeper {
       life.reload('a whole state has arrived')
     }
     const onError = (error: Error): void => this.#context.fail(error)
-    this.#incoming.begin(
-      { purpose: 'repair', offered: state.snapshot, lineage, peers, onFetched, onGivenUp: () => {}, onError },
-      this.signal,
-    )
+    this.#incoming.begin({ purpose: 'repair', offered, lineage, peers, onFetched, onGivenUp: () => {}, onError }, this.signal)
   }
 
   #install(transfer: IncomingTransfer): void {
     this.#outgoing.close()
     this.#load(transfer.commit())
     this.#damage.onStateReplaced()
+    this.watch.release()
     this.#differences.onFetched()
     this.counts.installed++
   }
