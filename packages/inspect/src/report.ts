@@ -230,6 +230,8 @@ export interface GroupReport {
   readonly snapshotError?: string | undefined
   /** Size of the files of a state machine on disk, in bytes. Missing for other groups. */
   readonly stateBytes?: number | undefined
+  /** The library that runs such a machine's commands, with its version. */
+  readonly engine?: string | undefined
   /** Paths of the states that a merge or a divergence has replaced on the node. */
   readonly setAside?: readonly string[] | undefined
   /** The bytes that this member has received of such a state, and an estimate of its size. Missing outside a transfer. */

@@ -13,6 +13,8 @@ import type { AgreedTime, ApplyContext, Machine, SnapshotItem, SnapshotReceiver 
 export interface DiskStateMachine<Command, Query, Result, Reply = void> extends Machine<Command, Query, Result, Reply> {
   /** Size of the machine's files in bytes, for reports and the warnings about disk space. Reading it must be cheap. */
   readonly bytes?: number
+  /** Name and version of the library that runs the commands, such as `SQLite 3.50.4`. Members warn if theirs differ. */
+  readonly engine?: string
   /** Damage that a query has met, or an error with which a query has lost the changes since the last checkpoint. */
   readonly queryFailure?: Error | undefined
   /**

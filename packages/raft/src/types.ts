@@ -167,6 +167,8 @@ export interface GroupDescription extends GroupStatus {
   readonly store: LogStore
   /** Size of the files of a machine on disk, in bytes. */
   readonly stateBytes?: number | undefined
+  /** The library that runs such a machine's commands, with its version. */
+  readonly engine?: string | undefined
   /** Paths of the states that a merge or a divergence has replaced, if there are any. */
   readonly setAside?: readonly string[] | undefined
   /** The bytes that this member has received of a checkpoint, and an estimate of its size. */

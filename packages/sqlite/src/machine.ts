@@ -6,6 +6,7 @@ import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import type { CommandTerms } from './driver/connection.ts'
 import { type DatabaseWork, MachineRunner } from './driver/machine-runner.ts'
 import { checkFile } from './driver/page-check.ts'
+import { ENGINE } from './driver/runtime.ts'
 import { exceedsBytes } from './logic/sizes.ts'
 import type { SqliteMachineOptions } from './types.ts'
 
@@ -35,6 +36,7 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
     ...(codecs !== undefined && { codecs }),
     rulesVersion: migrations.length,
     usesTime: true,
+    engine: ENGINE,
     get bytes() {
       return runner.bytes
     },

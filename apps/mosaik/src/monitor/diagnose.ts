@@ -37,6 +37,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     ),
     clocks(nodes),
     versions(nodes),
+    ...engines(nodes),
     ...options(overview),
     ...policyFindings(nodes),
     ...ticketFindings(nodes),
@@ -226,6 +227,20 @@ function skippedSnapshots({ name: node, report }: NodeState): readonly Finding[]
       verdict: 'problem',
       text: `${name} skips its snapshots on ${node}: ${snapshotError}`,
       help,
+    }))
+}
+
+function engines(nodes: readonly NodeState[]): readonly Finding[] {
+  const members = nodes.flatMap(({ name: node, report }) =>
+    (report?.groups ?? []).flatMap(({ id, name, engine }) => (engine === undefined ? [] : { id, name, engine, node })),
+  )
+  return [...Map.groupBy(members, ({ id }) => id).values()]
+    .filter((group) => new Set(group.map(({ engine }) => engine)).size > 1)
+    .map((group) => ({
+      check: 'versions',
+      verdict: 'warning',
+      text: `${group[0]?.name ?? 'a group'} runs ${group.map(({ engine, node }) => `${engine} on ${node}`).join(', ')}`,
+      help: 'these may compute different values; run the same version of Node on all members',
     }))
 }
 

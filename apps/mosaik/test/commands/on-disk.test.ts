@@ -11,12 +11,12 @@ import { simulate } from './simulated.ts'
 
 const BYTES = 6_000_000
 
-async function member({ node }, world, label, name = 'files') {
+async function member({ node }, world, label, name = 'files', more = {}) {
   const network = await node(label)
   const setup = (db) => db.exec('CREATE TABLE files (data)')
   const apply = (db, bytes) => db.exec(`INSERT INTO files VALUES (zeroblob(${bytes}))`)
   const storage = fileLog('/log', { disk: world.disk(label).mount({ clock: network.discovery.endpoint.clock }) })
-  const machine = sqliteMachine({ name, setup, apply, query() {} })
+  const machine = Object.assign(sqliteMachine({ name, setup, apply, query() {} }), more)
   const group = network.groups.join({ key: groupKey('sesame'), machine, storage, replicas: 1 })
   const gauge = (metric) => Number(new RegExp(`^mosaik_groups_${metric}_bytes\\S* (\\d+)`, 'm').exec(network.metrics.text())?.[1] ?? 0)
   return { network, group, gauge }
@@ -59,6 +59,17 @@ it('mosaik doctor names a state that a merge has set aside', () =>
     await sleep(world.clock, 10_000)
     const findings = await scene.mosaik('doctor')
     expect(JSON.stringify(findings)).toMatch(new RegExp(`files has set a state aside on [^"]*: ${paths()[0]}`))
+  }))
+
+it('members warn if their versions of SQLite differ, and mosaik doctor shows it', () =>
+  simulate(async (scene, world) => {
+    for (const label of ['ann', 'bob']) await (await member(scene, world, label)).group.execute(1)
+    expect(JSON.stringify(await scene.mosaik('doctor'))).not.toContain('SQLite 3')
+    await member(scene, world, 'cat', 'files', { engine: 'SQLite 3.0.0' })
+    await sleep(world.clock, 10_000)
+    const findings = JSON.stringify(await scene.mosaik('doctor'))
+    expect(findings).toMatch(/files runs [^"]*SQLite 3.0.0 on /)
+    expect(findings).toContain(`runs SQLite 3.0.0, and this one SQLite ${process.versions.sqlite}`)
   }))
 
 it('a backup removes the part of a killed one', async () => {

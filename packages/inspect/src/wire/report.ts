@@ -203,6 +203,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     ...(group.has('policy') && { policy: group.text('policy', MAX_REPORT_NAME) }),
     ...(group.has('snapshotError') && { snapshotError: group.text('snapshotError', MAX_REPORT_TEXT) }),
     ...(group.has('stateBytes') && { stateBytes: group.amount('stateBytes') }),
+    ...(group.has('engine') && { engine: group.text('engine', MAX_REPORT_NAME) }),
     ...(group.has('setAside') && {
       setAside: group.list('setAside', MAX_REPORT_PEERS, (_, path) => new ReportFields({ path }).text('path', MAX_REPORT_TEXT)),
     }),

@@ -145,6 +145,7 @@ class RunningIncarnation implements Incarnation {
         preferredLevel: context.env.machine.preferredLevel,
         rulesVersion: context.env.machine.rulesVersion,
         startsAtNewestRules: context.env.machine.profile.startsAtNewestRules,
+        engine: context.snapshots.describe().engine,
         limits: settings.limits,
       },
       prng,

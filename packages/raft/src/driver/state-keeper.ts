@@ -43,7 +43,7 @@ export interface StateKeeper {
   readonly watch?: EntryWatch
   /** Absent for a machine on disk, which cannot merge. */
   readonly contributions?: StoredContributions
-  describe(): Pick<GroupDescription, 'stateBytes' | 'transfer' | 'setAside'>
+  describe(): Pick<GroupDescription, 'stateBytes' | 'engine' | 'transfer' | 'setAside'>
 
   /** Returns what the member starts from, or undefined if the store is empty. */
   readStore(): Promise<RecoveredMember | undefined>

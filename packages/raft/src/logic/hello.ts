@@ -16,7 +16,7 @@ function isLed(s: State): boolean {
 
 /** Sends a `hello` message, which describes this member and its log, to a peer. */
 export function sendHello(s: State, to: PeerId, progress?: Pick<HelloMessage, 'asksApplied' | 'applied'>): void {
-  const { preference, durable, existing = false, hasBackup = false } = s.options
+  const { preference, durable, engine, existing = false, hasBackup = false } = s.options
   const origin = factsOf(s)
   const { last, configuration } = s.log
   const committed = committedCursor(s)
@@ -25,7 +25,7 @@ export function sendHello(s: State, to: PeerId, progress?: Pick<HelloMessage, 'a
   const more = {
     ...(existing && { existing }),
     ...(hasBackup && { hasBackup }),
-    ...(s.peers.get(to)?.version !== undefined && placementOf(s)),
+    ...(s.peers.get(to)?.version !== undefined && { ...placementOf(s), ...(engine !== undefined && { engine }) }),
   }
   s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more, ...progress })
 }

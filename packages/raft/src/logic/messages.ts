@@ -79,6 +79,8 @@ export interface HelloMessage {
   readonly pinnedFor?: number
   /** The `rulesVersion` of the sender's machine. Default 0. */
   readonly rulesVersion?: number
+  /** The `engine` of the sender's machine. */
+  readonly engine?: string
   /** Whether the receiver should respond with a `hello` that has its `applied` index. Release 0.9 does not respond. */
   readonly asksApplied?: boolean
   readonly applied?: Index

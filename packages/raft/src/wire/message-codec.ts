@@ -117,6 +117,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     roundTrips: optional(listOf(struct<RoundTrip>({ peerId: peerIdShape, ms: count }), MAX_VOTERS)),
     pinnedFor: optional(count),
     rulesVersion: optional(count),
+    engine: optional(text),
     asksApplied: optional(flag),
     applied: optional(count),
   }),

@@ -1,4 +1,5 @@
 import { MosaikError } from '@mosaik/core'
+import type { Peer } from '../../logic/peer.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
 import type { DriverContext } from '../context.ts'
@@ -9,10 +10,14 @@ const WARN_MS = 60_000
 const REPEAT_MS = 600_000
 const DIFFERS =
   "the state of the member %s differs from this leader's at index %d, so apply() differs between their releases, or is not deterministic. Roll back a release that has changed it. The minority rejoins as soon as a majority of the voters agrees"
+const ENGINES =
+  'the member %s runs %s, and this one %s. They may compute different values, which makes their states differ; run the same version of Node on all members'
 
 /** Warns of differences between members, and decides when a member gives up. None of this outlasts a restart. */
 export class Differences {
   readonly #context: DriverContext
+  /** The connected peers whose engine has been warned of. */
+  readonly #warned = new WeakSet<Peer>()
   #warnAt = 0
   #hasDiverged = false
   /** Monotonic time of the last fetch that followed a divergence. */
@@ -24,6 +29,7 @@ export class Differences {
 
   tick(now: number, newest: SnapshotMeta | undefined): void {
     const { state, env } = this.#context
+    this.#compareEngines()
     const { index, root } = newest ?? {}
     const [other] = state?.leading?.reports.entries().find(([, report]) => report.mark === index && report.root !== root) ?? []
     if (other === undefined || now < this.#warnAt || state?.rooted?.mark === index) return
@@ -44,5 +50,16 @@ export class Differences {
       'ERR_GROUP_FAILED',
       `this member's state differs from the majority's again at index ${index}, within ten minutes of fetching it. The likely cause is a release that has changed apply() without new rules. The other voters continue; roll that release back, and then restart this member`,
     )
+  }
+
+  #compareEngines(): void {
+    const { state, env } = this.#context
+    if (state?.options.engine === undefined) return
+    for (const peer of state.peers.values()) {
+      const engine = peer.introduction?.engine
+      if (engine === undefined || engine === state.options.engine || this.#warned.has(peer)) continue
+      this.#warned.add(peer)
+      env.logger.warn(ENGINES, peer.id.peerId, engine, state.options.engine)
+    }
   }
 }

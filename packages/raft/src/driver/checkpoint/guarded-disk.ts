@@ -9,6 +9,7 @@ import { synchronous } from '../synchronous.ts'
 
 const READING = 'reading its checkpoint'
 const INSTALLING = 'installing a checkpoint'
+const MAX_ENGINE = 64
 
 type AnyDiskMachine = DiskStateMachine<unknown, unknown, unknown, unknown>
 type Commit = Pick<SnapshotReceiver, 'commit'>
@@ -41,6 +42,12 @@ export class GuardedDisk {
 
   get queryFailure(): Error | undefined {
     return this.#machine.queryFailure
+  }
+
+  get engine(): string | undefined {
+    const { engine } = this.#machine
+    // An earlier machine may use this name for something else.
+    return typeof engine === 'string' ? engine.slice(0, MAX_ENGINE).toWellFormed() : undefined
   }
 
   get hasBackups(): boolean {

@@ -142,7 +142,13 @@ export class CheckpointManager implements StateKeeper {
   describe(): ReturnType<StateKeeper['describe']> {
     const { progress } = this.#incoming
     const { paths } = this.#aside
-    return { stateBytes: this.#disk.bytes, ...(progress && { transfer: progress }), ...(paths.length > 0 && { setAside: paths }) }
+    const { bytes, engine } = this.#disk
+    return {
+      stateBytes: bytes,
+      ...(engine !== undefined && { engine }),
+      ...(progress && { transfer: progress }),
+      ...(paths.length > 0 && { setAside: paths }),
+    }
   }
 
   async readStore(): Promise<RecoveredMember> {
