@@ -77,3 +77,11 @@ it('a member fetches again if it differs more than ten minutes after its fetch',
   expect(cluster.members[2].events.filter(({ type }) => type === 'diverged')).toHaveLength(2)
   expect(failures()).toEqual([undefined, undefined, undefined])
 })
+
+it('members warn once of each member with another version of SQLite', async () => {
+  const { cluster, load } = await start(1)
+  await cluster.restart(cluster.members[2], { machine: () => Object.assign(release('old')(), { engine: 'SQLite 3.0.0' }) })
+  await load(5_000)
+  expect(cluster.logged.filter((line) => line.includes('runs SQLite'))).toHaveLength(4)
+  expect(cluster.logged.join()).toContain(`${cluster.members[2].id} runs SQLite 3.0.0, and this one SQLite ${process.versions.sqlite}`)
+})

@@ -61,7 +61,7 @@ it('mosaik doctor names a state that a merge has set aside', () =>
     expect(JSON.stringify(findings)).toMatch(new RegExp(`files has set a state aside on [^"]*: ${paths()[0]}`))
   }))
 
-it('members warn if their versions of SQLite differ, and mosaik doctor shows it', () =>
+it('mosaik doctor shows differing versions of SQLite', () =>
   simulate(async (scene, world) => {
     for (const label of ['ann', 'bob']) await (await member(scene, world, label)).group.execute(1)
     expect(JSON.stringify(await scene.mosaik('doctor'))).not.toContain('SQLite 3')
@@ -69,7 +69,6 @@ it('members warn if their versions of SQLite differ, and mosaik doctor shows it'
     await sleep(world.clock, 10_000)
     const findings = JSON.stringify(await scene.mosaik('doctor'))
     expect(findings).toMatch(/files runs [^"]*SQLite 3.0.0 on /)
-    expect(findings).toContain(`runs SQLite 3.0.0, and this one SQLite ${process.versions.sqlite}`)
   }))
 
 it('a backup removes the part of a killed one', async () => {

@@ -224,9 +224,13 @@ export class EffectExecutor {
     const { clock, metrics } = this.#context.env
     const last = lastIndexOf(spans.at(-1) as Span)
     let began = clock.monotonic()
+    let previous: Entry | undefined
     for (const entry of spans.values().flatMap(entriesOf)) {
-      yield* watch.apply(entry)?.steps ?? []
+      const steps = watch.apply(entry)
+      if (previous !== undefined && (steps !== undefined || watch.isHeld)) this.#applied(previous)
       if (watch.isHeld) return
+      yield* steps ?? []
+      previous = entry
       if (entry.data.kind === 'commands') compactEntryData(entry.data)
       if (entry.index < last && entry.index % STEP_ENTRIES !== 0 && clock.monotonic() - began < STEP_MS) continue
       metrics.appliedSince(began)

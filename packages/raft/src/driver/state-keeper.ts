@@ -5,10 +5,11 @@ import type { SnapshotMeta, SnapshotSize } from '../logic/snapshot/snapshot-meta
 import type { State } from '../logic/state.ts'
 import type { LineageId } from '../logic/types.ts'
 import type { AgreedTime } from '../machine.ts'
+import type { Steps } from '../merging.ts'
 import type { GroupDescription, SnapshotItem } from '../types.ts'
 import type { Contribution } from '../wire/annex.ts'
 import type { StateHead } from '../wire/state-copy.ts'
-import type { Applier, LongCommand } from './applier.ts'
+import type { Applier } from './applier.ts'
 import type { CallLimits } from './calls/call.ts'
 import type { DriverContext } from './context.ts'
 import type { InitialState } from './snapshot/backup.ts'
@@ -99,7 +100,8 @@ export interface EntryWatch {
   readonly isHeld: boolean
   /** Whether the entries from `first` to `last` must pass through `apply`. */
   covers(first: Span, last: Span): boolean
-  apply(entry: Entry): LongCommand | void
+  /** Returns the entry's further steps, if it has any. */
+  apply(entry: Entry): Steps<void> | void
 }
 
 export interface RecoveredMember {

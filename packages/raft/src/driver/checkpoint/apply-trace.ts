@@ -1,6 +1,7 @@
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
 import type { Logger } from '@mosaik/core'
 import { type EntryName, formatEntryName, parseEntryName } from '../../logic/entry-name.ts'
+import type { Steps } from '../../merging.ts'
 import { hasCode, thrownText } from '../../storage/errors.ts'
 
 const RECORD_BYTES = 100
@@ -37,6 +38,11 @@ export class ApplyTrace {
     } finally {
       this.#write('')
     }
+  }
+
+  /** Traces each of an entry's further steps, but not the waits between them. */
+  *duringSteps(name: EntryName, steps: Steps<void>): Steps<void> {
+    while (this.during(name, () => steps.next()).done !== true) yield
   }
 
   close(): void {

@@ -4,11 +4,12 @@ import { type Entry, lastIndexOf, type Span } from '../../logic/entry.ts'
 import { isOfOtherLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
+import type { Steps } from '../../merging.ts'
 import { storageError, thrownText } from '../../storage/errors.ts'
 import type { LogStore } from '../../storage/types.ts'
 import { POLL_PARTS } from '../../wire/checkpoint.ts'
 import { encodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { Applier, LongCommand } from '../applier.ts'
+import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 import type { EntryWatch } from '../state-keeper.ts'
 import { ApplyTrace } from './apply-trace.ts'
@@ -94,14 +95,13 @@ export class StuckEntries implements EntryWatch {
     return (rejectEntry !== undefined && isWithin(rejectEntry)) || this.#rejected.some(isWithin)
   }
 
-  apply(entry: Entry): LongCommand | void {
-    const { applier, env, view } = this.#context
-    const { term, index, data } = entry
-    if (data.kind !== 'commands' && data.kind !== 'rules') return applier.apply(entry)
+  apply(entry: Entry): Steps<void> | void {
+    const { applier, env } = this.#context
+    const { index, data } = entry
+    if (data.kind !== 'commands' && data.kind !== 'rules') return applier.apply(entry)?.steps
     if (this.#rejected.some((name) => this.#isNameOf(entry, name)))
       return applier.reject(entry, new Error(`an operator has rejected the entry at index ${index} with MOSAIK_REJECT_ENTRY`))
-    if (env.rejectEntry === undefined || !this.#isNameOf(entry, env.rejectEntry))
-      return (this.#trace as ApplyTrace).during({ lineage: view.lineage ?? '', term, index }, () => applier.apply(entry))
+    if (env.rejectEntry === undefined || !this.#isNameOf(entry, env.rejectEntry)) return this.#applyTraced(entry)
     this.#poll = { name: env.rejectEntry, answers: new Map(), isDecided: false }
     env.logger.warn('this member stops applying: %s', this.whyHeld)
   }
@@ -143,6 +143,14 @@ export class StuckEntries implements EntryWatch {
 
   close(): void {
     this.#trace?.close()
+  }
+
+  #applyTraced(entry: Entry): Steps<void> | undefined {
+    const { applier, view } = this.#context
+    const trace = this.#trace as ApplyTrace
+    const name = { lineage: view.lineage ?? '', term: entry.term, index: entry.index }
+    const steps = trace.during(name, () => applier.apply(entry))?.steps
+    return steps && trace.duringSteps(name, steps)
   }
 
   async #reject(name: EntryName, signal: AbortSignal): Promise<void> {
