@@ -21,22 +21,27 @@ describe.each(Array.from({ length: sized(1, 10) }, (_, i) => i + 1))('under load
   it.each(['012', '0 1 2', '1 2 0', '1 0 2', '12 0', '01 2'])(
     'members that stop in the order %s save all they have applied',
     async (order) => {
-      const cluster = await startCluster(countingMachine, { seed })
+      const cluster = await startCluster(countingMachine, { seed, latency: { min: 2, max: 20 } })
       const leader = await cluster.settled()
       const members = [leader, ...cluster.members.filter((member) => member !== leader)]
       let acknowledged = 0
-      const writers = Promise.allSettled(
-        members.map(async ({ group }) => {
-          for (;;) await group.execute(INSERT).then(() => acknowledged++)
-        }),
-      )
+      let stopWriting
+      const write = () => {
+        for (const { group } of members)
+          group.execute(INSERT).then(
+            () => acknowledged++,
+            () => {},
+          )
+        stopWriting = cluster.world.clock.after(4, write)
+      }
+      write()
       for (const step of order.split(' ')) {
         await cluster.pass(100)
         const began = cluster.now
         await cluster.run(Promise.all(Array.from(step, (i) => members[i].group.close())))
         expect(cluster.now - began).toBeLessThan(1_000)
       }
-      await cluster.run(writers)
+      stopWriting()
       const rows = members.map((member) => contents(cluster.fileOf(member)).t.length)
       expect(rows).toEqual(members.map(({ machine }) => machine.applied))
       expect(acknowledged).toBeGreaterThan(0)

@@ -55,7 +55,6 @@ describe.each(Array.from({ length: sized(1, 4) }, (_, i) => i + 1))('a release t
   })
 
   it.each([
-    [600, '210', 600],
     [600, '102', 6_000],
     [2_000, '120', 2_000],
     [8_000, '210', 6_000],
@@ -66,6 +65,29 @@ describe.each(Array.from({ length: sized(1, 4) }, (_, i) => i + 1))('a release t
     for (const i of order) await replace(i, 'old', backMs)
     await expectWhole()
   })
+})
+
+it('a third state, which both releases have written, does not end the group', async () => {
+  const { cluster, replace, load, expectWhole } = await start(1)
+  await cluster.pass('3s')
+  cluster.crash(cluster.members[2])
+  await replace(1, 'new', 4_000)
+  await replace(1, 'old', 4_000)
+  await cluster.restart(cluster.members[2], { machine: release('new') })
+  await load(8_000)
+  await replace(2, 'old', 0)
+  await expectWhole()
+})
+
+it('two voters that differ wait for a third', async () => {
+  const { cluster, replace, expectWhole } = await start(1)
+  await cluster.restart(cluster.members[2], { wiped: true, preference: 'observer' })
+  await cluster.until(() => cluster.members[0].groups.describe()[0].voters.total === 2, 'the removal')
+  await replace(1, 'new', 6_000)
+  expect(cluster.logged.join()).toContain("differs from this leader's")
+  await replace(1, 'old', 0)
+  await cluster.restart(cluster.members[2], { preference: 'normal' })
+  await expectWhole()
 })
 
 it('a member fetches again if it differs more than ten minutes after its fetch', async () => {
