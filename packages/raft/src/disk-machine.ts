@@ -15,6 +15,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   readonly bytes?: number
   /** Name and version of the library that runs the commands, such as `SQLite 3.50.4`. Members warn if theirs differ. */
   readonly engine?: string
+  /** @internal Bytes by which the state has grown since the last checkpoint, and free bytes within its files. */
+  readonly pageUse?: { readonly grown: number; readonly reusable: number } | undefined
   /** Damage that a query has met, or an error with which a query has lost the changes since the last checkpoint. */
   readonly queryFailure?: Error | undefined
   /**

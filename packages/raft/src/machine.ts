@@ -1,4 +1,5 @@
 import type { Datum, GroupId, NetworkId } from '@mosaik/core'
+import type { Shortage } from './logic/disk-use.ts'
 import type { Index, Term } from './logic/types.ts'
 
 /**
@@ -23,6 +24,8 @@ export interface ApplyContext {
   readonly seed?: string
   /** @internal Set for a machine with {@link LevelHooks}, for an entry that must have the outcome that it has in release 0.9. */
   readonly isBelowLevel?: boolean
+  /** @internal Set for such a machine while the volumes are short of room. */
+  readonly shortage?: Shortage
 }
 
 /** The part of a command's context that a migration gets too. */

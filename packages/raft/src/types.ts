@@ -265,6 +265,7 @@ export interface CallOptions extends WaitOptions {
  * - `ERR_TOO_LARGE`: the commands exceed 16 MiB. `error.commands` has them.
  * - `ERR_INVALID_DATUM`: nothing was sent, because a command cannot be encoded.
  * - `ERR_FULL`: nothing was sent, because the machine gives no complete snapshot, and the log has reached its limit.
+ *   Or SQLite has undone the command, because the members' volumes are full.
  * - `ERR_HANDLER_FAILED`: a machine on disk has refused the command. `error.cause` has the `name` and `code` of its error.
  * - `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED` or `ERR_STORAGE`.
  */

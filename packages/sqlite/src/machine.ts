@@ -40,6 +40,9 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
     get bytes() {
       return runner.bytes
     },
+    get pageUse() {
+      return runner.pageUse
+    },
     get queryFailure() {
       return runner.queryFailure
     },
@@ -63,7 +66,7 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
 }
 
 /** SQL draws from the runtime's seed. The user gets its hash, which may become public without revealing those values. */
-function userContext({ isBelowLevel: _, isFull: __, ...context }: ApplyContext & CommandTerms): ApplyContext & { rulesVersion: number } {
+function userContext({ isBelowLevel: _, shortage: __, ...context }: ApplyContext & CommandTerms): ApplyContext & { rulesVersion: number } {
   if (context.seed !== undefined) context.seed = hash('sha256', context.seed)
   return Object.assign(context, { rulesVersion: context.rulesVersion ?? 0 })
 }

@@ -65,6 +65,39 @@ it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tm
   expect(run(program, { prefix: ON_VOLUME })).toBe('ok')
 })
 
+it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tmpfs')).each(['new', 'restored'])(
+  'a %s database that fills its volume refuses growth, lets rows be deleted, and then grows again',
+  (origin) => {
+    const program = `
+    import { DatabaseSync } from 'node:sqlite'
+    import { createNetwork, groupKey } from '@mosaik/node'
+    const setup = (db) => db.exec('CREATE TABLE t (v)')
+    const machine = sqliteMachine({
+      name: 'full',
+      setup,
+      apply: (db, [sql, ...values]) => db.prepare(sql).run(...values).changes,
+      query: (db) => db.prepare('SELECT count(*) AS n FROM t').get().n,
+    })
+    setup(new DatabaseSync('/mnt/plain.db'))
+    const logger = { debug() {}, info() {}, warn() {}, error: (...words) => { console.error(...words); process.exit(1) } }
+    const network = await createNetwork('full', { dataDir: '/mnt/data', listen: ['127.0.0.1:0'], bootstrap: [], logger })
+    const restore = ${origin === 'restored'} ? { from: '/mnt/plain.db' } : undefined
+    const group = network.groups.join({ key: groupKey('full'), machine, replicas: 1, consensus: 'fast', restore })
+    let rows = 0
+    const insert = () => group.execute(['INSERT INTO t VALUES (?)', 'x'.repeat(100_000)]).then(() => ++rows, ({ code }) => assert.equal(code, 'ERR_FULL'))
+    // The refused commands pass through the log, and have more bytes than the reserve.
+    for (let refusals = 0; refusals < 300; ) refusals = (await insert()) ? 0 : refusals + 1
+    assert(rows > 600, String(rows))
+    assert.equal((await group.query(null)).result, rows)
+    const full = rows
+    while (rows > full / 2) rows -= (await group.execute(['DELETE FROM t WHERE rowid IN (SELECT rowid FROM t LIMIT 20)'])).reply
+    while (rows < 0.8 * full) await insert()
+    assert.equal((await group.query(null)).result, rows)
+    await network.close()`
+    expect(run(program, { prefix: ON_VOLUME })).toBe('ok')
+  },
+)
+
 it('one statement may change more than fits into the heap', () => {
   const program = `
     const setup = (db) => db.exec("CREATE TABLE t (v); ${manyRows(60_000)}")

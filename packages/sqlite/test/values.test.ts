@@ -201,7 +201,7 @@ it.each([
   'DELETE FROM _mosaik_tally',
   'RELEASE _mosaik',
   'SELECT sqlite_version()',
-  'SELECT _mosaik_bytes()',
+  'SELECT _mosaik_bytes(1)',
   'CREATE TABLE x (v CHECK(1/*_mosaik key 29*/))',
   catching('CREATE TEMP TABLE x (id INTEGER PRIMARY KEY AUTOINCREMENT)'),
   catching('CREATE TEMP TABLE x (id PRIMARY KEY, up REFERENCES x)'),
@@ -218,4 +218,19 @@ it('the digest of a large statement equals that of many small ones', () => {
     return machine.digest()
   })
   expect(whole).toEqual(parts)
+})
+
+it.each([
+  ['DELETE FROM t WHERE rowid < 20; INSERT INTO t VALUES (1)', undefined],
+  ["UPDATE t SET v = replace(v, ' ', '-') WHERE rowid < 20", undefined],
+  ['DELETE FROM search; DROP TABLE t', undefined],
+  [catching('INSERT INTO t VALUES (NULL)'), 'ERR_FULL'],
+  ["UPDATE t SET v = v || 'x' WHERE rowid = 1", 'ERR_FULL'],
+  ["INSERT INTO search VALUES ('a')", 'ERR_FULL'],
+  ['CREATE INDEX i ON t (v)', 'ERR_FULL'],
+  ['CREATE TABLE u AS SELECT * FROM t', 'ERR_FULL'],
+  [catching('DELETE FROM t'), 'ERR_FULL'],
+])('on full volumes, %s gives %s', (work, code) => {
+  const machine = opened(`CREATE TABLE t (v); ${manyRows(200)}; CREATE VIRTUAL TABLE search USING fts5 (v)`)
+  expect(machine.apply(work, { shortage: { isFull: true, maxBytes: 100_000 } })?.code).toBe(code)
 })

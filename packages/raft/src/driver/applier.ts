@@ -157,10 +157,13 @@ export class Applier {
     return { index, steps: listener.triesRules?.({ index, from, to, time: this.#timeAt(index, 0), settle }) }
   }
 
-  #timeAt(index: Index, offset: number): Pick<ApplyContext, 'now' | 'seed' | 'isBelowLevel'> {
+  #timeAt(index: Index, offset: number): Pick<ApplyContext, 'now' | 'seed' | 'isBelowLevel' | 'shortage'> {
     const { usesTime, levelHooks } = this.#env.machine
     if (this.#time === undefined) return levelHooks === undefined ? {} : { isBelowLevel: true }
-    return usesTime ? { now: this.#time.now, seed: seedAt(this.#time, index, offset) } : {}
+    if (!usesTime) return {}
+    const { now, shortage } = this.#time
+    const seed = seedAt(this.#time, index, offset)
+    return shortage === undefined || levelHooks === undefined ? { now, seed } : { now, seed, shortage }
   }
 
   /** Passes over an entry without giving it to the machine. Each of its commands fails with `error`, also when it is resent. */

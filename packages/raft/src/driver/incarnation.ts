@@ -216,7 +216,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   reportMemory(): void {
-    this.runner.submit({ type: 'memory-use', use: this.#memoryUse(), diskUse: this.#context.snapshots.room.use })
+    const { use, reserve } = this.#context.snapshots.room
+    this.runner.submit({ type: 'memory-use', use: this.#memoryUse(), diskUse: use, diskReserve: reserve })
     this.#announce(true)
   }
 

@@ -1,8 +1,10 @@
 import { hash } from 'node:crypto'
 import { canonical, decodeCanonical } from '@mosaik/core'
+import type { Shortage } from '../logic/disk-use.ts'
 import type { TimeData } from '../logic/entry.ts'
 import type { Index } from '../logic/types.ts'
-import { count, struct, text } from '../wire/shape.ts'
+import { shortageShape } from '../wire/entry-codec.ts'
+import { count, optional, struct, text, toCanonical } from '../wire/shape.ts'
 
 /** Time stands still for a leader whose clock is behind by up to this many ms. Beyond that, the earlier leader's clock counts as wrong. */
 const MAX_WAIT_MS = 60_000
@@ -12,13 +14,14 @@ export interface LogTime {
   readonly now: number
   /** The key of the last entry, in hex. */
   readonly key: string
+  readonly shortage?: Shortage
 }
 
-const logTimeShape = struct<LogTime>({ now: count, key: text })
+const logTimeShape = struct<LogTime>({ now: count, key: text, shortage: optional(shortageShape) })
 
-export function nextTime(last: LogTime | undefined, { now, key }: TimeData): LogTime {
+export function nextTime(last: LogTime | undefined, { now, key, shortage }: TimeData): LogTime {
   const isBehind = last !== undefined && last.now > now && last.now - now <= MAX_WAIT_MS
-  return { now: isBehind ? last.now : now, key: Buffer.from(key).toString('hex') }
+  return { now: isBehind ? last.now : now, key: Buffer.from(key).toString('hex'), ...(shortage && { shortage }) }
 }
 
 /** Returns the seed of a place in the log. No place extends another by SHA-256's padding, so the key needs no HMAC. */
@@ -27,7 +30,7 @@ export function seedAt({ key }: LogTime, index: Index, offset: number): string {
 }
 
 export function encodeLogTime(time: LogTime | undefined): Uint8Array {
-  return time === undefined ? new Uint8Array() : canonical({ ...time })
+  return time === undefined ? new Uint8Array() : canonical(toCanonical(time))
 }
 
 export function decodeLogTime(bytes: Uint8Array): LogTime | undefined {

@@ -22,6 +22,8 @@ export interface VolumeUser {
   readonly needed: number
   /** Bytes that a running save has yet to write. */
   readonly unwritten: number
+  /** Bytes within its files that it can use again. */
+  readonly reusable: number
   /** Whether its latest snapshot did not fit. */
   readonly lacksRoom: boolean
   onUseChanged(): void
@@ -48,6 +50,10 @@ export class StoreVolume {
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock
     this.#logger = logger
+  }
+
+  get reserve(): number | undefined {
+    return this.#space && reserveOf(this.#space)
   }
 
   /** Notes that a log has grown by `bytes`, and measures the volume through `store` if that is due. */
@@ -81,14 +87,17 @@ export class StoreVolume {
     return `${fact}; remove data, or enlarge the volume`
   }
 
-  #sum(part: 'held' | 'needed' | 'unwritten'): number {
+  #sum(part: 'held' | 'needed' | 'unwritten' | 'reusable'): number {
     let sum = 0
     for (const user of this.users) sum += user[part]
     return sum
   }
 
   #review(): void {
-    const measured = this.#space === undefined ? 0 : diskUseOf(this.#space, this.#needed, this.use)
+    // Room within a file is of no use to the logs, so it counts for at most half of the reserve.
+    const reusable = Math.min(this.#sum('reusable'), (this.reserve ?? 0) / 2)
+    const measured =
+      this.#space === undefined ? 0 : diskUseOf({ ...this.#space, free: this.#space.free + reusable }, this.#needed, this.use)
     const use = this.users.values().some(({ lacksRoom }) => lacksRoom) ? DISK.exhausted : measured
     const now = this.#clock.monotonic()
     if (use > 0 || this.use > 0) this.#shortAt = now
@@ -96,7 +105,7 @@ export class StoreVolume {
     const isOwn = this.#space !== undefined && areStoresTheCause(this.#space, this.#sum('held'))
     if (use > this.#warned) {
       this.#warned = use
-      this.#logger.warn('collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
+      this.#logger.warn('SQLite and collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
     }
     const isFullOfStores = isOwn && use >= DISK.full
     if (use === this.use && isFullOfStores === this.isFullOfStores) return

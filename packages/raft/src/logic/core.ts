@@ -136,6 +136,7 @@ function dispatch(s: State, event: Event): void {
     case 'round-trips':
       return announceRoundTrips(s, event.trips)
     case 'memory-use':
+      s.diskReserve = event.diskReserve
       return setMemoryUse(s, s, event.use, event.diskUse ?? 0)
     case 'loop-stalling':
       return onLoopStalling(s)

@@ -11,13 +11,21 @@ export type DiskUse = 0 | 1 | 2 | 3
  */
 export const DISK = { short: 1, full: 2, exhausted: 3 } as const
 
+/** What the commands of a machine on disk may do while volumes are short. The log says so, because members lay out equal rows differently. */
+export interface Shortage {
+  /** Most bytes of rows that one command may change. */
+  readonly maxBytes: number
+  /** Whether a command is undone if it makes the state grow. */
+  readonly isFull: boolean
+}
+
 /** Each step with the free space below which it begins, as multiples of the next snapshots and of the reserve. */
 const STEPS = [
   [DISK.exhausted, 17 / 16, 1 / 2],
   [DISK.full, 9 / 8, 1],
   [DISK.short, 3 / 2, 2],
 ] as const
-const MAX_RESERVE = 128 * 1024 * 1024
+export const MAX_RESERVE: number = 128 * 1024 * 1024
 
 /** Returns the bytes that a volume keeps free for writes that are under way, and for those that free room. */
 export function reserveOf({ size }: DiskSpace): number {

@@ -66,7 +66,7 @@ export type Event =
       readonly bytes?: number
       readonly isReplay?: boolean
     }
-  | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse }
+  | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse; readonly diskReserve?: number | undefined }
   /** This member's round trips to the voters have changed. */
   | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
   /** This node's event loop keeps stalling. */

@@ -156,6 +156,8 @@ export interface State {
   vacancy: Vacancy | undefined
   memoryUse: MemoryUse
   diskUse: DiskUse
+  /** See `reserveOf`. */
+  diskReserve?: number | undefined
   /** The round trips that this member has announced. */
   roundTrips: readonly RoundTrip[]
   /** Real time for which the leadership does not move to the middle of the voters, in ms. See `leader-placement.ts`. */

@@ -160,7 +160,8 @@ export class AdminServer {
       else await sendState(link, member, request.action === 'read-stale', isQuestion)
       return CloseReasons.Success
     } catch (error) {
-      if (MosaikError.is(error, 'ERR_INVALID_OPTION') || MosaikError.is(error, 'ERR_HANDLER_FAILED')) return because(CannotLead, error)
+      if (MosaikError.is(error) && ['ERR_INVALID_OPTION', 'ERR_HANDLER_FAILED', 'ERR_FULL'].includes(error.code))
+        return because(CannotLead, error)
       const isLate = MosaikError.is(error, 'ERR_TIMEOUT') || MosaikError.is(error, 'ERR_OFFLINE')
       return because(isLate ? CloseReasons.Timeout : GroupCloseReasons.Departed, error)
     }

@@ -18,10 +18,19 @@ const TABLE = `SELECT list.type, sql FROM pragma_table_list(:name) AS list, main
 const PLAIN_TABLE = "SELECT iif(rootpage = 0, 'virtual', type) AS type, sql FROM main.sqlite_schema WHERE type = 'table' AND name = :name"
 /** Heap that the rows of one statement may take before its further rows are recorded in a table, in bytes. */
 const HEAP_BYTES = 8 * 2 ** 20
+/** The same while the volumes have no room for that table. The statement then fails. */
+const MAX_HEAP_BYTES = 64 * 2 ** 20
+const PAGE_BYTES = 4_096
 /** Heap that an argument of a function takes beside its data, in bytes. */
 const ARGUMENT_BYTES = 24
 /** A function takes at most 1 000 arguments. */
 const MAX_COLUMNS = 990
+
+/** The bytes of rows that a command may still change, while the volumes are short. */
+interface Budget {
+  bytes: number
+  exceeded(): Error
+}
 
 /**
  * Sums up the changes of a database. It adds a checksum of each new row and subtracts that of each old one, so the order
@@ -43,13 +52,15 @@ export class ChangeDigest {
   #heap = 0
   #rowBytes = 0
   #hasRecorded = false
+  #budget: Budget | undefined
 
   constructor(db: DatabaseSync) {
     this.#db = db
     db.exec(`CREATE TEMP TABLE _mosaik_rows (sign REAL, seed REAL, ${SLOTS.join()});
       CREATE TEMP TABLE _mosaik_tally (sum INTEGER, bytes INTEGER); INSERT INTO _mosaik_tally VALUES (0, 0)`)
     db.function('_mosaik_fits', (columns) => {
-      const fits = this.#heap < HEAP_BYTES && (columns as number) <= MAX_COLUMNS
+      if (this.#budget !== undefined && this.#heap >= MAX_HEAP_BYTES) throw this.#budget.exceeded()
+      const fits = (this.#heap < HEAP_BYTES || this.#budget !== undefined) && (columns as number) <= MAX_COLUMNS
       this.#hasRecorded ||= !fits
       return Number(fits)
     })
@@ -59,7 +70,13 @@ export class ChangeDigest {
       this.#heap += this.#rowBytes + ARGUMENT_BYTES * length
       return rowChecksum(values, seed as number, length)
     })
-    db.function('_mosaik_bytes', () => this.#rowBytes)
+    db.function('_mosaik_bytes', (sign) => {
+      const budget = this.#budget
+      // SQLite does not write the further pages of a large row that it removes.
+      if (budget !== undefined) budget.bytes -= sign === 1 ? this.#rowBytes : Math.min(this.#rowBytes, PAGE_BYTES)
+      if (budget !== undefined && budget.bytes < 0) throw budget.exceeded()
+      return (sign as number) * this.#rowBytes
+    })
     this.#recorded = db.prepare('SELECT * FROM _mosaik_rows ORDER BY rowid')
     this.#recorded.setReturnArrays(true)
     this.#add = db.prepare('UPDATE _mosaik_tally SET sum = (sum + ?) & 0xffffffff, bytes = bytes + ?')
@@ -73,6 +90,10 @@ export class ChangeDigest {
   /** Bytes by which the rows have grown since the last checkpoint, as of the last `settle`. */
   get growth(): number {
     return Number(this.#tally.get()?.['bytes'])
+  }
+
+  onCommand(budget: Budget | undefined): void {
+    this.#budget = budget
   }
 
   onStatement(): void {
@@ -172,7 +193,7 @@ function countRow(table: string, columns: readonly string[], row: 'new' | 'old')
   const seed = `${crc32(table)}.0`
   const values = columns.map((name) => `${row}.${quotedName(name)}`)
   let statements = `UPDATE _mosaik_tally SET sum = (sum + ${sign} * _mosaik_sum(${seed}, ${values.slice(0, MAX_COLUMNS).join()})) & 0xffffffff,
-    bytes = bytes + ${sign} * _mosaik_bytes() WHERE rowid = 1 AND _mosaik_fits(${values.length});`
+    bytes = bytes + _mosaik_bytes(${sign}) WHERE rowid = 1 AND _mosaik_fits(${values.length});`
   for (let isFirst = true; values.length > 0; isFirst = false) {
     const part = SLOTS.map(() => values.shift() ?? 'NULL').join()
     statements += `INSERT INTO _mosaik_rows SELECT ${values.length === 0 ? sign : 0}, ${isFirst ? seed : 'NULL'}, ${part} WHERE changes() = ${isFirst ? 0 : 1};`

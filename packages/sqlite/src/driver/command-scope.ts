@@ -30,8 +30,8 @@ export class CommandScope {
   hasEditedSchema = false
   usesTemp = false
   defersKeys = false
-  /** See `CompiledStatement.grows`. */
-  hasGrown = false
+  /** Highest `ChangeDigest.growth` with which the command may end. Set while the volumes are full. */
+  maxGrowth: number | undefined
   /** Checksum of the writes to virtual tables. */
   checksum = 0
   /** An error that undoes the command, even if the user's code catches it. */

@@ -1,14 +1,15 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
+import type { ApplyContext } from '@mosaik/raft'
 import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
-import { scriptStepOf, splitStatements, statementKind, type StatementKind, withoutRollbacks } from '../logic/sql-text.ts'
+import { fillsNewObject, scriptStepOf, splitStatements, statementKind, type StatementKind, withoutRollbacks } from '../logic/sql-text.ts'
 import { ChangeDigest, parametersChecksum } from './change-digest.ts'
 import { CommandScope, type ScopeHost, sqliteError } from './command-scope.ts'
 import { type CompiledStatement, type Footprint, type Mode, StatementCompiler } from './compiler.ts'
 import { countsViolations, deferKeys, reloadSchema, takeViolations } from './foreign-keys.ts'
 import { ReplacedFunctions, type StatementRun } from './functions.ts'
 import { lastIdQueries, lastIdRefusal } from './last-id.ts'
-import { checkDrop, checkTemporaryTables, refused, untilUpgrade, writeInQuery } from './refusals.ts'
+import { checkDrop, checkTemporaryTables, noGrowth, refused, tooManyRows, untilUpgrade, writeInQuery } from './refusals.ts'
 import { collectRows, OpenRows } from './rows.ts'
 import { finalize, localFailure } from './runtime.ts'
 
@@ -19,8 +20,7 @@ export interface CommandTerms {
   readonly now?: number | undefined
   readonly seed?: string | undefined
   readonly isBelowLevel?: boolean | undefined
-  /** Whether the command is undone if it makes the database grow. */
-  readonly isFull?: boolean | undefined
+  readonly shortage?: ApplyContext['shortage']
 }
 
 /** Runs the user's statements within a database's open transaction, which they can neither end nor leave. */
@@ -81,15 +81,16 @@ export class GuardedConnection {
   }
 
   /** Runs a command atomically. If `work` throws, its changes are undone and the error is returned. */
-  write<Reply>(work: () => Reply, { now, seed, isBelowLevel, isFull }: CommandTerms): Reply | Error {
+  write<Reply>(work: () => Reply, { now, seed, isBelowLevel, shortage }: CommandTerms): Reply | Error {
     this.throwIfFailed()
-    const room = isFull === true ? this.changes.growth : undefined
     for (const statement of this.#begin) statement.run()
     const scope = (this.#scope = new CommandScope(this.#host, { now, seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll))
+    if (shortage?.isFull === true) scope.maxGrowth = this.changes.growth
+    this.changes.onCommand(shortage && { bytes: shortage.maxBytes, exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)) })
     let reply: Reply | Error
     try {
       reply = this.#call(isBelowLevel === true ? 'below level' : 'command', work)
-      if (!Error.isError(reply)) this.#attempt(() => this.#finish(scope, room))
+      if (!Error.isError(reply)) this.#attempt(() => this.#finish(scope))
     } catch (cause) {
       reply = Error.isError(cause) ? cause : new Error(String(cause), { cause })
     }
@@ -141,6 +142,7 @@ export class GuardedConnection {
       const compiled = this.#take(sql)
       const undoes = compiled.kind === 'savepoint' && /ROLLBACK/i.test(sql)
       try {
+        if (compiled.grows === true && scope?.maxGrowth !== undefined) throw (scope.doom ??= noGrowth())
         if (undoes || compiled.changesStatistics === true) this.#readAhead()
         const result = this.#step({ agreed: scope?.agreed, pure: compiled.pure }, () => use(compiled.statement, compiled.kind))
         if (scope !== undefined && compiled.writesVirtualTable === true)
@@ -199,21 +201,16 @@ export class GuardedConnection {
     return this.#compiler.guarded(work)
   }
 
-  /** Does for a command what a COMMIT and the end of a connection would do. While the volume is full, it may not grow beyond `room`. */
-  #finish(scope: CommandScope, room: number | undefined): void {
+  /** Does for a command what a COMMIT and the end of a connection would do. */
+  #finish(scope: CommandScope): void {
     scope.end()
     if ((this.#hasDeferredKeys || scope.defersKeys) && takeViolations(this.#db))
       throw sqliteError('FOREIGN KEY constraint failed', CONSTRAINT_FOREIGNKEY)
     this.changes.settle(scope.checksum)
-    if (room !== undefined && (scope.hasGrown || this.changes.growth > room))
-      throw new MosaikError(
-        'ERR_FULL',
-        "the command would make the database grow, and the members' volumes are full; delete rows, or enlarge the volumes",
-      )
+    if (scope.maxGrowth !== undefined && this.changes.growth > scope.maxGrowth) throw noGrowth()
   }
 
-  #afterStatement(scope: CommandScope, { kind, grows, changesStatistics, lastIds }: CompiledStatement): void {
-    scope.hasGrown ||= grows === true
+  #afterStatement(scope: CommandScope, { kind, changesStatistics, lastIds }: CompiledStatement): void {
     // SQLite reads the statistics only with the schema, so a member that has restarted would choose other plans.
     if (changesStatistics === true) {
       scope.hasEditedSchema = true
@@ -275,7 +272,7 @@ export class GuardedConnection {
       kind,
       keyNeed,
       writesVirtualTable,
-      grows: writesVirtualTable ? !/^DELETE/i.test(text) : /^CREATE\s+(?!TEMP)/i.test(text),
+      grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(text),
       changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
       pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
       lastIds: unguarded.flatMap(([schema, table]) =>

@@ -1,5 +1,5 @@
-import { closeSync, fdatasyncSync, openSync } from 'node:fs'
-import type { DatabaseSync } from 'node:sqlite'
+import { closeSync, fdatasyncSync, openSync, statfsSync } from 'node:fs'
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { GuardedConnection } from './connection.ts'
 import { readAt, withFile } from './files.ts'
 import { PageView } from './page-view.ts'
@@ -37,6 +37,10 @@ export class DatabaseFile {
   readonly #pageSize: number
   #views: PageView[] = []
   #viewsOpened = 0
+  /** Number of pages that were in use at the last commit. */
+  #usedPages = 0
+  readonly #pageCount: StatementSync
+  readonly #freeCount: StatementSync
   /** The last commit. A reader in another program can keep its frames from being copied. */
   #last = { pages: 0, salt: 0n, frames: 0, isCopied: true }
 
@@ -52,6 +56,8 @@ export class DatabaseFile {
     this.note = storedNote(db)
     this.rulesVersion = Number(db.prepare('SELECT rules FROM _mosaik').get()?.['rules'])
     this.#pageSize = pragmaNumber(db, 'page_size')
+    this.#pageCount = db.prepare('PRAGMA page_count')
+    this.#freeCount = db.prepare('PRAGMA freelist_count')
     this.connection = new GuardedConnection(db, path)
     this.#copyBackAndBegin()
     this.#resources = resources.move()
@@ -62,6 +68,17 @@ export class DatabaseFile {
     return (this.#last.pages + this.#last.frames) * this.#pageSize
   }
 
+  /** See `DiskStateMachine.pageUse`. Undefined once SQLite has failed, which the next command reports. */
+  get pageUse(): { readonly grown: number; readonly reusable: number } | undefined {
+    try {
+      const free = Number(this.#freeCount.get()?.['freelist_count'])
+      const used = Number(this.#pageCount.get()?.['page_count']) - free
+      return { grown: Math.max(0, used - this.#usedPages) * this.#pageSize, reusable: free * this.#pageSize }
+    } catch {
+      return undefined
+    }
+  }
+
   /** Whether the main file alone has the last commit. */
   get isWhole(): boolean {
     return this.#last.isCopied
@@ -70,15 +87,25 @@ export class DatabaseFile {
   commit(note: Uint8Array): void {
     this.connection.throwIfFailed()
     this.#db.prepare('UPDATE _mosaik SET note = ?, rules = CAST(? AS INTEGER)').run(note, this.rulesVersion)
-    // Pages are not part of the replicated state, so each member decides alone.
-    if (pragmaNumber(this.#db, 'freelist_count') > this.#last.pages / 10) this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`)
+    this.#giveBackPages()
     this.connection.changes.reset()
     this.#db.exec('COMMIT')
     this.#copyBackAndBegin()
   }
 
+  /** Pages are not part of the replicated state, so each member decides alone. Moving a page takes room in the write-ahead log. */
+  #giveBackPages(): void {
+    const free = pragmaNumber(this.#db, 'freelist_count')
+    if (free === 0) return
+    const { bavail, bsize } = statfsSync(this.path)
+    const room = (bavail * bsize) / this.#pageSize
+    const pages = Math.floor(Math.min(VACUUM_PAGES, room / 4))
+    if (pages > 0 && free > Math.min(this.#last.pages, room) / 10) this.#db.exec(`PRAGMA incremental_vacuum(${pages})`)
+  }
+
   #copyBackAndBegin(): void {
     const pages = pragmaNumber(this.#db, 'page_count')
+    this.#usedPages = pages - pragmaNumber(this.#db, 'freelist_count')
     this.#views = this.#views.filter((view) => view.isOpen)
     withFile(`${this.path}-wal`, 'r', (wal) => {
       const salt = walSalt(wal)

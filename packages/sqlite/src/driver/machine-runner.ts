@@ -5,6 +5,7 @@ import { closedError } from '@mosaik/core/internal'
 import type { CheckpointBackup, SnapshotReceiver } from '@mosaik/raft'
 import type { SqliteDatabase } from '../types.ts'
 import type { CommandTerms, GuardedConnection } from './connection.ts'
+import type { DatabaseFile } from './database-file.ts'
 import { fileBytes } from './files.ts'
 import { refused } from './refusals.ts'
 import { copyBackup, noteOfBackup } from './restore.ts'
@@ -36,6 +37,10 @@ export class MachineRunner {
 
   get bytes(): number {
     return this.#files?.bytes ?? 0
+  }
+
+  get pageUse(): DatabaseFile['pageUse'] {
+    return this.#files?.current.pageUse
   }
 
   get queryFailure(): Error | undefined {

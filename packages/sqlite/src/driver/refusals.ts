@@ -75,3 +75,14 @@ export function checkTemporaryTables(db: DatabaseSync): void {
   if (db.prepare(UNFIT_TEMP).get() !== undefined)
     throw refused('a TEMP table that is virtual, or has a foreign key, AUTOINCREMENT or statistics,', 'create an ordinary one')
 }
+
+const SQLITE_FULL = 13
+
+function noRoom(why: string): MosaikError {
+  return Object.assign(new MosaikError('ERR_FULL', `the members' volumes are full, and ${why}, or enlarge the volumes`), {
+    errcode: SQLITE_FULL,
+  })
+}
+
+export const noGrowth = (): MosaikError => noRoom('the command would add data; delete rows')
+export const tooManyRows = (bytes: number): MosaikError => noRoom(`the command changes over ${bytes} bytes of rows; split it`)

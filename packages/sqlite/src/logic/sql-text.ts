@@ -68,3 +68,8 @@ export function scriptStepOf(statement: string): ScriptStep | undefined {
   const text = withoutLayout(statement)
   return (Object.keys(SCRIPT_STEPS) as ScriptStep[]).find((step) => SCRIPT_STEPS[step].test(text))
 }
+
+/** Whether a statement creates an index, or a table from a query. No trigger sees those rows. */
+export function fillsNewObject(statement: string): boolean {
+  return /^CREATE\s+(?:(?:UNIQUE\s+)?INDEX|TABLE[^(]*\sAS)\b/i.test(masked(statement))
+}

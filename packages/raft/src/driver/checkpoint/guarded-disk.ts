@@ -40,6 +40,10 @@ export class GuardedDisk {
     return note
   }
 
+  get pageUse(): AnyDiskMachine['pageUse'] {
+    return this.isOpen ? this.#machine.pageUse : undefined
+  }
+
   get queryFailure(): Error | undefined {
     return this.#machine.queryFailure
   }

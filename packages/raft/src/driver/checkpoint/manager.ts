@@ -1,5 +1,6 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import { assert, deadline, isBytes } from '@mosaik/core/internal'
+import { DISK } from '../../logic/disk-use.ts'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import { isDisputed } from '../../logic/snapshot/dispute.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
@@ -126,6 +127,10 @@ export class CheckpointManager implements StateKeeper {
     return this.#disk.bytes
   }
 
+  get pageUse(): GuardedDisk['pageUse'] {
+    return this.#disk.pageUse
+  }
+
   get whyDamaged(): string | undefined {
     const { error } = this.#damage
     return error === undefined ? this.watch.whyHeld : `its state is damaged, and no other member has sent a whole one yet: ${error.message}`
@@ -246,6 +251,7 @@ export class CheckpointManager implements StateKeeper {
     this.#write({ ...meta, root })
     this.watch.onCheckpoint(meta.index)
     this.counts.taken++
+    this.#shortenLog()
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
   }
 
@@ -311,6 +317,7 @@ export class CheckpointManager implements StateKeeper {
     this.#aside.tick(now)
     this.watch.tick(this.signal)
     if (this.#damage.error !== undefined || this.watch.fetchFrom !== undefined) this.#repair(now)
+    this.#shortenLog()
     this.#differences.tick(now, this.newest?.meta)
     env.metrics.onDisk(this.describe(), state !== undefined && isDisputed(state))
     if (state?.leading === undefined || this.watch.isHeld) return
@@ -342,6 +349,14 @@ export class CheckpointManager implements StateKeeper {
   closeFiles(): Promise<void> {
     this.watch.close()
     return this.#disk.close()
+  }
+
+  /** Gives up the stored log behind the checkpoint while the volume is short. Followers still get it from memory. */
+  #shortenLog(): void {
+    const { state, env } = this.#context
+    const base = state?.snapshot
+    if (this.room.use < DISK.short || base === undefined || base.index > (state?.stored ?? 0)) return
+    if (base.index > (env.store.snapshot?.at.index ?? 0)) this.startLogAfter({ ...base, root: '' })
   }
 
   #nextRoot(): string {

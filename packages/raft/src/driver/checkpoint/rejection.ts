@@ -4,6 +4,7 @@ import { MosaikError } from '@mosaik/core'
 const PREFIX = Buffer.from('\xffmosaik: error', 'latin1')
 /** Longest text that is kept of an error, in characters. Every checkpoint holds the latest replies. */
 const MAX_TEXT = 2_048
+const SQLITE_FULL = 13
 
 export function encodeRejection(error: Error): Uint8Array {
   const fields = ['name', 'message', 'code', 'errcode'].map((name) => {
@@ -16,7 +17,13 @@ export function encodeRejection(error: Error): Uint8Array {
 /** Returns the caller's error, if the command at `offset` in a batch of `count` has such a reply. */
 export function rejectionIn(reply: Uint8Array, offset: number, count: number): MosaikError | undefined {
   if (!PREFIX.equals(reply.subarray(0, PREFIX.length))) return undefined
-  const { message, ...fields } = JSON.parse(new TextDecoder().decode(reply.subarray(PREFIX.length))) as { message: string }
+  const { message, ...fields } = JSON.parse(new TextDecoder().decode(reply.subarray(PREFIX.length))) as {
+    message: string
+    code?: unknown
+    errcode?: unknown
+  }
   const where = count === 1 ? '' : ` (in command ${offset + 1} of ${count}; the others have run too, each on its own)`
-  return new MosaikError('ERR_HANDLER_FAILED', message + where, { cause: Object.assign(new Error(message), fields) })
+  // `ERR_FULL` says that nothing was written, which the other commands of a batch may have.
+  const isFull = fields.code === 'ERR_FULL' && fields.errcode === SQLITE_FULL && count === 1
+  return new MosaikError(isFull ? 'ERR_FULL' : 'ERR_HANDLER_FAILED', message + where, { cause: Object.assign(new Error(message), fields) })
 }

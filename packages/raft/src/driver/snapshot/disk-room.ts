@@ -1,3 +1,4 @@
+import type { DiskStateMachine } from '../../disk-machine.ts'
 import { DISK, type DiskUse, nextSnapshotBytes } from '../../logic/disk-use.ts'
 import { storageError } from '../../storage/errors.ts'
 import type { DriverContext } from '../context.ts'
@@ -6,22 +7,24 @@ import type { StoreVolume, VolumeUser } from '../volume.ts'
 /** Shortest time between two compactions of a collection's log while its disk has room, ms. */
 const COMPACT_MS = 5 * 60_000
 
+type MachineFiles = Pick<DiskStateMachine<unknown, unknown, unknown>, 'pageUse'> & { readonly diskBytes: number }
+
 /** Keeps room for a member's next snapshot: it reports the need to the {@link StoreVolume}, and frees what the log can spare. */
 export class DiskRoom implements VolumeUser {
   lacksRoom = false
   readonly #context: DriverContext
-  readonly #keeper: { readonly diskBytes: number }
+  readonly #keeper: MachineFiles
   /** Undefined for a store in memory, and until the store has been measured. */
   #volume: StoreVolume | undefined
   #joining: Promise<void> | undefined
   /** The state's size in memory at the stored snapshot, in bytes. */
   #stateBytes = 0
-  /** `LogStore.bytes` at the last write. */
+  /** `LogStore.bytes` at the last write, plus what the next checkpoint needed then. */
   #logBytes = 0
   #save: { readonly bytes: number; written: number } | undefined
   #compactedAt: number
 
-  constructor(context: DriverContext, keeper: { readonly diskBytes: number }) {
+  constructor(context: DriverContext, keeper: MachineFiles) {
     this.#keeper = keeper
     this.#context = context
     this.#compactedAt = context.env.clock.monotonic()
@@ -29,6 +32,14 @@ export class DiskRoom implements VolumeUser {
 
   get use(): DiskUse {
     return this.#volume?.use ?? 0
+  }
+
+  get reserve(): number | undefined {
+    return this.#volume?.reserve
+  }
+
+  get reusable(): number {
+    return this.#keeper.pageUse?.reusable ?? 0
   }
 
   get isFullOfStores(): boolean {
@@ -42,6 +53,9 @@ export class DiskRoom implements VolumeUser {
 
   get needed(): number {
     const { env, state } = this.#context
+    const { pageUse } = this.#keeper
+    // A checkpoint writes new pages twice: to SQLite's own log, and to the file.
+    if (pageUse !== undefined) return 2 * pageUse.grown
     const stored = env.store.snapshot?.bytes ?? 0
     const { bytes } = env.machine
     // A state of unknown size is assumed to have grown by the log since the last snapshot.
@@ -67,8 +81,9 @@ export class DiskRoom implements VolumeUser {
   /** Called after each write to the log. */
   onWritten(): void {
     const { store } = this.#context.env
-    this.#volume?.watch(store, Math.max(0, store.bytes - this.#logBytes))
-    this.#logBytes = store.bytes
+    const bytes = store.bytes + 2 * (this.#keeper.pageUse?.grown ?? 0)
+    this.#volume?.watch(store, Math.max(0, bytes - this.#logBytes))
+    this.#logBytes = bytes
   }
 
   tick(now: number): void {

@@ -1,4 +1,5 @@
 import type { EntryData, RunData, Span } from '../entry.ts'
+import { shortageOf } from '../full-voters.ts'
 import { TIME_LEVEL } from '../level.ts'
 import { forgetFormerVoters } from '../membership/absence.ts'
 import { noteVacancy } from '../membership/vacancy.ts'
@@ -26,7 +27,10 @@ export function appendTime(s: State): void {
   leading.inheritsTime ??= hasTimeLevel(s)
   if (!leading.inheritsTime && (leading.level ?? 0) < TIME_LEVEL) return
   leading.timedAt = wallTime
-  appendOwn(s, { kind: 'time', now: wallTime, key: s.prng.bytes(KEY_BYTES) })
+  const shortage = s.options.limits.adoptsOwnSnapshot === true ? shortageOf(s) : undefined
+  // Changes take room until their checkpoint, which also frees the log and the room of deleted rows.
+  if (shortage !== undefined && s.lastMark <= s.applied) s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
+  appendOwn(s, { kind: 'time', now: wallTime, key: s.prng.bytes(KEY_BYTES), ...(shortage && { shortage }) })
 }
 
 function hasTimeLevel({ holdings, log, applied }: State): boolean {
