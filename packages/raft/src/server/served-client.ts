@@ -58,6 +58,7 @@ export class ServedClient implements CallingClient, FeedClient {
   /** The last frame's index, and the status as of the last frame. */
   #sent = { index: 0, key: [] as readonly unknown[] }
   #largestFrame = 0
+  #isQuerying = false
   #pingedAt: number | null = null
 
   constructor(link: Link, member: GroupMember, source: FeedSource, proof: Uint8Array) {
@@ -96,7 +97,12 @@ export class ServedClient implements CallingClient, FeedClient {
     if (this.#ending.signal.aborted) return
     const { forwarded } = this.#member.calls
     this.#ending.abort()
-    this.#link.abort(reason)
+    // A query that has made the member start again must get its error, or else the client would try it on every member.
+    if (this.#isQuerying)
+      this.#member.env.clock.turn(() => {
+        void this.#link.close(reason)
+      })
+    else this.#link.abort(reason)
     forwarded.clients.delete(this)
     for (const session of this.#sessions) forwarded.forget(session)
     this.#subscription?.close(reason.code === CloseReasons.UnexpectedClose.code)
@@ -202,10 +208,13 @@ export class ServedClient implements CallingClient, FeedClient {
       this.#send(false) // the link's queue shows whether there is room for the next answer
     }
     let answer: ReturnType<FeedSubscription['answer']>
+    this.#isQuerying = true
     try {
       answer = (this.#subscription as FeedSubscription).answer(question)
     } catch (error) {
       return respond(null, queryFailureOf(error))
+    } finally {
+      this.#isQuerying = false
     }
     if (!(answer instanceof Promise)) return respond(answer, null)
     answer.then(

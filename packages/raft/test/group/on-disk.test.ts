@@ -432,3 +432,26 @@ it('a member ends the links of its clients when it replaces its state', async ()
   })
   expect((await cluster.run(client.execute('second'))).reply).toBe(2)
 })
+
+it.each(['member', 'client'])("a %s's query that loses the changes since the checkpoint runs once, and fails alone", async (caller) => {
+  await using rig = await start()
+  const { cluster, follower, all } = rig
+  let runs = 0
+  for (const { machine } of all) {
+    const { query, recover } = machine
+    machine.recover = () => ((machine.queryFailure = undefined), recover())
+    machine.query = (isHuge) => {
+      if (!isHuge) return query()
+      runs++
+      recover()
+      throw (machine.queryFailure = new Error('no room to sort'))
+    }
+  }
+  const outsider = await cluster.add({ key: groupKey('other') })
+  const client = outsider.groups.join({ key: groupKey('simulated group'), machine: journal({}), consensus: 'fast', copy: false })
+  const group = caller === 'client' ? client : follower.group
+  await cluster.run(group.execute('first'))
+  const outcomes = await cluster.run(Promise.allSettled([group.query(true), group.query(false)]))
+  expect(outcomes).toMatchObject([{ reason: { message: 'no room to sort' } }, { value: { result: ['first'] } }])
+  expect(runs).toBe(1)
+})

@@ -185,7 +185,7 @@ export class PendingReads {
     const slice = timeSlice(this.#clock)
     let done = 0
     for (const read of batch.reads) {
-      if (slice.isOver) break
+      if (slice.isOver || !batch.isConfirmed) break
       done++
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue

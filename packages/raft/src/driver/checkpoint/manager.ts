@@ -180,7 +180,10 @@ export class CheckpointManager implements StateKeeper {
     } finally {
       const failure = this.#disk.queryFailure
       if (isDamage(failure)) this.#damage.report(failure as Error)
-      else if (failure !== undefined) life.reload(`a query has lost the changes since the last checkpoint (${failure.message})`)
+      else if (failure !== undefined) {
+        this.#context.env.logger.warn('a query has failed, and this member must apply its latest commands again: %s', failure.message)
+        life.reload('a query has lost the changes since the last checkpoint')
+      }
     }
   }
 
