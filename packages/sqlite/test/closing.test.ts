@@ -1,9 +1,12 @@
+import { fileLog } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../tools/test/time.ts'
 import { startCluster } from './cluster.ts'
 import { contents, sqlMachine } from './support.ts'
 
 const INSERT = 'INSERT INTO t VALUES (1)'
+/** A slow disk commits a mark together with the commands behind it. */
+const storage = ({ disk, endpoint: { clock } }) => fileLog('/log', { disk: disk.mount({ clock, latency: { min: 10, max: 30 } }) })
 
 function countingMachine() {
   const machine = sqlMachine('CREATE TABLE t (v)')
@@ -21,7 +24,7 @@ describe.each(Array.from({ length: sized(1, 10) }, (_, i) => i + 1))('under load
   it.each(['012', '0 1 2', '1 2 0', '1 0 2', '12 0', '01 2'])(
     'members that stop in the order %s save all they have applied',
     async (order) => {
-      const cluster = await startCluster(countingMachine, { seed, latency: { min: 2, max: 20 } })
+      const cluster = await startCluster(countingMachine, { seed, storage, latency: { min: 2, max: 20 } })
       const leader = await cluster.settled()
       const members = [leader, ...cluster.members.filter((member) => member !== leader)]
       let acknowledged = 0
@@ -36,7 +39,7 @@ describe.each(Array.from({ length: sized(1, 10) }, (_, i) => i + 1))('under load
       }
       write()
       for (const step of order.split(' ')) {
-        await cluster.pass(100)
+        await cluster.pass(250)
         const began = cluster.now
         await cluster.run(Promise.all(Array.from(step, (i) => members[i].group.close())))
         expect(cluster.now - began).toBeLessThan(1_000)
