@@ -1,4 +1,4 @@
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { createNetwork, groupKey } from '@mosaik/node'
 import { sqliteMachine } from '@mosaik/sqlite'
 import { LISTEN } from '../listen.ts'
@@ -13,6 +13,8 @@ export interface SqliteOptions {
 }
 
 const IN_FLIGHT = 64
+/** Number of rows among which a read chooses. The warm-up has written them. */
+const READ_ROWS = 1_000
 
 /** Runs one of three members of a replicated SQLite, with default timing. Its writes are those of `dqlite-benchmark`. */
 export async function run({ dataDir, bootstrap, schema, restore }: SqliteOptions): Promise<void> {
@@ -22,16 +24,17 @@ export async function run({ dataDir, bootstrap, schema, restore }: SqliteOptions
     setup: (db) => db.exec(schema),
     apply: (db, [key, value]: [string, string]) =>
       void db.prepare('INSERT OR REPLACE INTO model (key, value) VALUES (?, ?)').run(key, value),
-    query: (db, _: null) => Number(db.prepare('SELECT max(rowid) AS last FROM model').get()?.['last']),
+    query: (db, id: number | null) =>
+      id === null ? db.prepare('SELECT max(rowid) AS last FROM model').get() : db.prepare('SELECT * FROM model WHERE rowid = ?').get(id),
   })
   const group = network.groups.join({ key: groupKey('bench'), machine, ...(restore !== undefined && { restore: { from: restore } }) })
   const value = randomBytes(512).toString('hex')
   const write = (key: string = randomUUID().replaceAll('-', '')): Promise<unknown> => group.execute([key, value])
-  const rows = async (): Promise<number> => (await group.query(null)).result
+  const rows = async (): Promise<number> => Number((await group.query(null)).result?.['last'])
   tell({ type: 'listening', addresses: network.local.addresses })
   await network.ready()
   await rows()
-  serveLoads({ write })
+  serveLoads({ write, read: () => group.query(randomInt(1, READ_ROWS + 1)) })
   tell({ type: 'ready', at: now() })
   const figures: Readonly<Record<string, (argument: never) => Promise<number> | number>> = {
     rows,

@@ -61,9 +61,9 @@ class Members implements AsyncDisposable {
     return Math.max(...(await Promise.all(this.all.map((_, number) => this.measure(number, figure)))))
   }
 
-  /** Returns the inserts per second while each member has its share of calls in flight. */
-  async rate(shares: readonly number[], ms: number): Promise<number> {
-    for (const [number, child] of this.all.entries()) child.tell({ type: 'load', what: 'write', concurrency: shares[number], ms })
+  /** Returns the calls per second while each member has its share of calls in flight. */
+  async rate(shares: readonly number[], ms: number, what: 'write' | 'read' = 'write'): Promise<number> {
+    for (const [number, child] of this.all.entries()) child.tell({ type: 'load', what, concurrency: shares[number], ms })
     return (await Promise.all(this.all.map((child) => child.next<Closed>('loaded')))).reduce((sum, { rate }) => sum + rate, 0)
   }
 
@@ -95,6 +95,7 @@ const inserts: Section = {
   rows: [
     { name: "inserts of 1 kB, 64 in flight ÷ dqlite's best", ours: 'many', peer: 'dqlite', unit: '/s', goal: 20 },
     { name: 'the same with one in flight', ours: 'one', peer: 'dqlite', unit: '/s' },
+    { name: 'strong point reads, 64 in flight', ours: 'reads', unit: '/s' },
   ],
   async run(context) {
     const { current, runs, ms } = context
@@ -102,6 +103,7 @@ const inserts: Section = {
     await using members = new Members(current, room.path)
     await members.found()
     const many = (): Promise<number> => members.rate([22, 21, 21], ms)
+    const reads = (): Promise<number> => members.rate([22, 21, 21], ms, 'read')
     const one = async (): Promise<number> => {
       let sum = 0
       for (const number of [0, 1, 2]) sum += await members.rate([0, 0, 0].with(number, 1), ms / 3)
@@ -109,8 +111,33 @@ const inserts: Section = {
     }
     const dqlite = (): Promise<number> => pause(CHECKPOINT_MS).then(() => dqliteRate(room.path, Math.ceil(ms / 1_000)))
     if (!hasDqlite) progress('dqlite is not installed (Debian: go-dqlite): its column stays empty')
-    for (const warm of [many, many, one]) await warm()
-    return await alternate('SQLite', runs, select(context, { many, one, dqlite: hasDqlite && dqlite }))
+    for (const warm of [many, many, one, reads]) await warm()
+    return await alternate('SQLite', runs, select(context, { many, one, reads, dqlite: hasDqlite && dqlite }))
+  },
+}
+
+const costs: Section = {
+  title: 'CPU time',
+  rows: [
+    { name: '200 migrations, CPU time ÷ plain `node:sqlite`', ours: 'migrations', peer: 'plain migrations', unit: 'ms', goal: 20 },
+    {
+      name: 'the same for two reports with `date()`, in a schema with default times',
+      ours: 'report',
+      peer: 'plain report',
+      unit: 'ms',
+      goal: 5,
+    },
+    { name: 'the same for 2 048 updates of one of 42 columns', ours: 'column', peer: 'plain column', unit: 'ms', goal: 9 },
+    { name: 'the same for an update of 100 000 rows', ours: 'rows', peer: 'plain rows', unit: 'ms' },
+  ],
+  async run({ current, runs, wanted }) {
+    const figures = new Map<string, number[]>()
+    for (const workload of wanted.filter((name) => !name.startsWith('plain'))) {
+      const child = current.launch('SQLite', 'sqlite-cost', { directory: roomFor('disk'), workload, runs })
+      const { ours, plain } = await child.next<{ ours: number[]; plain: number[] }>('measured', WAIT_MS).finally(() => child.stop())
+      figures.set(workload, ours).set(`plain ${workload}`, plain)
+    }
+    return figures
   },
 }
 
@@ -158,6 +185,6 @@ export const sqlite: Bench = {
   title: 'SQLite',
   isBuilt: true,
   run(settings, nats) {
-    return measureBuilt(this.title, [inserts, size], { ...settings, only: settings.rows }, nats)
+    return measureBuilt(this.title, [inserts, costs, size], { ...settings, only: settings.rows }, nats)
   },
 }
