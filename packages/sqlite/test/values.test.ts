@@ -201,7 +201,7 @@ it.each([
   'DELETE FROM _mosaik_tally',
   'RELEASE _mosaik',
   'SELECT sqlite_version()',
-  'SELECT _mosaik_bytes(1)',
+  'SELECT _mosaik_bytes()',
   'CREATE TABLE x (v CHECK(1/*_mosaik key 29*/))',
   catching('CREATE TEMP TABLE x (id INTEGER PRIMARY KEY AUTOINCREMENT)'),
   catching('CREATE TEMP TABLE x (id PRIMARY KEY, up REFERENCES x)'),
@@ -215,6 +215,7 @@ it('the digest of a large statement equals that of many small ones', () => {
     const machine = opened('CREATE TABLE t (v, a, b, c, d, e, f)')
     const rows = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${20 / count})`
     for (let i = 0; i < count; i++) machine.run(`${rows} INSERT INTO t (v, a, f) SELECT zeroblob(1e6), 'ü', 0.5 FROM n`)
+    for (let i = 0; i < count; i++) machine.run(`UPDATE t SET f = rowid WHERE rowid % ${count} = ${i}`)
     return machine.digest()
   })
   expect(whole).toEqual(parts)

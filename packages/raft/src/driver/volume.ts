@@ -96,8 +96,8 @@ export class StoreVolume {
   #review(): void {
     // Room within a file is of no use to the logs, so it counts for at most half of the reserve.
     const reusable = Math.min(this.#sum('reusable'), (this.reserve ?? 0) / 2)
-    const measured =
-      this.#space === undefined ? 0 : diskUseOf({ ...this.#space, free: this.#space.free + reusable }, this.#needed, this.use)
+    const space = this.#space && { ...this.#space, free: this.#space.free + reusable }
+    const measured = space === undefined ? 0 : diskUseOf(space, this.#needed, this.use)
     const use = this.users.values().some(({ lacksRoom }) => lacksRoom) ? DISK.exhausted : measured
     const now = this.#clock.monotonic()
     if (use > 0 || this.use > 0) this.#shortAt = now

@@ -7,7 +7,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
     file: 'raft/src/driver/snapshot/saver.ts',
     find: 'this.#onFailed(snapshot, error)',
     replacement: 'this.#context.fail(error as Error)',
-    also: [{ file: 'raft/src/driver/volume.ts', find: 'diskUseOf(this.#space, this.#needed, this.use)', replacement: '0' }],
+    also: [{ file: 'raft/src/driver/volume.ts', find: 'diskUseOf(space, this.#needed, this.use)', replacement: '0' }],
     invariant: 'room-can-be-freed',
     seed: 1015,
   },

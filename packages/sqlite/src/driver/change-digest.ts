@@ -25,6 +25,7 @@ const PAGE_BYTES = 4_096
 const ARGUMENT_BYTES = 24
 /** A function takes at most 1 000 arguments. */
 const MAX_COLUMNS = 990
+const ROW_FUNCTION = { varargs: true, useBigIntArguments: true }
 
 /** The bytes of rows that a command may still change, while the volumes are short. */
 interface Budget {
@@ -48,9 +49,9 @@ export class ChangeDigest {
   readonly #watched = new Map<string, unknown>()
   /** Hash of the schema, while all tables are watched. */
   #schema: string | undefined
-  /** Heap that the running statement has taken, and the size of its last row, in bytes. */
+  /** Heap that the running statement has taken, and the growth of its last row, in bytes. */
   #heap = 0
-  #rowBytes = 0
+  #rowGrowth = 0
   #hasRecorded = false
   #budget: Budget | undefined
 
@@ -58,26 +59,11 @@ export class ChangeDigest {
     this.#db = db
     db.exec(`CREATE TEMP TABLE _mosaik_rows (sign REAL, seed REAL, ${SLOTS.join()});
       CREATE TEMP TABLE _mosaik_tally (sum INTEGER, bytes INTEGER); INSERT INTO _mosaik_tally VALUES (0, 0)`)
-    db.function('_mosaik_fits', (columns) => {
-      if (this.#budget !== undefined && this.#heap >= MAX_HEAP_BYTES) throw this.#budget.exceeded()
-      const fits = (this.#heap < HEAP_BYTES || this.#budget !== undefined) && (columns as number) <= MAX_COLUMNS
-      this.#hasRecorded ||= !fits
-      return Number(fits)
-    })
-    db.function('_mosaik_sum', { varargs: true, useBigIntArguments: true }, (seed, ...values) => {
-      const length = Math.ceil(values.length / SLOTS.length) * SLOTS.length
-      this.#rowBytes = rowBytes(values, length)
-      this.#heap += this.#rowBytes + ARGUMENT_BYTES * length
-      return rowChecksum(values, seed as number, length)
-    })
-    db.function('_mosaik_bytes', (sign) => {
-      const budget = this.#budget
-      // SQLite does not write the further pages of a large row that it removes.
-      if (budget !== undefined) budget.bytes -= sign === 1 ? this.#rowBytes : Math.min(this.#rowBytes, PAGE_BYTES)
-      if (budget !== undefined && budget.bytes < 0) throw budget.exceeded()
-      return (sign as number) * this.#rowBytes
-    })
-    this.#recorded = db.prepare('SELECT * FROM _mosaik_rows ORDER BY rowid')
+    db.function('_mosaik_fits', (columns) => Number(this.#fits(columns as number)))
+    db.function('_mosaik_new', ROW_FUNCTION, (seed, ...values) => this.#count(1, seed as number, values))
+    db.function('_mosaik_old', ROW_FUNCTION, (seed, ...values) => this.#count(-1, seed as number, values))
+    db.function('_mosaik_bytes', () => this.#rowGrowth)
+    this.#recorded = db.prepare(`SELECT ${SLOTS.join()}, seed, sign FROM _mosaik_rows ORDER BY rowid`)
     this.#recorded.setReturnArrays(true)
     this.#add = db.prepare('UPDATE _mosaik_tally SET sum = (sum + ?) & 0xffffffff, bytes = bytes + ?')
     this.#tally = db.prepare('SELECT * FROM _mosaik_tally')
@@ -100,13 +86,38 @@ export class ChangeDigest {
     this.#heap = 0
   }
 
+  /** Begins the change of a row. Returns whether its values may pass through a function. */
+  #fits(columns: number): boolean {
+    if (this.#budget !== undefined && this.#heap >= MAX_HEAP_BYTES) throw this.#budget.exceeded()
+    const fits = (this.#heap < HEAP_BYTES || this.#budget !== undefined) && columns <= MAX_COLUMNS
+    this.#hasRecorded ||= !fits
+    this.#rowGrowth = 0
+    return fits
+  }
+
+  /** Returns what a new or an old row adds to the sum. */
+  #count(sign: 1 | -1, seed: number, values: readonly unknown[]): number {
+    const length = Math.ceil(values.length / SLOTS.length) * SLOTS.length
+    const bytes = rowBytes(values, length)
+    this.#heap += bytes + ARGUMENT_BYTES * values.length
+    this.#rowGrowth += sign * bytes
+    if (this.#budget !== undefined) {
+      // SQLite does not write the further pages of a large row that it removes.
+      this.#budget.bytes -= sign === 1 ? bytes : Math.min(bytes, PAGE_BYTES)
+      if (this.#budget.bytes < 0) throw this.#budget.exceeded()
+    }
+    return sign * rowChecksum(values, seed, length)
+  }
+
   /** Adds a command's `extra` checksum, and its recorded rows. Only a row's first part has a seed, and only its last part has a sign. */
   settle(extra: number): void {
     if (extra !== 0) this.#add.run(extra, 0)
     if (!this.#hasRecorded) return
     const total = { sum: 0, bytes: 0 }
     const row = { sum: 0, bytes: 0 }
-    for (const [sign, seed, ...values] of this.#recorded.iterate() as Iterable<unknown> as Iterable<[number, number | null]>) {
+    for (const values of this.#recorded.iterate() as Iterable<unknown> as Iterable<unknown[]>) {
+      const sign = values.pop() as number
+      const seed = values.pop() as number | null
       row.sum = rowChecksum(values, seed ?? row.sum)
       row.bytes = (seed === null ? row.bytes : 0) + rowBytes(values, SLOTS.length)
       total.sum = (total.sum + sign * row.sum) | 0
@@ -143,14 +154,12 @@ export class ChangeDigest {
     if (type !== 'table') return
     const described = this.#db.prepare("SELECT name FROM pragma_table_info(?, 'main')").all(table)
     const columns = described.map(({ name }) => name as string)
-    const added = countRow(table, columns, 'new')
-    const removed = countRow(table, columns, 'old')
     const guards = idGuards(table, sql, columns)
     const bodies = {
       'BEFORE INSERT': guards.beforeInsert,
-      'AFTER INSERT': added + guards.afterInsert,
-      'AFTER UPDATE': removed + added + guards.afterUpdate,
-      'AFTER DELETE': removed,
+      'AFTER INSERT': countRows(table, columns, 'new') + guards.afterInsert,
+      'AFTER UPDATE': countRows(table, columns, 'old', 'new') + guards.afterUpdate,
+      'AFTER DELETE': countRows(table, columns, 'old'),
     }
     for (const [event, body] of Object.entries(bodies)) {
       if (body !== '')
@@ -187,16 +196,23 @@ function rowBytes(values: readonly unknown[], length: number): number {
   return bytes
 }
 
-/** Returns the statements of a trigger that count a row. Each part is recorded only if the tally or the part before it says so. */
-function countRow(table: string, columns: readonly string[], row: 'new' | 'old'): string {
-  const sign = row === 'new' ? 1 : -1
+/** Returns the statements of a trigger that count its rows. */
+function countRows(table: string, columns: readonly string[], ...rows: readonly ('new' | 'old')[]): string {
   const seed = `${crc32(table)}.0`
-  const values = columns.map((name) => `${row}.${quotedName(name)}`)
-  let statements = `UPDATE _mosaik_tally SET sum = (sum + ${sign} * _mosaik_sum(${seed}, ${values.slice(0, MAX_COLUMNS).join()})) & 0xffffffff,
-    bytes = bytes + _mosaik_bytes(${sign}) WHERE rowid = 1 AND _mosaik_fits(${values.length});`
-  for (let isFirst = true; values.length > 0; isFirst = false) {
-    const part = SLOTS.map(() => values.shift() ?? 'NULL').join()
-    statements += `INSERT INTO _mosaik_rows SELECT ${values.length === 0 ? sign : 0}, ${isFirst ? seed : 'NULL'}, ${part} WHERE changes() = ${isFirst ? 0 : 1};`
+  const checksums: string[] = []
+  let records = ''
+  for (const row of rows) {
+    const values = columns.map((name) => `${row}.${quotedName(name)}`)
+    checksums.push(`_mosaik_${row}(${seed}, ${values.slice(0, MAX_COLUMNS).join()})`)
+    const parts: string[] = []
+    while (values.length > 0) {
+      const part = SLOTS.map(() => values.shift() ?? 'NULL').join()
+      const sign = values.length > 0 ? 0 : row === 'new' ? 1 : -1
+      parts.push(`SELECT ${sign}, ${parts.length === 0 ? seed : 'NULL'}, ${part}`)
+    }
+    // The first row is recorded unless the tally has changed, and the second if the first was. A negative limit is none.
+    records += `INSERT INTO _mosaik_rows ${parts.join(' UNION ALL ')} LIMIT ${records === '' ? 'changes() - 1' : '-changes()'};`
   }
-  return statements
+  return `UPDATE _mosaik_tally SET sum = (sum + ${checksums.join(' + ')}) & 0xffffffff, bytes = bytes + _mosaik_bytes()
+    WHERE rowid = 1 AND _mosaik_fits(${columns.length}); ${records}`
 }
