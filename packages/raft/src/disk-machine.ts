@@ -37,6 +37,10 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   applyRules?(rulesVersion: number, time?: Pick<ApplyContext, 'now' | 'seed'>): void
   /** @internal */
   readonly levelHooks?: LevelHooks
+  /** @internal Whether the group rises to `TIME_LEVEL` at once, whatever `compatibleWith` says. */
+  readonly needsTimeLevel?: boolean
+  /** @internal Whether a query is certain not to block its member, so that it can move with its client. */
+  neverBlocks?(query: Query): boolean
   /** Opens a view of the checkpoint that is the last one at this call. Only transfers and backups open views. */
   source(): CheckpointView | Promise<CheckpointView>
   /**

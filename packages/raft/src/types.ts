@@ -422,6 +422,8 @@ export interface Groups extends AsyncDisposable {
   readonly quorum?: number
   /** @internal The option `client`. */
   readonly isClient?: boolean
+  /** @internal Whether this node has none of `replicas`, `quorum` and `bootstrap`. */
+  readonly isStandalone?: boolean
   /** @internal Tells the groups this node's memory limit in bytes, and the share of it that is used. */
   reportMemory?(limit: number, share: number): void
   /**

@@ -1,5 +1,6 @@
 /**
- * A replicated SQLite database: a state machine whose state is a file in the node's data directory.
+ * A replicated SQLite database: a state machine whose state is a file in the node's data directory. `openSql` gives it to
+ * an ORM, and `sqliteMachine` runs your own commands on it.
  *
  * ```ts
  * import { sqliteMachine } from '@mosaik/sqlite'
@@ -17,3 +18,16 @@
  */
 export { sqliteMachine } from './machine.ts'
 export type { SqliteDatabase, SqliteMachineOptions, SqliteStatement } from './types.ts'
+export { SqlError } from './sql/logic/errors.ts'
+export { openSql } from './sql/open.ts'
+export type {
+  SqlArguments,
+  SqlClient,
+  SqlMode,
+  SqlOptions,
+  SqlResultSet,
+  SqlRow,
+  SqlStatement,
+  SqlTransaction,
+  SqlValue,
+} from './sql/types.ts'

@@ -30,10 +30,24 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
     options.migrations,
     (item, value: DatabaseWork | undefined) => check.callback(item, value ?? null) as DatabaseWork,
   )
-  return {
+  const own: Pick<DiskStateMachine<Command, Query, Result, Reply>, OwnParts> = {
     name,
     ...(version !== undefined && { version }),
     ...(codecs !== undefined && { codecs }),
+    apply: (command, context) => runner.write((db) => checkedReply(apply(db, command, userContext(context)), context), context) as Reply,
+    query: (asked) => runner.read((db, rulesVersion) => query(db, asked, { rulesVersion })),
+  }
+  return Object.assign(machineOn(runner, migrations), own)
+}
+
+type OwnParts = 'name' | 'version' | 'codecs' | 'apply' | 'query'
+
+/** Returns the parts of a machine that manage its files and rules. */
+export function machineOn(
+  runner: MachineRunner,
+  migrations: readonly DatabaseWork[],
+): Omit<DiskStateMachine<unknown, unknown, unknown>, OwnParts | 'neverBlocks'> {
+  return {
     rulesVersion: migrations.length,
     usesTime: true,
     engine: ENGINE,
@@ -46,8 +60,6 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
     get queryFailure() {
       return runner.queryFailure
     },
-    apply: (command, context) => runner.write((db) => checkedReply(apply(db, command, userContext(context)), context), context) as Reply,
-    query: (asked) => runner.read((db, rulesVersion) => query(db, asked, { rulesVersion })),
     applyRules: (rulesVersion, time = {}) => runner.migrateOrThrow(rulesVersion - 1, [migrations[rulesVersion - 1]], time),
     levelHooks: {
       begin: (time) => runner.beginLevel(time),
@@ -55,7 +67,7 @@ export function sqliteMachine<Command, Query, Result, Reply = void>(
     },
     recover: (directory, isDamaged = false) => runner.recover(directory, isDamaged),
     checkpoint: (note) => runner.use((files) => files.checkpoint(note)),
-    digest: () => runner.use((files) => files.current.connection.changes.digest()),
+    digest: () => runner.use((files) => files.current.connection.digest()),
     source: () => runner.use((files) => files.view()),
     receiver: () => runner.receiver(),
     openBackup: (path) => runner.openBackup(resolve(path)),

@@ -1,6 +1,6 @@
 import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
 import { diskTroubleOf, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
-import type { LevelHooks } from '../disk-machine.ts'
+import { isOnDisk, type LevelHooks } from '../disk-machine.ts'
 import { TIME_LEVEL } from '../logic/level.ts'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, StateMachine } from '../types.ts'
@@ -324,6 +324,11 @@ export class GuardedMachine {
     return Buffer.from(this.#queries.encode(query))
   }
 
+  /** See `ReadTerms.mayBlock`. */
+  mayBlock(query: unknown): boolean {
+    return !isOnDisk(this.unguarded) || this.unguarded.neverBlocks?.(query) !== true
+  }
+
   /** Like `query`, for the result of `encodeQuery`. */
   queryEncoded(query: Uint8Array): unknown {
     return this.unguarded.query(this.#queries.decode(query))
@@ -376,6 +381,7 @@ export class GuardedMachine {
 
 /** See `MergingStateMachine.minLevel`. */
 export function minLevelOf(machine: AnyMachine): number {
+  if (isOnDisk(machine) && machine.needsTimeLevel === true) return TIME_LEVEL
   return (mergingOf(machine) && (machine as { readonly minLevel?: number }).minLevel) ?? 0
 }
 

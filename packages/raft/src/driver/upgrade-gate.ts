@@ -1,5 +1,6 @@
 import { type PeerId, sleep } from '@mosaik/core'
 import { explained } from '@mosaik/core/internal'
+import { TIME_LEVEL } from '../logic/level.ts'
 import { missingVoters } from '../logic/membership/reachability.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
 import { hasPendingRules, rulesObstacle, rulesOf } from '../logic/rules.ts'
@@ -209,6 +210,7 @@ export class UpgradeGate implements Gate {
       return
     }
     this.#withoutOlderSince ??= now
-    if (state.leading !== undefined && now - this.#withoutOlderSince >= ROLLBACK_MS) this.request('write', preferredLevel)
+    const isDue = now - this.#withoutOlderSince >= ROLLBACK_MS || env.machine.minLevel === TIME_LEVEL
+    if (state.leading !== undefined && isDue) this.request('write', preferredLevel)
   }
 }

@@ -16,7 +16,6 @@ export interface Footprint {
   readonly written: Map<string, boolean>
   readonly writtenTemp: Set<string>
   readonly dropped: string[]
-  defersKeys: boolean
 }
 
 export interface CompiledStatement {
@@ -66,7 +65,7 @@ export class StatementCompiler {
   }
 
   compile(text: string): Footprint & { readonly statement: StatementSync } {
-    const footprint: Footprint = (this.#footprint = { written: new Map(), writtenTemp: new Set(), dropped: [], defersKeys: false })
+    const footprint: Footprint = (this.#footprint = { written: new Map(), writtenTemp: new Set(), dropped: [] })
     try {
       return { statement: this.guarded(() => this.#db.prepare(text)), ...footprint }
     } finally {
@@ -104,7 +103,6 @@ export class StatementCompiler {
     }
     const refusal = actionRefusal(action, names, this.mode === 'query')
     if (action === SQLITE_PRAGMA && /^defer_foreign_keys$/i.test(name) && this.mode !== 'query') {
-      if (footprint !== undefined) footprint.defersKeys = true
       return this.mode === 'command' ? undefined : untilUpgrade(refusal as Error)
     }
     if (action !== SQLITE_INSERT || schema !== 'temp' || this.mode === 'command') return refusal

@@ -1,5 +1,6 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
+import { assert } from '@mosaik/core/internal'
 import type { ApplyContext } from '@mosaik/raft'
 import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
 import { fillsNewObject, scriptStepOf, splitStatements, statementKind, type StatementKind, withoutRollbacks } from '../logic/sql-text.ts'
@@ -38,6 +39,7 @@ export class GuardedConnection {
   readonly #iterators = new Set<OpenRows>()
   /** Undefined outside a command. */
   #scope: CommandScope | undefined
+  #trial: CommandScope | undefined
   /** Whether the schema has had a deferred key since the file was opened. */
   #hasDeferredKeys = false
   #failure: Error | undefined
@@ -74,6 +76,7 @@ export class GuardedConnection {
 
   /** Gives a restored file its deferred keys back, and all members the same statistics. */
   beginLevel(): void {
+    this.endTrial()
     this.#forgetSchema()
     deferKeys(this.#db)
     reloadSchema(this.#db)
@@ -81,28 +84,85 @@ export class GuardedConnection {
   }
 
   /** Runs a command atomically. If `work` throws, its changes are undone and the error is returned. */
-  write<Reply>(work: () => Reply, { now, seed, isBelowLevel, shortage }: CommandTerms): Reply | Error {
-    this.throwIfFailed()
-    for (const statement of this.#begin) statement.run()
-    const scope = (this.#scope = new CommandScope(this.#host, { now, seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll))
-    if (shortage?.isFull === true) scope.maxGrowth = this.changes.growth
-    this.changes.onCommand(shortage && { bytes: shortage.maxBytes, exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)) })
+  write<Reply>(work: () => Reply, terms: CommandTerms): Reply | Error {
+    const scope = (this.#scope = this.#open(terms))
     let reply: Reply | Error
     try {
-      reply = this.#call(isBelowLevel === true ? 'below level' : 'command', work)
+      reply = this.#call(terms.isBelowLevel === true ? 'below level' : 'command', work)
       if (!Error.isError(reply)) this.#attempt(() => this.#finish(scope))
     } catch (cause) {
       reply = Error.isError(cause) ? cause : new Error(String(cause), { cause })
     }
     this.#scope = undefined
     this.throwIfFailed()
-    if (Error.isError(reply)) {
-      this.#db.exec('ROLLBACK TO _mosaik')
-      if (scope.defersKeys) this.#db.exec('PRAGMA defer_foreign_keys = OFF')
-      scope.onUndone()
-    }
+    if (Error.isError(reply)) this.#undo(scope)
     this.#release.run()
     return scope.doom ?? reply
+  }
+
+  #open({ now, seed, isBelowLevel, shortage }: CommandTerms): CommandScope {
+    this.endTrial()
+    for (const statement of this.#begin) statement.run()
+    const scope = new CommandScope(this.#host, { now, seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll)
+    if (shortage?.isFull === true) scope.maxGrowth = this.changes.growth
+    this.changes.onCommand(shortage && { bytes: shortage.maxBytes, exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)) })
+    return scope
+  }
+
+  #undo(scope: CommandScope): void {
+    this.#db.exec('ROLLBACK TO _mosaik')
+    if (scope.defersKeys) this.#db.exec('PRAGMA defer_foreign_keys = OFF')
+    scope.onUndone()
+  }
+
+  get hasTrial(): boolean {
+    return this.#trial !== undefined
+  }
+
+  /** Begins a *trial*: a command on this member alone, which stays open until any other use of the database undoes it. */
+  beginTrial(terms: CommandTerms): void {
+    this.#trial = this.#orFail(() => this.#open(terms))
+  }
+
+  /** Reads or writes within the trial. A failed write ends it, because it may leave rows or another `changes()` behind. */
+  inTrial<Result>(mode: 'command' | 'query', work: () => Result): Result {
+    assert(this.#trial !== undefined, 'a trial is open')
+    if (mode === 'command') this.#scope = this.#trial
+    try {
+      return this.#call(mode, work)
+    } catch (error) {
+      if (mode === 'command') this.endTrial()
+      throw error
+    } finally {
+      this.#scope = undefined
+    }
+  }
+
+  /** Undoes the trial, if one is open. Throws like `throwIfFailed`. */
+  endTrial(): void {
+    const trial = this.#trial
+    this.#trial = undefined
+    if (trial === undefined) return this.throwIfFailed()
+    this.#orFail(() => {
+      this.throwIfFailed()
+      this.#undo(trial)
+      this.#release.run()
+    })
+  }
+
+  /** A member that cannot begin or undo a trial must return to its checkpoint. */
+  #orFail<Result>(work: () => Result): Result {
+    try {
+      return work()
+    } catch (error) {
+      this.#failure ??= localFailure(error, this.#path) ?? (error as Error)
+      throw (this.queryFailure = this.#failure)
+    }
+  }
+
+  digest(): Uint8Array {
+    if (this.hasTrial) this.endTrial()
+    return this.changes.digest()
   }
 
   /** Gives the following statements of the running command another time and seed. */
@@ -112,7 +172,7 @@ export class GuardedConnection {
 
   /** Runs several commands, and undoes them all unless `stands` accepts the result. */
   together<Result>(work: () => Result, stands: (result: Result) => boolean): Result {
-    this.throwIfFailed()
+    this.endTrial()
     this.#db.exec('SAVEPOINT _mosaik_together')
     let isKept = false
     try {
@@ -131,7 +191,7 @@ export class GuardedConnection {
   }
 
   read<Result>(work: () => Result): Result {
-    this.throwIfFailed()
+    this.endTrial()
     return this.#call('query', work)
   }
 
@@ -256,11 +316,13 @@ export class GuardedConnection {
     const keyNeed = keyNeedOf(given, kind)
     scope.prepareKeys(keyNeed)
     const text = scope.areKeysOff && keyNeed === 'adds' ? withHiddenKeys(given) : given
+    // This pragma takes effect while it is compiled, even under EXPLAIN or before a syntax error.
+    const defersKeys = /^(?:EXPLAIN|PRAGMA)\b[^]*defer_foreign_keys/i.test(text)
+    scope.defersKeys ||= defersKeys
     // SQLite would not check a hidden key.
     if (text !== given) finalize(this.#compileWatched(given, kind).statement)
-    const { statement, writesVirtualTable, written, writtenTemp, defersKeys, virtual } = this.#compileWatched(text, kind)
+    const { statement, writesVirtualTable, written, writtenTemp, virtual } = this.#compileWatched(text, kind)
     this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(given)
-    scope.defersKeys ||= defersKeys
     scope.usesTemp ||= writtenTemp.size > 0
     if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
     const unguarded =
@@ -269,7 +331,7 @@ export class GuardedConnection {
         : []
     return {
       statement,
-      kind,
+      kind: defersKeys ? 'pragma' : kind,
       keyNeed,
       writesVirtualTable,
       grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(text),
@@ -329,8 +391,9 @@ export class GuardedConnection {
       return work()
     } catch (error) {
       const failure = localFailure(error, this.#path)
-      if (this.mode !== 'query' || !this.#db.isTransaction) this.#failure ??= failure
-      if (this.mode === 'query') this.queryFailure = this.#failure ?? (MosaikError.is(failure) ? failure : this.queryFailure)
+      const isLocal = this.mode === 'query' || this.hasTrial
+      if (!isLocal || !this.#db.isTransaction) this.#failure ??= failure
+      if (isLocal) this.queryFailure = this.#failure ?? (MosaikError.is(failure) ? failure : this.queryFailure)
       throw failure ?? this.#compiler.refusal ?? error
     }
   }

@@ -23,6 +23,9 @@ export function storedNote(db: DatabaseSync): Uint8Array | undefined {
   return (db.prepare('SELECT note FROM _mosaik').get()?.['note'] ?? undefined) as Uint8Array | undefined
 }
 
+export const hasWriters = (db: DatabaseSync): boolean =>
+  db.prepare("SELECT 1 FROM pragma_table_info('_mosaik') WHERE name = 'writers'").get() !== undefined
+
 /** An open database, which is always in a transaction. Each commit is copied from the write-ahead log into the main file. */
 export class DatabaseFile {
   readonly path: string
@@ -84,8 +87,15 @@ export class DatabaseFile {
     return this.#last.isCopied
   }
 
-  commit(note: Uint8Array): void {
-    this.connection.throwIfFailed()
+  /** Returns the state that `openSql` has stored with the last commit. It must be called before the file's first command or trial. */
+  openWriters(): string | undefined {
+    if (!hasWriters(this.#db)) this.#db.exec('ALTER TABLE _mosaik ADD COLUMN writers')
+    return (this.#db.prepare('SELECT writers FROM _mosaik').get()?.['writers'] ?? undefined) as string | undefined
+  }
+
+  commit(note: Uint8Array, writers?: string): void {
+    this.connection.endTrial()
+    if (writers !== undefined) this.#db.prepare('UPDATE _mosaik SET writers = ?').run(writers)
     this.#db.prepare('UPDATE _mosaik SET note = ?, rules = CAST(? AS INTEGER)').run(note, this.rulesVersion)
     this.#giveBackPages()
     this.connection.changes.reset()

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { MosaikError } from '@mosaik/core'
 import { withImmediateKeys } from '../logic/key-clauses.ts'
 import { withoutRollbacks } from '../logic/sql-text.ts'
-import { pragmaNumber, storedNote } from './database-file.ts'
+import { hasWriters, pragmaNumber, storedNote } from './database-file.ts'
 import { appendInSteps, fileBytes, readAt, withFile } from './files.ts'
 import { checkFile, checkPages } from './page-check.ts'
 import { sqlite } from './runtime.ts'
@@ -56,6 +56,7 @@ export async function copyBackup(from: string, to: string, signal: AbortSignal):
   }
   signal.throwIfAborted()
   using db = new sqlite.DatabaseSync(to, { defensive: false })
+  if (hasWriters(db)) db.exec('UPDATE _mosaik SET writers = NULL') // they belong to the saved group
   db.function('confined', (sql) => withImmediateKeys(withoutRollbacks(String(sql))))
   db.exec('PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = confined(sql) WHERE sql != confined(sql)')
 }

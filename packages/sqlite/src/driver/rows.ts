@@ -11,15 +11,19 @@ const MAX_BYTES: Readonly<Record<Mode, number>> = {
   'below level': Infinity,
 }
 
+/** Heap that the rows of a call's statements have taken. */
+export interface RowTally {
+  bytes: number
+}
+
 /** Reads all rows. Throws `ERR_TOO_LARGE` before they fill the heap. */
-export function collectRows(rows: Iterable<unknown>, mode: Mode): unknown[] {
+export function collectRows(rows: Iterable<unknown>, mode: Mode, tally: RowTally = { bytes: 0 }): unknown[] {
   const all: unknown[] = []
-  let bytes = 0
   for (const row of rows) {
-    bytes += rowHeapBytes(row as object)
+    tally.bytes += rowHeapBytes(row as object)
     all.push(row)
-    if (bytes <= MAX_BYTES[mode]) continue
-    const message = `the first ${all.length} rows of a statement take over ${Math.round(MAX_BYTES[mode] / MIB)} MiB; add a LIMIT, or read them with iterate()`
+    if (tally.bytes <= MAX_BYTES[mode]) continue
+    const message = `the first ${all.length} rows of a statement take over ${Math.round(MAX_BYTES[mode] / MIB)} MiB; add a LIMIT, or read them with iterate() in a sqliteMachine`
     throw new MosaikError('ERR_TOO_LARGE', message)
   }
   return all

@@ -68,9 +68,9 @@ export class StateDirectory {
     discardFile(replaced)
   }
 
-  checkpoint(note: Uint8Array): void {
+  checkpoint(note: Uint8Array, writers?: string): void {
     const [file, replaced] = [this.current, this.#saved]
-    file.commit(note)
+    file.commit(note, writers)
     if (file === replaced) return
     if (!file.isWhole) throw fileInUse(file.path)
     file.close()

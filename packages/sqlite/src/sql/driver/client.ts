@@ -1,0 +1,169 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { MosaikError, sleep } from '@mosaik/core'
+import { deadline } from '@mosaik/core/internal'
+import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+import { emptyResult, resultSetsOf } from '../logic/result-sets.ts'
+import { checkSelfContained, fingerprintOf, isRead } from './statements.ts'
+import { MAX_PLACES } from '../logic/writers.ts'
+import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
+import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement } from '../wire/messages.ts'
+import { checkedList, checkedMode, type SqlCalls } from './calls.ts'
+import { OpenTransaction } from './transaction.ts'
+import { Turns } from './turns.ts'
+
+const MAX_WAIT_MS = 30_000
+/** Time for which a disposed client waits until it has left the queue, ms. */
+const LEAVE_MS = 1_000
+const LATE = `the database is locked: other writers have kept it for ${MAX_WAIT_MS} ms; try again, and keep transactions short`
+const CROWDED = `the database is locked, and ${MAX_PLACES} writers are waiting already; await some writes before making more`
+const OUTER_WRITE =
+  'a write on the outer handle was made from within a transaction, so each waited for the other, and neither is applied; write with the handle of the transaction (tx)'
+
+/**
+ * Marks the code that follows a call of `transaction()`. Such code may start a write without awaiting it, so the mark counts only
+ * once that write has evicted the transaction. The application's own stores are not affected.
+ */
+const ENCLOSING = new AsyncLocalStorage<{ transaction?: OpenTransaction }>()
+
+const clientClosed = (): SqlError =>
+  new SqlError('CLIENT_CLOSED', 'the client is closed; call reconnect(), and give Prisma createClient: () => client.reconnect()')
+
+export class SqlHandle implements SqlClient {
+  readonly protocol = 'mosaik'
+  readonly group: SqlClient['group']
+  readonly #calls: SqlCalls
+  readonly #turns: Turns
+  /** The transactions that are open and not known to be evicted. Undefined while the client is closed. */
+  #open: Set<OpenTransaction> | undefined = new Set()
+
+  constructor(group: SqlClient['group'], calls: SqlCalls) {
+    this.group = group
+    this.#calls = calls
+    this.#turns = new Turns(calls)
+  }
+
+  get closed(): boolean {
+    return this.#open === undefined
+  }
+
+  async execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet> {
+    return (await this.batch([typeof statement === 'string' ? [statement, args] : statement]))[0] as SqlResultSet
+  }
+
+  async batch(inputs: readonly SqlStatement[], mode?: SqlMode): Promise<SqlResultSet[]> {
+    const { intMode } = this.#calls
+    const statements = this.#calls.statements(inputs, checkedMode(mode))
+    const reply = await this.#run('write', statements)
+    if (reply !== 'large') return resultSetsOf(reply as Outcome, intMode)
+    using transaction = await this.#begin('write')
+    const results = resultSetsOf(await transaction.run(statements), intMode)
+    await transaction.commit()
+    return results
+  }
+
+  async executeMultiple(script: string): Promise<void> {
+    const { failure } = (await this.#run('script', this.#calls.statements([[script]], 'script'))) as Outcome
+    if (failure !== undefined) throw new SqlError(...failure)
+  }
+
+  async migrate(inputs: readonly SqlStatement[]): Promise<SqlResultSet[]> {
+    if (this.closed) throw clientClosed()
+    const calls = this.#calls
+    const scripts = checkedList(inputs).map((input) => calls.statements([input], 'script'))
+    const statements = scripts.flat()
+    const fingerprints = statements.map(fingerprintOf)
+    const since = calls.basis.sinceFor(fingerprints)
+    let outcome: Outcome = { results: [] }
+    try {
+      if (statements.length > 0) outcome = (await this.#inTurn(['migrate', calls.newWriter(), statements, since])) as Outcome
+    } finally {
+      calls.basis.onFinished(fingerprints, since, outcome.migratedAt)
+    }
+    let last = -1
+    const results = scripts.map(({ length }) => outcome.results[(last += length)] ?? emptyResult())
+    return resultSetsOf({ ...outcome, results }, calls.intMode)
+  }
+
+  async transaction(mode?: SqlMode): Promise<SqlTransaction> {
+    const begun = this.#begin(checkedMode(mode))
+    const mark: { transaction?: OpenTransaction } = {}
+    ENCLOSING.enterWith(mark)
+    return (mark.transaction = await begun)
+  }
+
+  sync(): Promise<undefined> {
+    return Promise.resolve(undefined)
+  }
+
+  close(): void {
+    for (const transaction of this.#open ?? []) transaction.close()
+    this.#open = undefined
+    this.#turns.endAll(clientClosed())
+  }
+
+  reconnect(): this {
+    this.#open ??= new Set()
+    return this
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { clock, logger } = this.#calls.endpoint
+    this.close()
+    await sleep(clock, 0) // the failed waiters send their commands
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', 'the SQL client closes before it has left the queue')
+    await deadline(clock, LEAVE_MS, () => this.#calls.told(), late).catch((error: Error) => logger.debug('%s', error.message))
+    await this.group.close()
+  }
+
+  async #run(type: 'write' | 'script', statements: readonly Statement[]): Promise<SqlReply> {
+    if (this.closed) throw clientClosed()
+    const areReads = statements.every(isRead)
+    checkSelfContained(statements, areReads)
+    this.#calls.basis.onCall()
+    if (!areReads) return await this.#inTurn([type, this.#calls.newWriter(), statements])
+    const answer = await this.#calls.ask(['read', statements])
+    return answer === 'resend' ? this.#run(type, statements) : answer
+  }
+
+  async #begin(mode: SqlMode): Promise<OpenTransaction> {
+    const open = this.#open
+    if (open === undefined) throw clientClosed()
+    const writer = this.#calls.newWriter()
+    await this.#inTurn(['begin', writer])
+    const transaction: OpenTransaction = new OpenTransaction(this.#calls, writer, mode, () => open.delete(transaction))
+    open.clear() // only one transaction heads the queue
+    open.add(transaction)
+    if (open === this.#open) return transaction
+    transaction.close()
+    throw clientClosed()
+  }
+
+  /** Sends a command until it is its writer's turn. The writer gives up its place if that fails. */
+  async #inTurn(command: SqlCommand): Promise<SqlReply> {
+    const { clock } = this.#calls.endpoint
+    const [type, writer] = command
+    const open = this.#open
+    const enclosing = ENCLOSING.getStore()?.transaction
+    const isEnclosed = enclosing !== undefined && open?.has(enclosing) === true
+    const end = clock.monotonic() + MAX_WAIT_MS
+    try {
+      do {
+        const reply = await this.#calls.send(command)
+        if (reply === 'crowded') throw new SqlError(RESULT_CODES.BUSY, CROWDED)
+        if (reply !== 'queued' && reply !== 'early') return reply
+        if (open !== this.#open) throw clientClosed()
+        const turn = await (reply === 'early' ? sleep(clock, POLL_MS) : this.#turns.wait(writer, Math.max(0, end - clock.monotonic())))
+        if (turn === 'late') break
+        if (isEnclosed && !enclosing.closed) {
+          open.delete(enclosing)
+          throw new SqlError(RESULT_CODES.BUSY, OUTER_WRITE)
+        }
+        if (turn === 'ready' && type === 'begin') return 'done'
+      } while (clock.monotonic() < end)
+      throw new SqlError(RESULT_CODES.BUSY, LATE)
+    } catch (error) {
+      this.#calls.tell(['leave', writer])
+      throw error
+    }
+  }
+}

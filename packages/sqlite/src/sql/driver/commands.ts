@@ -1,0 +1,90 @@
+/** Applies the commands of `openSql`. Those that only change the queue leave the database, and so an open trial, alone. */
+import { hash } from 'node:crypto'
+import type { ApplyContext } from '@mosaik/raft'
+import type { GuardedConnection } from '../../driver/connection.ts'
+import { valueBytes } from '../../logic/sizes.ts'
+import { failureOf, RESULT_CODES } from '../logic/errors.ts'
+import { fingerprintOf } from './statements.ts'
+import type { Writers } from '../logic/writers.ts'
+import type { Outcome, SqlCommand, SqlReply, WriteCommand } from '../wire/messages.ts'
+import { runMigration } from './migration.ts'
+import { runEach, runOne } from './run.ts'
+
+/** Sessions keep replies, and every checkpoint stores them. */
+const MAX_RESULT_BYTES = 64 * 1024
+const UNDO = new Error('the command is undone')
+const OVERTAKEN = 'another migration has run since this client has read the database; run the migrator again'
+
+export interface SqlState {
+  readonly connection: GuardedConnection
+  readonly writers: Writers
+}
+
+export function applyCommand(state: SqlState, command: SqlCommand, context: ApplyContext): SqlReply {
+  const { writers, connection } = state
+  const [, writer] = command
+  switch (command[0]) {
+    case 'begin':
+      return writers.join(writer, true)
+    case 'beat':
+      writers.beat(writer)
+      return 'done'
+    case 'leave':
+    case 'evict':
+      if (writers.isLockedBy(writer)) connection.endTrial()
+      if (command[0] === 'evict') writers.evict(writer, command[2])
+      else writers.leave(writer)
+      return 'done'
+    case 'commit':
+      return writers.isLockedBy(writer) ? applyWrite(state, command, context) : 'lost'
+    case 'write':
+    case 'script':
+    case 'migrate':
+      return writers.isLocked ? writers.join(writer, false) : applyWrite(state, command, context)
+  }
+}
+
+function applyWrite({ connection, writers }: SqlState, command: WriteCommand, context: ApplyContext): SqlReply {
+  const [type, writer, statements, since] = command
+  writers.leave(writer)
+  if (type !== 'migrate') {
+    return atomically(connection, context, () => {
+      const outcome = runEach(statements, (one, tally) => runOne(connection, one, type === 'write' ? tally : undefined))
+      if (type !== 'write' || outcome.failure !== undefined) return { ...outcome, results: [] }
+      return isLarge(outcome) ? 'large' : outcome
+    })
+  }
+  const fingerprint = hash('sha256', statements.map(fingerprintOf).join(''))
+  const others = writers.migrationsAfter(since ?? Infinity)
+  const same = others.find(([, other]) => other === fingerprint)
+  if (same !== undefined) return { results: [], migratedAt: same[0] }
+  if (others.length > 0) return { results: [], failure: [RESULT_CODES.BUSY, OVERTAKEN, null] }
+  const outcome = atomically(connection, context, () => runMigration(connection, statements))
+  if (outcome.failure !== undefined) return { ...outcome, results: [] }
+  writers.addMigration([context.index, fingerprint])
+  return { results: isLarge(outcome) ? [] : outcome.results, migratedAt: context.index }
+}
+
+/** Whether a write is undone depends on this, so it omits the columns' names, which versions of SQLite may choose differently. */
+function isLarge({ results }: Outcome): boolean {
+  let bytes = 0
+  for (const [columns, , rows] of results) {
+    bytes += 16 * (1 + columns.length)
+    for (const row of rows) for (const cell of row) bytes += 1 + valueBytes(cell)
+  }
+  return bytes > MAX_RESULT_BYTES
+}
+
+/** Undoes `work` if its reply is a failure or `large`, or if the end of the command fails. */
+function atomically<Reply extends Outcome | 'large'>(
+  connection: GuardedConnection,
+  context: ApplyContext,
+  work: () => Reply,
+): Reply | Outcome {
+  let reply: Reply | undefined
+  const error = connection.write(() => {
+    const given: Outcome | 'large' = (reply = work())
+    return given === 'large' || given.failure !== undefined ? UNDO : undefined
+  }, context)
+  return error === undefined || error === UNDO ? (reply as Reply) : { results: [], failure: failureOf(error, null) }
+}

@@ -1,0 +1,142 @@
+import { createHash } from 'node:crypto'
+import type { Clock } from '@mosaik/core'
+import { timeSlice } from '@mosaik/core/internal'
+import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
+import { MachineRunner } from '../../driver/machine-runner.ts'
+import { machineOn } from '../../machine.ts'
+import { isRead } from './statements.ts'
+import { writerKey, Writers } from '../logic/writers.ts'
+import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
+import type { Statement, TrialQuery, Writer } from '../wire/messages.ts'
+import { applyCommand, type SqlState } from './commands.ts'
+import { runEach, runOne } from './run.ts'
+
+const MACHINE_NAME = 'mosaik.sql'
+/** Reads gather before they end a trial of more than `writes`, and the longer, the more it would have to repeat. */
+const GATHER = { writes: 32, msPerWrite: 1 / 8, maxMs: 250 }
+
+/** Returns the state machine of `openSql`. */
+export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, SqlQuery, unknown, SqlReply> {
+  const runner = new MachineRunner(MACHINE_NAME, undefined)
+  const member = new SqlMember(runner, clock)
+  return Object.assign(machineOn(runner, []), {
+    name: MACHINE_NAME,
+    needsTimeLevel: true,
+    neverBlocks: (query: SqlQuery) => Array.isArray(query) && query[0] === 'wait',
+    apply: (command: SqlCommand, context: ApplyContext) => (shapeError('command', command) ?? member.apply(command, context)) as SqlReply,
+    query: (query: SqlQuery) => member.query(query),
+    digest: () => member.use(({ connection, writers }) => createHash('sha256').update(connection.digest()).update(writers.stored).digest()),
+    checkpoint(note: Uint8Array) {
+      member.use(({ writers }) => runner.use((files) => files.checkpoint(note, writers.stored)))
+    },
+    close: () => member.close(),
+  })
+}
+
+/** Keeps what belongs to one member: the trial, and the queries that wait. */
+class SqlMember {
+  readonly #runner: MachineRunner
+  readonly #clock: Clock
+  readonly #sleepers = new Set<() => void>()
+  #state: SqlState | undefined
+  /** The transaction whose writes the connection's trial has, if that is still open. */
+  #tried = { writer: '', after: '', writes: 0 }
+  #gathering: Promise<void> | undefined
+  /** The shortage of the last command. It keeps a trial from filling the volume. */
+  #shortage: ApplyContext['shortage']
+
+  constructor(runner: MachineRunner, clock: Clock) {
+    this.#runner = runner
+    this.#clock = clock
+  }
+
+  /** Runs `work` on the current file, which a transfer or a restart replaces. */
+  use<Result>(work: (state: SqlState) => Result): Result {
+    return this.#runner.use(({ current }) => {
+      const { connection } = current
+      if (this.#state?.connection !== connection) this.#state = { connection, writers: new Writers(current.openWriters()) }
+      return work(this.#state)
+    })
+  }
+
+  close(): void {
+    this.#state = undefined
+    this.#wake()
+    this.#runner.close()
+  }
+
+  apply(command: SqlCommand, context: ApplyContext): SqlReply {
+    if (context.isBelowLevel === true) return 'early'
+    this.#shortage = context.shortage
+    const reply = this.use((state) => applyCommand(state, command, context))
+    if (reply !== 'queued') this.#wake()
+    return reply
+  }
+
+  query(query: SqlQuery): unknown {
+    const error = shapeError('query', query)
+    if (error !== undefined) throw error
+    return this.use((state) => {
+      if (query[0] === 'try') return this.#try(state, query)
+      if (query[0] === 'wait') return this.#wait(state, query[1])
+      if (query[0] === 'places') return state.writers.placesOf(query[1])
+      return state.connection.hasTrial && this.#tried.writes > GATHER.writes ? this.#readLater(state, query[1]) : readNow(state, query[1])
+    })
+  }
+
+  #try({ connection, writers }: SqlState, [, writer, statements, after, earlier]: TrialQuery): SqlAnswers['try'] {
+    if (!writers.isLockedBy(writer)) return 'lost'
+    if (!connection.hasTrial || this.#tried.writer !== writerKey(writer) || this.#tried.after !== after) {
+      if (earlier === null) return 'resend'
+      connection.beginTrial({ shortage: this.#shortage })
+      this.#tried = { writer: writerKey(writer), after, writes: earlier.length }
+      const { failure } = runEach(earlier, (one) => connection.inTrial('command', () => runOne(connection, one)))
+      if (failure !== undefined) return { results: [], failure: [failure[0], failure[1], null] }
+    }
+    return runEach(statements, (one, tally) => {
+      if (isRead(one)) return connection.inTrial('query', () => runOne(connection, one, tally))
+      this.#tried.after = one[3]
+      this.#tried.writes++
+      return connection.inTrial('command', () => runOne(connection, one, tally))
+    })
+  }
+
+  async #readLater(state: SqlState, statements: readonly Statement[]): Promise<SqlAnswers['read']> {
+    const { connection } = state
+    const ms = Math.min(GATHER.maxMs, this.#tried.writes * GATHER.msPerWrite)
+    await (this.#gathering ??= this.#until(() => !connection.hasTrial, ms).finally(() => (this.#gathering = undefined)))
+    const slice = timeSlice(this.#clock)
+    if (slice.isOver) await slice.next()
+    // Only the group knows whether another file is current.
+    return this.#state === state && this.use((current) => current === state) ? readNow(state, statements) : 'resend'
+  }
+
+  async #wait({ writers }: SqlState, writer: Writer): Promise<SqlAnswers['wait']> {
+    await this.#until(() => {
+      const turn = writers.turnOf(writer)
+      return turn === 'lost' || turn.ready.includes(writer[1])
+    }, POLL_MS)
+    return writers.turnOf(writer)
+  }
+
+  /** Resolves when `holds` after a command, after `ms`, or when the machine closes. */
+  async #until(holds: () => boolean, ms: number): Promise<void> {
+    const end = this.#clock.monotonic() + ms
+    while (this.#state !== undefined && !holds() && this.#clock.monotonic() < end) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      const cancel = this.#clock.after(Math.max(1, end - this.#clock.monotonic()), resolve)
+      this.#sleepers.add(resolve)
+      await promise
+      this.#sleepers.delete(resolve)
+      cancel()
+    }
+  }
+
+  #wake(): void {
+    for (const wake of this.#sleepers) wake()
+  }
+}
+
+function readNow({ connection }: SqlState, statements: readonly Statement[]): Outcome {
+  return connection.read(() => runEach(statements, (one, tally) => runOne(connection, one, tally)))
+}

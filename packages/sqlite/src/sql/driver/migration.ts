@@ -1,0 +1,58 @@
+/** Runs a migration with foreign keys off, and looks for the violations that it has added. */
+import type { GuardedConnection } from '../../driver/connection.ts'
+import { quotedName, scriptStepOf } from '../../logic/sql-text.ts'
+import { RESULT_CODES } from '../logic/errors.ts'
+import { emptyResult } from '../logic/result-sets.ts'
+import type { Outcome, Statement } from '../wire/messages.ts'
+import { runEach, runOne, selectRows } from './run.ts'
+
+const USER_TABLES = "SELECT name, wr FROM pragma_table_list WHERE schema = 'main' AND type = 'table' ORDER BY name"
+const VIOLATED_KEYS = "SELECT fkid, count(*) FROM pragma_foreign_key_check(?, 'main') GROUP BY 1"
+const KEY_COLUMNS = `SELECT "from" FROM pragma_foreign_key_list(?, 'main') WHERE id = ? ORDER BY seq`
+
+/** The rows that refer to one missing parent. They are known by the key's value, because rebuilding a table may change rowids. */
+type Orphans = readonly [value: string, count: bigint]
+
+export function runMigration(connection: GuardedConnection, statements: readonly Statement[]): Outcome {
+  const before = orphansByTable(connection)
+  selectRows(connection, 'PRAGMA foreign_keys = OFF')
+  const outcome = runEach(statements, (one, tally) => (scriptStepOf(one[0]) === 'keys on' ? emptyResult() : runOne(connection, one, tally)))
+  const table = outcome.failure === undefined ? tableWithNewOrphans(before, orphansByTable(connection)) : undefined
+  if (table === undefined) return outcome
+  const message = `FOREIGN KEY constraint failed: the migration would leave rows of ${table} without their parent; correct or delete them in it`
+  return { results: [], failure: [RESULT_CODES.CONSTRAINT_FOREIGNKEY, message, null] }
+}
+
+function tableWithNewOrphans(before: ReadonlyMap<string, Orphans[]>, after: ReadonlyMap<string, Orphans[]>): string | undefined {
+  const allowed = new Map<string, bigint>()
+  const add = (table: string, value: string, count: bigint): bigint => {
+    // A table that exists on one side only may have been renamed.
+    const key = JSON.stringify([before.has(table) && after.has(table) ? table : null, value])
+    const sum = (allowed.get(key) ?? 0n) + count
+    allowed.set(key, sum)
+    return sum
+  }
+  for (const [table, orphans] of before) for (const [value, count] of orphans) add(table, value, count)
+  return after.entries().find(([table, orphans]) => orphans.some(([value, count]) => add(table, value, -count) < 0n))?.[0]
+}
+
+function orphansByTable(connection: GuardedConnection): Map<string, Orphans[]> {
+  const tables = selectRows<[string, bigint]>(connection, USER_TABLES)
+  return new Map(tables.map(([table, withoutRowid]) => [table, orphansIn(connection, table, withoutRowid === 0n)]))
+}
+
+function orphansIn(connection: GuardedConnection, table: string, hasRowids: boolean): Orphans[] {
+  try {
+    return selectRows<[bigint, bigint]>(connection, VIOLATED_KEYS, table).flatMap(([key, count]): Orphans[] => {
+      if (!hasRowids) return [['', count]]
+      const columns = selectRows<[string]>(connection, KEY_COLUMNS, table, key).map(([name]) => `hex(${quotedName(name)})`)
+      const sql = `SELECT ${columns.join(" || ' ' || ")}, count(*) FROM main.${quotedName(table)}
+        WHERE _rowid_ IN (SELECT "rowid" FROM pragma_foreign_key_check(?, 'main') WHERE fkid = ?) GROUP BY 1`
+      return selectRows<Orphans>(connection, sql, table, key)
+    })
+  } catch (error) {
+    // SQLite cannot check a key whose parent has no unique index. A migration must be able to repair that.
+    if ((error as Error).message.startsWith('foreign key mismatch')) return [['mismatch', 1n]]
+    throw error
+  }
+}

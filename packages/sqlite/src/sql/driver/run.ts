@@ -1,0 +1,64 @@
+/** Runs a call's statements on a member. */
+import type { SQLOutputValue, StatementSync } from 'node:sqlite'
+import type { GuardedConnection } from '../../driver/connection.ts'
+import { collectRows, type RowTally } from '../../driver/rows.ts'
+import { portableParameters } from '../../logic/parameters.ts'
+import { failureOf } from '../logic/errors.ts'
+import { emptyResult } from '../logic/result-sets.ts'
+import { NO_STATEMENT } from './statements.ts'
+import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
+
+const narrowedInteger = (value: number | bigint): number | bigint => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
+
+function cellOf(value: SQLOutputValue): ResultCell {
+  if (typeof value === 'bigint') return narrowedInteger(value)
+  return typeof value === 'number' && Number.isInteger(value) ? [value] : value
+}
+
+function rowsOf(statement: StatementSync, values: unknown[]): IteratorObject<SQLOutputValue[]> {
+  statement.setReturnArrays(true)
+  return statement.iterate(...(values as never[])) as unknown as IteratorObject<SQLOutputValue[]>
+}
+
+export function selectRows<Row>(connection: GuardedConnection, sql: string, ...values: unknown[]): Row[] {
+  return connection.execute(sql, values, (statement) => collectRows(rowsOf(statement, values), connection.mode)) as Row[]
+}
+
+/** Runs a statement to its end. Without a `tally`, it discards the rows. */
+export function runOne(connection: GuardedConnection, [sql, args, now, seed]: Statement, tally?: RowTally): StatementResult {
+  if (sql === NO_STATEMENT) return emptyResult()
+  const values = portableParameters(Array.isArray(args) ? args : [args])
+  connection.setTime({ now, seed })
+  const { kind, columns, rows, counts } = connection.execute(sql, values, (statement, kind) => {
+    const columns = kind === 'schema' ? [] : statement.columns()
+    if (kind === 'write' && columns.length === 0) return { kind, columns, rows: [], counts: statement.run(...(values as never[])) }
+    const found = rowsOf(statement, values).filter(() => tally !== undefined)
+    return {
+      kind,
+      columns,
+      rows: collectRows(
+        found.map((row) => row.map(cellOf)),
+        connection.mode,
+        tally,
+      ) as ResultCell[][],
+    }
+  })
+  const table = [columns.map(({ name }) => name), columns.map(({ type }) => type ?? ''), rows] as const
+  if (kind !== 'write' || tally === undefined) return [...table, 0, null]
+  const [changes = 0, rowid = 0] = counts
+    ? [counts.changes, counts.lastInsertRowid]
+    : selectRows<bigint[]>(connection, 'SELECT changes(), last_insert_rowid()').flat()
+  return [...table, Number(changes), narrowedInteger(rowid)]
+}
+
+/** Runs statements until one fails. The limit for rows holds for all of them together. */
+export function runEach(statements: readonly Statement[], run: (statement: Statement, tally: RowTally) => StatementResult): Outcome {
+  const results: StatementResult[] = []
+  const tally = { bytes: 0 }
+  try {
+    for (const statement of statements) results.push(run(statement, tally))
+    return { results }
+  } catch (error) {
+    return { results, failure: failureOf(error, results.length) }
+  }
+}

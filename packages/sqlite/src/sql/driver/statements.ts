@@ -1,0 +1,93 @@
+/** Checks the statements and arguments that a program gives. */
+import { hash } from 'node:crypto'
+import { isArrayBuffer, isDate } from 'node:util/types'
+import { isNamed } from '../../logic/parameters.ts'
+import { masked, scriptStepOf, splitStatements, statementKind, withoutLayout } from '../../logic/sql-text.ts'
+import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages.ts'
+import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+
+/** Stands for a statement that is empty or ignored. */
+export const NO_STATEMENT = ''
+const WRITING_PRAGMA = /=|defer_foreign_keys|(?:user_version|application_id|foreign_keys)\(/i
+const READ_SETTING = /(?:journal_mode|synchronous|auto_vacuum)$/i
+const PARAMETER_NAME = /(?<![\w$])[:@$][\w$\x80-\uffff]+/g
+
+export type GivenStatement = readonly [sql: string, args: Statement[1]]
+
+const mistake = (message: string): SqlError => new SqlError(RESULT_CODES.ERROR, message)
+
+export function isRead([sql]: Statement): boolean {
+  if (/^(?:SELECT|INSERT|UPDATE|DELETE)\b/i.test(sql)) return /^S/i.test(sql)
+  if (/^(?:BEGIN|COMMIT|END)\b/i.test(sql)) return false
+  const kind = statementKind(sql, false)
+  return kind === 'read' || (kind === 'pragma' && !WRITING_PRAGMA.test(withoutLayout(sql)))
+}
+
+/** Returns the statements of one input, and at least one. Only a script may have several, BEGIN, or keys that are off. */
+export function parseInput(input: unknown, isScript: boolean): GivenStatement[] {
+  const given = Object(input) as { sql?: unknown; args?: unknown }
+  const [text, args] = (typeof input === 'string' ? [input] : Array.isArray(input) ? input : [given.sql, given.args]) as unknown[]
+  if (typeof text !== 'string') throw new TypeError(`the SQL of a statement is of the type ${typeof text}; give a string, or { sql, args }`)
+  if (text.includes('\0')) throw mistake('the SQL has a NUL character; pass such a text as an argument')
+  const texts = splitStatements(text.toWellFormed())
+  if (texts.length > 1 && (!isScript || Object.keys(args ?? []).length > 0))
+    throw mistake(`the text has ${texts.length} statements; use batch() with one in each text, or executeMultiple()`)
+  return texts.length === 0 ? [[NO_STATEMENT, []]] : texts.map((sql) => [allowedText(sql, isScript), argumentsOf(sql, args ?? [])])
+}
+
+function allowedText(sql: string, isScript: boolean): string {
+  const step = scriptStepOf(sql)
+  if (step === 'tuning') return READ_SETTING.test(sql) ? sql : NO_STATEMENT
+  if (step === undefined || step === 'read keys' || isScript) return sql
+  if (step === 'keys on') return NO_STATEMENT
+  const instead = step === 'keys off' ? "the client's migrate() or executeMultiple()" : 'transaction(), with its commit() and rollback()'
+  throw mistake(`${sql} is refused, because calls share no connection; use ${instead}`)
+}
+
+/** Throws for a call outside a transaction that counts on an earlier or a later call. */
+export function checkSelfContained(statements: readonly Statement[], areReads: boolean): void {
+  if (!areReads && statements.length > 1) return
+  const pattern = areReads ? /\b(?:last_insert_rowid|changes)\s*\(\s*\)/i : /^(?:SAVEPOINT|CREATE\s+TEMP)/i
+  for (const [sql] of statements) {
+    const found = pattern.test(sql) ? pattern.exec(masked(sql)) : null
+    if (found !== null) throw mistake(`${found[0]} on its own is refused, because calls share no connection; use transaction() or batch()`)
+  }
+}
+
+/** Unlike Node, libSQL also binds a list to named parameters, and ignores the names that a statement lacks. */
+function argumentsOf(sql: string, args: unknown): Statement[1] {
+  const isList = Array.isArray(args)
+  if (!isList && !isNamed(args)) throw new TypeError(`args is of the type ${typeof args}; give a list, or an object with named arguments`)
+  const names = /[:@$]/.test(sql) ? [...new Set(masked(sql).match(PARAMETER_NAME))] : []
+  const { length } = isList ? args : names
+  if (length > MAX_PARAMETERS) throw mistake(`too many SQL variables: ${length}; give at most ${MAX_PARAMETERS} to one statement`)
+  if (isList && (length === 0 || length !== names.length)) return Array.from(args, (value, i) => parameterOf(i + 1, value))
+  if (length === 0 && sql.includes('?') && Object.keys(args).length > 0)
+    throw new TypeError('the statement has no named parameters; give args as a list')
+  const keyOf = (name: string): string => (Object.hasOwn(args, name) ? name : name.slice(1))
+  return length === 0
+    ? []
+    : Object.fromEntries(names.map((name, i) => [name, parameterOf(name, Reflect.get(args, isList ? i : keyOf(name)))]))
+}
+
+/** Bytes are copied, because they may be sent again later. */
+function parameterOf(name: string | number, value: unknown): Parameter {
+  if (value === null || typeof value === 'boolean') return value
+  if (typeof value === 'string') return value.toWellFormed()
+  if (typeof value === 'number' || typeof value === 'bigint') {
+    if (typeof value === 'number' ? Number.isFinite(value) : BigInt.asIntN(64, value) === value) return value === 0 ? 0 : value
+    throw new RangeError(`the argument ${name} is ${value}; give a finite number, or a bigint of at most 64 bits`)
+  }
+  if (isDate(value)) return parameterOf(name, value.getTime())
+  if (isArrayBuffer(value)) return new Uint8Array(value).slice()
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice()
+  throw new TypeError(
+    `the argument ${name} is of the type ${typeof value}; give text, a number, a bigint, a boolean, a Date, bytes or null`,
+  )
+}
+
+/** Returns a hash of a statement's text and arguments. */
+export function fingerprintOf([sql, args]: Statement): string {
+  const shown = (value: Parameter): string => (value instanceof Uint8Array ? Buffer.from(value).toString('hex') : String(value))
+  return hash('sha256', JSON.stringify([sql, ...Object.entries(args).map(([name, value]) => [name, typeof value, shown(value)])]))
+}

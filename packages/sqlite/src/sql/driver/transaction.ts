@@ -1,0 +1,158 @@
+import { cbor, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
+import { timeSlice } from '@mosaik/core/internal'
+import { splitStatements } from '../../logic/sql-text.ts'
+import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+import { resultSetsOf } from '../logic/result-sets.ts'
+import { isRead } from './statements.ts'
+import type { SqlArguments, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
+import type { Outcome, SqlAnswers, Statement, TrialQuery, Writer } from '../wire/messages.ts'
+import type { SqlCalls } from './calls.ts'
+import { IDLE_MS } from './turns.ts'
+
+/** Interval at which a working transaction reports progress, ms. */
+export const BEAT_MS = 1_000
+/** The rest of a message is for the command's other fields. */
+const MAX_WRITES_BYTES = MAX_MESSAGE_BYTES - 1_024
+/** Size up to which each step brings the earlier writes along, which saves a round trip if a read has ended the trial. */
+const BRING_BYTES = 2_048
+const MAX_PENDING_STEPS = 65_536
+const EVICTED = `the transaction was rolled back, because it lost its connection, or ran no statement for ${IDLE_MS} ms while another write waited; repeat it, without slow work or writes on the outer handle`
+
+const transactionClosed = (): SqlError =>
+  new SqlError('TRANSACTION_CLOSED', 'the transaction has ended; await its statements before it ends')
+
+/** A transaction that heads the queue. It tries its statements at one member, and remembers the writes for its commit. */
+export class OpenTransaction implements SqlTransaction {
+  readonly #calls: SqlCalls
+  readonly #writer: Writer
+  readonly #mode: SqlMode
+  readonly #onClosed: () => void
+  #phase: 'open' | 'committing' | 'ended' = 'open'
+  #writes: Statement[] = []
+  #bytes = 0
+  #last: Promise<unknown> = Promise.resolve()
+  #pending = 0
+  /** Monotonic time of the last report of progress. */
+  #beatAt: number
+  #cancelBeat: (() => void) | undefined
+
+  constructor(calls: SqlCalls, writer: Writer, mode: SqlMode, onClosed: () => void) {
+    this.#calls = calls
+    this.#writer = writer
+    this.#mode = mode
+    this.#onClosed = onClosed
+    this.#beatAt = calls.endpoint.clock.monotonic()
+  }
+
+  get closed(): boolean {
+    return this.#phase !== 'open'
+  }
+
+  async execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet> {
+    return (await this.batch([typeof statement === 'string' ? [statement, args] : statement]))[0] as SqlResultSet
+  }
+
+  async batch(inputs: readonly SqlStatement[]): Promise<SqlResultSet[]> {
+    return resultSetsOf(await this.run(this.#calls.statements(inputs, this.#mode)), this.#calls.intMode)
+  }
+
+  async executeMultiple(script: string): Promise<void> {
+    if (typeof script !== 'string') throw new TypeError(`the script is of the type ${typeof script}; give a string`)
+    resultSetsOf(await this.run(this.#calls.statements(splitStatements(script), this.#mode)), 'bigint')
+  }
+
+  run(statements: readonly Statement[]): Promise<Outcome> {
+    if (this.#pending >= MAX_PENDING_STEPS)
+      throw new SqlError(RESULT_CODES.BUSY, `${MAX_PENDING_STEPS} calls of this transaction are pending; await some of them`)
+    return this.#inOrder(() => this.#step(statements))
+  }
+
+  async commit(): Promise<void> {
+    const sent = this.#inOrder(() => this.#calls.send(['commit', this.#writer, this.#writes]))
+    this.#phase = 'committing'
+    this.#onClosed()
+    const reply = await sent
+      .finally(() => this.#end())
+      .catch((error: unknown) => {
+        this.#calls.tell(['leave', this.#writer])
+        throw error
+      })
+    if (typeof reply === 'string') throw new SqlError(RESULT_CODES.BUSY, EVICTED)
+    if (reply.failure !== undefined) throw new SqlError(reply.failure[0], reply.failure[1])
+  }
+
+  rollback(): Promise<void> {
+    this.close()
+    return Promise.resolve()
+  }
+
+  close(): void {
+    if (this.closed) return
+    this.#end()
+    this.#onClosed()
+    this.#calls.tell(['leave', this.#writer])
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  #end(): void {
+    this.#phase = 'ended'
+    this.#writes = []
+    this.#cancelBeat?.()
+  }
+
+  #inOrder<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.closed) throw transactionClosed()
+    this.#pending++
+    this.#beatSoon()
+    const result = this.#last.then(work)
+    const settled = (): number => this.#pending--
+    this.#last = result.then(settled, settled)
+    return result
+  }
+
+  /** Reports progress after each statement and while one is pending, but at most once in `BEAT_MS`. */
+  #beatSoon(): void {
+    const { clock } = this.#calls.endpoint
+    this.#cancelBeat ??= clock.after(Math.max(0, this.#beatAt + BEAT_MS - clock.monotonic()), () => {
+      this.#cancelBeat = undefined
+      this.#beatAt = clock.monotonic()
+      this.#calls.tell(['beat', this.#writer])
+      if (this.#pending > 0) this.#beatSoon()
+    })
+  }
+
+  async #step(statements: readonly Statement[]): Promise<Outcome> {
+    const sizes = statements.map((one) => (isRead(one) ? 0 : cbor().encode(one).length))
+    const bytes = sizes.reduce((sum, size) => sum + size, this.#bytes)
+    if (bytes > MAX_WRITES_BYTES)
+      throw new SqlError(
+        RESULT_CODES.TOOBIG,
+        `the transaction's writes would have ${bytes} bytes, and the limit is ${MAX_WRITES_BYTES}; split it`,
+      )
+    const step = ['try', this.#writer, statements, this.#writes.at(-1)?.[3] ?? ''] as const
+    let outcome = this.#bytes > BRING_BYTES ? await this.#try([...step, null]) : 'resend'
+    if (outcome === 'resend') outcome = await this.#try([...step, this.#writes])
+    if (typeof outcome === 'string') throw this.#phase === 'ended' ? transactionClosed() : new SqlError(RESULT_CODES.BUSY, EVICTED)
+    for (const [i, size] of sizes.slice(0, outcome.results.length).entries()) {
+      if (size > 0) this.#writes.push(statements[i] as Statement)
+      this.#bytes += size
+    }
+    return outcome
+  }
+
+  /** All states in which the transaction heads the queue have the same data. So a member asks the leader only if it is in no such state. */
+  async #try(query: TrialQuery): Promise<SqlAnswers['try']> {
+    if (this.#phase === 'ended') return 'lost'
+    if (!this.#calls.isMember) return this.#calls.ask(query)
+    const slice = timeSlice(this.#calls.endpoint.clock)
+    if (slice.isOver) await slice.next()
+    const answer = await this.#calls.ask(query, { consistency: 'weak' }).catch((error: unknown) => {
+      if (MosaikError.is(error, 'ERR_OFFLINE')) return 'lost' as const
+      throw error
+    })
+    return answer === 'lost' ? this.#calls.ask(query) : answer
+  }
+}

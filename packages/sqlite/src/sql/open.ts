@@ -1,0 +1,42 @@
+import { MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
+import { check, withoutContext } from '@mosaik/core/internal'
+import type { Groups } from '@mosaik/raft'
+import { SqlCalls, type SqlGroup } from './driver/calls.ts'
+import { SqlHandle } from './driver/client.ts'
+import { evictDeparted } from './driver/departures.ts'
+import { statementMachine } from './driver/machine.ts'
+import type { SqlClient, SqlOptions } from './types.ts'
+
+/**
+ * Opens a replicated SQLite database for Drizzle, Kysely, Prisma, or other code that takes libSQL's `Client`. Returns at once,
+ * and throws as `groups.join` does. The group's default `name` is `sql`.
+ *
+ * A member needs a data directory. `replicas` defaults to that of the node, and to 1 on a node without `bootstrap` or `quorum`.
+ */
+export function openSql(
+  network: {
+    readonly groups: Groups
+    readonly discovery: { events(options?: WaitOptions): AsyncIterable<{ readonly type: string; readonly peerId?: PeerId }> }
+  },
+  options: SqlOptions,
+): SqlClient {
+  const { groups, discovery } = Object(network) as Partial<typeof network>
+  if (groups === undefined || discovery === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of openSql is not a network; give the result of await createNetwork()')
+  const { intMode: givenMode, copy: givenCopy, name = 'sql', ...joining } = check.options('options', options) as SqlOptions
+  const intMode = check.oneOf('intMode', givenMode ?? 'number', ['number', 'bigint', 'string'] as const)
+  const copy = check.boolean('copy', givenCopy, { default: groups.isClient !== true })
+  if ('machine' in joining)
+    throw new MosaikError('ERR_INVALID_OPTION', 'openSql has its own machine; remove the option machine, or use groups.join')
+  if (joining.resubmit === true)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'resubmit is true, but a transaction is valid only in the state that it has read; remove the option',
+    )
+  if (groups.isStandalone === true && joining.quorum === undefined) joining.replicas ??= 1
+  const { endpoint } = groups
+  const group = groups.join({ ...joining, name, copy, timingInId: false, machine: statementMachine(endpoint.clock) })
+  const calls = new SqlCalls(group as SqlGroup, endpoint, intMode, copy)
+  if (copy) withoutContext(() => evictDeparted(calls, (wait) => discovery.events(wait)))
+  return new SqlHandle(group, calls)
+}

@@ -1,0 +1,91 @@
+import type { Group, JoinOptions, RemoteGroup } from '@mosaik/raft'
+
+/** The options of `groups.join`, without `machine`. Only `key` and `requireTicket` are part of the group's id. */
+export interface SqlOptions extends JoinOptions {
+  /** Whether this node is a member, with a copy of the database. Default true, and false on a node with `client: true`. */
+  copy?: boolean
+  /** The type of an INTEGER in a result. Default `number`, with which one beyond 2⁵³ throws a `RangeError`. */
+  intMode?: 'number' | 'bigint' | 'string'
+}
+
+/** A value in a result. */
+export type SqlValue = null | string | number | bigint | ArrayBuffer
+/** Arguments by position or by name. A boolean is bound as 0 or 1, and a `Date` as its milliseconds. */
+export type SqlArguments =
+  | readonly (SqlValue | boolean | Uint8Array | Date)[]
+  | Readonly<Record<string, SqlValue | boolean | Uint8Array | Date>>
+/** One statement, with its arguments. */
+export type SqlStatement =
+  | string
+  | { readonly sql: string; readonly args?: SqlArguments | undefined }
+  | readonly [sql: string, args?: SqlArguments | undefined]
+/** In the mode `read`, a write fails with `SQLITE_READONLY`. The other two modes are equal. */
+export type SqlMode = 'write' | 'read' | 'deferred'
+
+/** A row's values by position and by column. Only the columns are enumerable, and the first of two equal names counts. */
+export interface SqlRow {
+  length: number
+  [column: string | number]: SqlValue
+}
+
+/** The result of one statement. */
+export interface SqlResultSet {
+  columns: string[]
+  /** Declared type of each column, or an empty text. */
+  columnTypes: string[]
+  rows: SqlRow[]
+  rowsAffected: number
+  /** Undefined unless the statement writes rows. */
+  lastInsertRowid: bigint | undefined
+  /** Gives rows as lists, bigints as text, and blobs in Base64. */
+  toJSON(): unknown
+}
+
+/** A serializable transaction. All other writers wait for it, and roll it back (`SQLITE_BUSY`) once it has been idle for 6 s. */
+export interface SqlTransaction extends Disposable {
+  readonly closed: boolean
+  /** Runs one statement. If it fails, only that statement is undone. */
+  execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet>
+  /** Runs statements until one fails. */
+  batch(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>
+  /** Runs the statements of a script until one fails. */
+  executeMultiple(script: string): Promise<void>
+  /** Checks the deferred keys, and stores the writes. The transaction is closed even if that fails. */
+  commit(): Promise<void>
+  /** The same as `close`. */
+  rollback(): Promise<void>
+  /** Discards the writes, unless `commit` has been called. Idempotent. */
+  close(): void
+}
+
+/**
+ * A replicated SQLite database with the methods of libSQL's `Client`. Calls reject with a {@link SqlError}, or with an error of
+ * the group. After `ERR_UNKNOWN` or `ERR_CLOSED`, a write may have been applied. Disposing of the client also closes its group.
+ */
+export interface SqlClient extends AsyncDisposable {
+  /** The group. Only a member has all properties, such as `isLeader` and `backup`. */
+  readonly group: RemoteGroup<never, never, unknown, unknown> &
+    Partial<Omit<Group<never, never, unknown, unknown>, keyof RemoteGroup<never, never, unknown, unknown>>>
+  readonly protocol: string
+  readonly closed: boolean
+  /** Runs one statement. A read is linearizable, and a write is applied exactly once. */
+  execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet>
+  /** Runs statements atomically. Reads alone, as in the mode `read`, stay out of the log and delay no writer. */
+  batch(statements: readonly SqlStatement[], mode?: SqlMode): Promise<SqlResultSet[]>
+  /** Runs a script atomically. It may have `BEGIN`, `COMMIT` and `PRAGMA foreign_keys = OFF`. */
+  executeMultiple(script: string): Promise<void>
+  /**
+   * Runs statements atomically with foreign keys off, and fails if they leave new violations. If another migration has run since
+   * this client's first read after its last one, an identical one is skipped, and a different one fails with `SQLITE_BUSY`.
+   * The results are empty if it is skipped, or if they exceed 64 KiB.
+   */
+  migrate(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>
+  /** Begins a transaction after the earlier ones of all clients. Rejects with `SQLITE_BUSY` after 30 s. */
+  transaction(mode?: SqlMode): Promise<SqlTransaction>
+  /** Does nothing, because every read is current. */
+  sync(): Promise<undefined>
+  /** Rolls back the open transactions, and fails waiting and later calls with `CLIENT_CLOSED`. The node stays in the group. */
+  close(): void
+  /** Opens a closed client again, and returns it. */
+  reconnect(): this
+}

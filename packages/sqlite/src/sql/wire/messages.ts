@@ -1,0 +1,113 @@
+/** The commands and queries of `openSql`. Commands and replies are a stored format: see docs/protocol/sql.md. */
+import { MosaikError } from '@mosaik/core'
+import { isNamed } from '../../logic/parameters.ts'
+
+/** SQLite's limit for one statement. */
+export const MAX_PARAMETERS = 32_766
+/** Time after which a member answers a `wait` at the latest, ms. */
+export const POLL_MS = 500
+
+export type Parameter = null | boolean | number | bigint | string | Uint8Array
+/** The caller fixes the time and the seed, so that a trial and the commit store the same values. */
+export type Statement = readonly [sql: string, args: readonly Parameter[] | Readonly<Record<string, Parameter>>, now: number, seed: string]
+/** Names a write or a transaction. `client` begins with the peer id of its node. */
+export type Writer = readonly [client: string, number: number]
+/** A writer in the queue, and how often it has reported progress. */
+export type Progress = readonly [writer: Writer, beats: number]
+
+/** A whole number is an INTEGER, because a bigint is slow to encode. So a REAL without a fraction is wrapped in a list. */
+export type ResultCell = null | number | bigint | string | Uint8Array | readonly [real: number]
+export type StatementResult = readonly [
+  columns: string[],
+  types: string[],
+  rows: ResultCell[][],
+  changes: number,
+  rowid: number | bigint | null,
+]
+
+export interface Outcome {
+  readonly results: readonly StatementResult[]
+  /** `statement` is null if no single statement has failed. */
+  readonly failure?: readonly [errcode: number, message: string, statement: number | null]
+  /** Log index at which a migration has run. */
+  readonly migratedAt?: number
+}
+
+export type WriteCommand =
+  | readonly [type: 'write' | 'script' | 'commit', writer: Writer, statements: readonly Statement[]]
+  | readonly [type: 'migrate', writer: Writer, statements: readonly Statement[], since: number | null]
+export type SqlCommand =
+  | WriteCommand
+  | readonly [type: 'begin' | 'beat' | 'leave', writer: Writer]
+  | readonly [type: 'evict', writer: Writer, beats: number]
+export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'early'
+
+/** `after` is the seed of the transaction's last write. `earlier` has all its writes, unless the member may still have them. */
+export type TrialQuery = readonly [
+  type: 'try',
+  writer: Writer,
+  statements: readonly Statement[],
+  after: string,
+  earlier: readonly Statement[] | null,
+]
+export type SqlQuery =
+  | TrialQuery
+  | readonly [type: 'read', statements: readonly Statement[]]
+  | readonly [type: 'wait', writer: Writer]
+  | readonly [type: 'places', peer: string]
+
+export interface SqlAnswers {
+  try: Outcome | 'lost' | 'resend'
+  read: Outcome | 'resend'
+  /** `ready` has the numbers of the client's writers whose turn has come. */
+  wait: { readonly ready: readonly number[]; readonly head: Progress } | 'lost'
+  places: readonly Progress[]
+}
+
+type Fits = (value: unknown) => boolean
+const isCount: Fits = (value) => Number.isSafeInteger(value) && (value as number) >= 0
+const isName: Fits = (value) => typeof value === 'string' && value.length <= 128
+const isSql: Fits = (value) => typeof value === 'string' && !value.includes('\0')
+const orNull =
+  (fits: Fits): Fits =>
+  (value) =>
+    value === null || fits(value)
+const tupleOf =
+  (...parts: Fits[]): Fits =>
+  (value) =>
+    Array.isArray(value) && value.length === parts.length && parts.every((fits, i) => fits(value[i]))
+
+function isParameter(value: unknown): boolean {
+  if (typeof value === 'bigint') return BigInt.asIntN(64, value) === value
+  return value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value) || value instanceof Uint8Array
+}
+
+function areParameters(value: unknown): boolean {
+  const values = isNamed(value) ? Object.values(value) : value
+  return Array.isArray(values) && values.length <= MAX_PARAMETERS && values.every(isParameter)
+}
+
+const isWriter = tupleOf(isName, isCount)
+const isStatement = tupleOf(isSql, areParameters, Number.isSafeInteger, isName)
+const areStatements: Fits = (value) => Array.isArray(value) && value.every(isStatement)
+
+const SHAPES = {
+  command: new Map<unknown, Fits>([
+    ...['write', 'script', 'commit'].map((type) => [type, tupleOf(isName, isWriter, areStatements)] as const),
+    ...['begin', 'beat', 'leave'].map((type) => [type, tupleOf(isName, isWriter)] as const),
+    ['migrate', tupleOf(isName, isWriter, areStatements, orNull(isCount))],
+    ['evict', tupleOf(isName, isWriter, isCount)],
+  ]),
+  query: new Map<unknown, Fits>([
+    ['try', tupleOf(isName, isWriter, areStatements, isName, orNull(areStatements))],
+    ['read', tupleOf(isName, areStatements)],
+    ['wait', tupleOf(isName, isWriter)],
+    ['places', tupleOf(isName, isName)],
+  ]),
+}
+
+/** Returns the error for a malformed command or query. */
+export function shapeError(what: keyof typeof SHAPES, value: unknown): Error | undefined {
+  if (Array.isArray(value) && SHAPES[what].get(value[0])?.(value) === true) return undefined
+  return new MosaikError('ERR_INVALID_DATUM', `the ${what} is malformed; run SQL with the methods of the client that openSql() returns`)
+}
