@@ -11,6 +11,7 @@ overrides:
   '@keyv/test-suite>sqlite3': '-'
   '@keyv/test-suite>vitest': '-'
   '@keyv/test-suite>@vitest/coverage-v8': '-'
+  '@libsql/kysely-libsql>@libsql/client': 0.18.0 # it asks for 0.8, which would be a second native library
   typedoc>typescript: 6.0.3 # TypeDoc needs the compiler's JavaScript API, which TypeScript 7 does not have
 # npm reads the root's package.json when it installs from git, and does not support catalogs. So `tools` declares the
 # programs that the root's scripts use, and hoisting makes them available there.
@@ -48,6 +49,8 @@ catalog:
   '@libp2p/tls': 3.1.10
   '@libp2p/upnp-nat': 4.0.28
   '@libp2p/utils': 7.4.9
+  '@libsql/client': 0.18.0
+  '@libsql/kysely-libsql': 0.4.1
   '@multiformats/multiaddr': 13.0.3
   '@multiformats/multiaddr-matcher': 3.0.2
   nats: 2.29.3
@@ -72,6 +75,7 @@ catalog:
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   dns-packet: 5.6.1
+  drizzle-orm: 0.45.4
   express: 5.3.0
   express-rate-limit: 8.7.6
   express-session: 1.19.0
@@ -84,6 +88,7 @@ catalog:
   ioredis: 6.2.0
   keyv: 6.2.0
   keyv-5: npm:keyv@5.6.0
+  kysely: 0.29.10
   libp2p: 3.6.2
   modern-tar: 0.8.7
   multiformats: 14.0.8
