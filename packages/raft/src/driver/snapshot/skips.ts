@@ -8,6 +8,7 @@ const FULL_RETENTIONS = 32
 const ENTRY_BYTES = 128
 /** The pause before a leader tries another snapshot, ms. It doubles with each attempt. */
 const RETRY_MS = { min: 10_000, max: 1_800_000 }
+const WAY_OUT = 'To delete a bad value, restart one member with a higher retention.bytes, and send that command from it'
 const SKIPPED = 'the snapshot at index %d is skipped, so the log keeps all data and grows in memory until a release corrects this: %s'
 
 /** Keeps a member running on its log while a program's state machine gives no snapshot that holds the state. */
@@ -71,6 +72,7 @@ export class SnapshotSkips {
 
   #error(code: 'ERR_FULL' | 'ERR_GROUP_FAILED', consequence: string): MosaikError {
     const full = `the log has passed ${this.#limit} bytes (${FULL_RETENTIONS} × retention.bytes) without a snapshot`
-    return new MosaikError(code, `${consequence}, because ${full}: ${this.reason}`, { cause: this.#skipping?.error })
+    const advice = code === 'ERR_FULL' ? `. ${WAY_OUT}` : ''
+    return new MosaikError(code, `${consequence}, because ${full}: ${this.reason}${advice}`, { cause: this.#skipping?.error })
   }
 }
