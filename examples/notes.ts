@@ -1,17 +1,13 @@
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { createNetwork, groupKey } from 'mosaik'
-import { sqliteMachine } from 'mosaik/sqlite'
+import { openSql } from 'mosaik/sqlite'
 
-const machine = sqliteMachine({
-  name: 'notes',
-  setup: (db) => db.exec('CREATE TABLE notes (id INTEGER PRIMARY KEY, text TEXT)'),
-  apply: (db, text: string) => db.prepare('INSERT INTO notes (text) VALUES (?)').run(text),
-  query: (db, id: number) => ({ ...db.prepare('SELECT * FROM notes WHERE id = ?').get(id) }),
-})
-using data = mkdtempDisposableSync(`${tmpdir()}/notes-`) // in production: three replicas, each with a volume
-await using network = await createNetwork('notes', { listen: [], replicas: 1, dataDir: data.path })
-const notes = network.groups.join({ key: groupKey('secret'), machine })
+using data = mkdtempDisposableSync(`${tmpdir()}/notes-`) // in production: three replicas with volumes
+await using network = await createNetwork('notes', { listen: [], dataDir: data.path })
+const sql = openSql(network, { key: groupKey('secret') }) // for Drizzle: drizzle(sql)
 
-await notes.execute('buy tea')
-console.log((await notes.query(1)).result) // { id: 1, text: 'buy tea' }
+await sql.execute('CREATE TABLE notes (id INTEGER PRIMARY KEY, text TEXT)')
+await sql.execute('INSERT INTO notes (text) VALUES (?)', ['buy tea'])
+const { rows } = await sql.execute('SELECT * FROM notes')
+console.log(rows[0]) // { id: 1, text: 'buy tea' }

@@ -10,6 +10,7 @@ const ROWS = [
   ['Map writes on disk', 'etcd', '`set` on disk ÷ etcd'],
   ['Map writes on disk', 'Redis', '`set` on disk ÷ Redis + 2'],
   ['transactions in memory', 'Redis', 'transactions in memory ÷ Redis + 2'],
+  ['SQL inserts with `sqliteMachine`', 'dqlite at its best, with one writer', "inserts of 1 kB, 64 in flight ÷ dqlite's best"],
 ]
 
 /** Spells a rate such as `18.7 k/s` as `18 700`. */
