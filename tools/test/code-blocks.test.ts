@@ -19,7 +19,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   text: 'a picture or a layout: nothing that could be executed. The bytes in docs/protocol are compared by a test of PROTOCOL_PAGES',
 }
 
-const ADDED = ['packages/adapters/test/types.test-d.ts', 'examples/express/stores.ts']
+const ADDED = ['packages/sqlite/test/sql/migrators.ts', 'packages/adapters/test/types.test-d.ts', 'examples/express/stores.ts']
 
 /** The tests that read the data in pages. */
 const DATA: Readonly<Record<string, string>> = {
@@ -36,6 +36,7 @@ const PROTOCOL_PAGES: Readonly<Record<string, string>> = {
   'docs/protocol/functions.md': 'packages/functions/test/wire.test.ts',
   'docs/protocol/groups.md': 'packages/raft/test/protocol-page.test.ts',
   'docs/protocol/links.md': 'packages/core/test/protocol-page.test.ts',
+  'docs/protocol/sql.md': 'packages/sqlite/test/sql/machine.test.ts',
   'docs/protocol/storage.md': 'packages/raft/test/storage/page.test.ts',
   'docs/protocol/streams.md': 'packages/streams/test/protocol-page.test.ts',
 }

@@ -185,3 +185,12 @@ it('names a wrong option, a failing setup, and a machine that two members share'
   for (const _ of [1, 2]) expect(() => broken.recover(temporary())).toThrow(/setup of the machine "test" failed: .*TABEL/)
   expect(() => opened().recover(temporary())).toThrow('once for each member')
 })
+
+it.each(['SELECT json(?) AS v', 'INSERT INTO t VALUES (json(?)) RETURNING v'])('%s works again after it has failed', (sql) => {
+  const machine = opened('CREATE TABLE t (v)')
+  for (const method of ['all', 'iterate']) {
+    const run = (text) => machine.run((db) => [...db.prepare(sql)[method](text)])
+    expect(run('{')).toBeInstanceOf(Error)
+    expect(run('1')).toEqual([{ v: '1' }])
+  }
+})

@@ -201,6 +201,7 @@ export class GuardedConnection {
       const scope = this.#scope
       const compiled = this.#take(sql)
       const undoes = compiled.kind === 'savepoint' && /ROLLBACK/i.test(sql)
+      let hasRun = false
       try {
         if (compiled.grows === true && scope?.maxGrowth !== undefined) throw (scope.doom ??= noGrowth())
         if (undoes || compiled.changesStatistics === true) this.#readAhead()
@@ -208,9 +209,12 @@ export class GuardedConnection {
         if (scope !== undefined && compiled.writesVirtualTable === true)
           scope.checksum = (scope.checksum + parametersChecksum(parameters)) | 0
         if (undoes) scope?.onUndone()
+        hasRun = true
         return result
       } finally {
-        this.#compiler.putBack(sql, compiled)
+        // After a failed `iterate()`, Node throws the same error at the statement's next run, on the members that still cache it.
+        if (hasRun) this.#compiler.putBack(sql, compiled)
+        else finalize(compiled.statement)
         if (scope !== undefined && this.mode === 'command' && this.#db.isTransaction) this.#afterStatement(scope, compiled)
       }
     })

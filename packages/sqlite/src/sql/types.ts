@@ -44,7 +44,7 @@ export interface SqlResultSet {
 /** A serializable transaction. All other writers wait for it, and roll it back (`SQLITE_BUSY`) once it has been idle for 6 s. */
 export interface SqlTransaction extends Disposable {
   readonly closed: boolean
-  /** Runs one statement. If it fails, only that statement is undone. */
+  /** Runs one statement. An error of SQL undoes only that statement. An error of the group, or `SQLITE_BUSY`, also fails all later calls. */
   execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet>
   /** Runs statements until one fails. */
   batch(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>

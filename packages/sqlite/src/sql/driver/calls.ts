@@ -26,6 +26,8 @@ export class SqlCalls {
   readonly intMode: IntMode
   readonly isMember: boolean
   readonly basis: MigrationBasis = new MigrationBasis()
+  /** Whether a command has found the group closed. */
+  hasEnded = false
   readonly #client: string
   readonly #told = new Set<Promise<unknown>>()
   #writers = 0
@@ -60,7 +62,10 @@ export class SqlCalls {
   tell(command: SqlCommand): void {
     const told = this.group
       .execute(command)
-      .catch((error: Error) => this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command[0], error.message))
+      .catch((error: Error) => {
+        this.hasEnded ||= MosaikError.is(error, 'ERR_CLOSED')
+        this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command[0], error.message)
+      })
       .finally(() => this.#told.delete(told))
     this.#told.add(told)
   }

@@ -27,7 +27,7 @@ export function applyCommand(state: SqlState, command: SqlCommand, context: Appl
     case 'begin':
       return writers.join(writer, true)
     case 'beat':
-      writers.beat(writer)
+      writers.beat(writer, command[2])
       return 'done'
     case 'leave':
     case 'evict':

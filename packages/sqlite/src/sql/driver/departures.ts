@@ -3,7 +3,7 @@ import { type PeerId, sleep, type WaitOptions } from '@mosaik/core'
 import type { SqlCalls } from './calls.ts'
 import { BEAT_MS } from './transaction.ts'
 
-/** Time in which a node whose connection has broken can connect again, or report progress through another member, ms. */
+/** Time in which a node whose connection has broken can connect again, or send a beat through another member, ms. */
 const RECONNECT_MS = BEAT_MS + 250
 
 type PeerEvents = (options: WaitOptions) => AsyncIterable<{ readonly type: string; readonly peerId?: PeerId }>
@@ -19,7 +19,7 @@ export function evictDeparted(calls: SqlCalls, peerEvents: PeerEvents): void {
     const places = await calls.ask(['places', peer])
     if (mayReturn && places.length > 0) await sleep(endpoint.clock, RECONNECT_MS, { signal })
     if (mayReturn && endpoint.connections.value.has(peer)) return
-    for (const place of places) calls.tell(['evict', ...place])
+    for (const [writer, beats] of places) calls.tell(['evict', writer, beats])
   }
   const stop = endpoint.onBroken?.((peer) => {
     evict(peer, true).catch(report)

@@ -9,8 +9,10 @@ import type { Outcome, SqlAnswers, Statement, TrialQuery, Writer } from '../wire
 import type { SqlCalls } from './calls.ts'
 import { IDLE_MS } from './turns.ts'
 
-/** Interval at which a working transaction reports progress, ms. */
+/** Interval between the beats of a transaction, ms. */
 export const BEAT_MS = 1_000
+/** A transaction that the program has forgotten must not write to the log forever. */
+const MAX_IDLE_BEATS = 30
 /** The rest of a message is for the command's other fields. */
 const MAX_WRITES_BYTES = MAX_MESSAGE_BYTES - 1_024
 /** Size up to which each step brings the earlier writes along, which saves a round trip if a read has ended the trial. */
@@ -32,8 +34,9 @@ export class OpenTransaction implements SqlTransaction {
   #bytes = 0
   #last: Promise<unknown> = Promise.resolve()
   #pending = 0
-  /** Monotonic time of the last report of progress. */
-  #beatAt: number
+  #failure: Error | undefined
+  /** Number of beats since the last call. */
+  #idleBeats = 0
   #cancelBeat: (() => void) | undefined
 
   constructor(calls: SqlCalls, writer: Writer, mode: SqlMode, onClosed: () => void) {
@@ -41,7 +44,7 @@ export class OpenTransaction implements SqlTransaction {
     this.#writer = writer
     this.#mode = mode
     this.#onClosed = onClosed
-    this.#beatAt = calls.endpoint.clock.monotonic()
+    this.#beatSoon()
   }
 
   get closed(): boolean {
@@ -64,7 +67,16 @@ export class OpenTransaction implements SqlTransaction {
   run(statements: readonly Statement[]): Promise<Outcome> {
     if (this.#pending >= MAX_PENDING_STEPS)
       throw new SqlError(RESULT_CODES.BUSY, `${MAX_PENDING_STEPS} calls of this transaction are pending; await some of them`)
-    return this.#inOrder(() => this.#step(statements))
+    return this.#inOrder(() => this.#step(statements).catch((error: Error) => this.#fail(statements, error)))
+  }
+
+  /** A step that got no outcome ends the transaction. Otherwise a program could commit what a failed ROLLBACK TO should have undone. */
+  #fail(statements: readonly Statement[], error: Error): never {
+    const isTooBig = error instanceof SqlError && error.rawCode === RESULT_CODES.TOOBIG
+    if (this.#phase === 'ended' || (isTooBig && !statements.some(([sql]) => /^ROLLBACK/i.test(sql)))) throw error
+    this.#failure = error
+    this.#calls.tell(['leave', this.#writer])
+    throw error
   }
 
   async commit(): Promise<void> {
@@ -106,21 +118,22 @@ export class OpenTransaction implements SqlTransaction {
   #inOrder<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.closed) throw transactionClosed()
     this.#pending++
+    this.#idleBeats = 0
     this.#beatSoon()
-    const result = this.#last.then(work)
+    const result = this.#last.then(() => (this.#failure === undefined ? work() : Promise.reject(this.#failure)))
     const settled = (): number => this.#pending--
     this.#last = result.then(settled, settled)
     return result
   }
 
-  /** Reports progress after each statement and while one is pending, but at most once in `BEAT_MS`. */
+  /** A beat shows a member that has lost its connection that this node is alive, and shows the waiters whether it works. */
   #beatSoon(): void {
     const { clock } = this.#calls.endpoint
-    this.#cancelBeat ??= clock.after(Math.max(0, this.#beatAt + BEAT_MS - clock.monotonic()), () => {
+    this.#cancelBeat ??= clock.after(BEAT_MS, () => {
       this.#cancelBeat = undefined
-      this.#beatAt = clock.monotonic()
-      this.#calls.tell(['beat', this.#writer])
-      if (this.#pending > 0) this.#beatSoon()
+      this.#calls.tell(['beat', this.#writer, this.#idleBeats === 0])
+      if (this.#pending === 0) this.#idleBeats++
+      if (this.#idleBeats < MAX_IDLE_BEATS && this.#failure === undefined && !this.#calls.hasEnded) this.#beatSoon()
     })
   }
 
@@ -136,6 +149,7 @@ export class OpenTransaction implements SqlTransaction {
     let outcome = this.#bytes > BRING_BYTES ? await this.#try([...step, null]) : 'resend'
     if (outcome === 'resend') outcome = await this.#try([...step, this.#writes])
     if (typeof outcome === 'string') throw this.#phase === 'ended' ? transactionClosed() : new SqlError(RESULT_CODES.BUSY, EVICTED)
+    if (outcome.failure?.[2] === null) throw new SqlError(...outcome.failure) // the earlier writes have failed
     for (const [i, size] of sizes.slice(0, outcome.results.length).entries()) {
       if (size > 0) this.#writes.push(statements[i] as Statement)
       this.#bytes += size

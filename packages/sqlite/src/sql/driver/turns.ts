@@ -56,8 +56,8 @@ export class Turns {
     }
   }
 
-  #watch([writer, beats]: Progress): void {
-    const head = [...writer, beats].join()
+  #watch([writer, beats, worked]: Progress): void {
+    const head = [...writer, worked].join()
     this.#idle = { head, polls: head === this.#idle.head ? this.#idle.polls + 1 : 0 }
     if (this.#idle.polls * POLL_MS === IDLE_MS) this.#calls.endpoint.logger.warn(EVICTING, writer[0], IDLE_MS)
     if (this.#idle.polls * POLL_MS >= IDLE_MS) this.#calls.tell(['evict', writer, beats])

@@ -3,7 +3,7 @@ import type { Progress, SqlAnswers, Writer } from '../wire/messages.ts'
 export const MAX_PLACES = 16_384
 const KEPT_MIGRATIONS = 64
 
-type Place = [writer: Writer, beats: number, isTransaction: boolean]
+type Place = [writer: Writer, beats: number, worked: number, isTransaction: boolean]
 type PastMigration = readonly [index: number, fingerprint: string]
 
 export const writerKey = ([client, number]: Writer): string => `${number} ${client}`
@@ -32,7 +32,7 @@ export class Writers {
 
   /** Whether a transaction heads the queue. */
   get isLocked(): boolean {
-    return this.#head?.[2] === true
+    return this.#head?.[3] === true
   }
 
   isLockedBy(writer: Writer): boolean {
@@ -44,21 +44,23 @@ export class Writers {
     const key = writerKey(writer)
     if (!this.#places.has(key)) {
       if (this.#places.size >= MAX_PLACES) return 'crowded'
-      this.#places.set(key, [writer, 0, isTransaction])
+      this.#places.set(key, [writer, 0, 0, isTransaction])
     }
     return isTransaction && this.isLockedBy(writer) ? 'done' : 'queued'
   }
 
-  beat(writer: Writer): void {
+  beat(writer: Writer, hasWorked: boolean): void {
     const place = this.#places.get(writerKey(writer))
-    if (place !== undefined) place[1]++
+    if (place === undefined) return
+    place[1]++
+    if (hasWorked) place[2]++
   }
 
   leave(writer: Writer): void {
     if (this.#places.size > 0) this.#places.delete(writerKey(writer))
   }
 
-  /** Removes all places of the writer's client, unless the writer has made progress or left. */
+  /** Removes all places of the writer's client, unless the writer has sent another beat or left. */
   evict(writer: Writer, beats: number): void {
     if (this.#places.get(writerKey(writer))?.[1] !== beats) return
     for (const [key, [[client]]] of this.#places) if (client === writer[0]) this.#places.delete(key)
@@ -69,18 +71,18 @@ export class Writers {
     const head = this.#head
     if (head === undefined || !this.#places.has(writerKey(writer))) return 'lost'
     const ready = this.isLockedBy(writer) ? [writer[1]] : []
-    for (const [[client, number], , isTransaction] of this.#places.values()) {
+    for (const [[client, number], , , isTransaction] of this.#places.values()) {
       if (isTransaction) break
       if (client === writer[0]) ready.push(number)
     }
-    return { ready, head: [head[0], head[1]] }
+    return { ready, head: [head[0], head[1], head[2]] }
   }
 
   /** Returns the first place of each client on a node. */
   placesOf(peer: string): Progress[] {
     const first = new Map<string, Progress>()
-    for (const [writer, beats] of this.#places.values())
-      if (writer[0].startsWith(`${peer} `) && !first.has(writer[0])) first.set(writer[0], [writer, beats])
+    for (const [writer, beats, worked] of this.#places.values())
+      if (writer[0].startsWith(`${peer} `) && !first.has(writer[0])) first.set(writer[0], [writer, beats, worked])
     return [...first.values()]
   }
 

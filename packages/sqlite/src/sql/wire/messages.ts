@@ -12,8 +12,8 @@ export type Parameter = null | boolean | number | bigint | string | Uint8Array
 export type Statement = readonly [sql: string, args: readonly Parameter[] | Readonly<Record<string, Parameter>>, now: number, seed: string]
 /** Names a write or a transaction. `client` begins with the peer id of its node. */
 export type Writer = readonly [client: string, number: number]
-/** A writer in the queue, and how often it has reported progress. */
-export type Progress = readonly [writer: Writer, beats: number]
+/** A writer in the queue, how often it has reported that it is alive, and how often that it has worked. */
+export type Progress = readonly [writer: Writer, beats: number, worked: number]
 
 /** A whole number is an INTEGER, because a bigint is slow to encode. So a REAL without a fraction is wrapped in a list. */
 export type ResultCell = null | number | bigint | string | Uint8Array | readonly [real: number]
@@ -38,7 +38,8 @@ export type WriteCommand =
   | readonly [type: 'migrate', writer: Writer, statements: readonly Statement[], since: number | null]
 export type SqlCommand =
   | WriteCommand
-  | readonly [type: 'begin' | 'beat' | 'leave', writer: Writer]
+  | readonly [type: 'begin' | 'leave', writer: Writer]
+  | readonly [type: 'beat', writer: Writer, hasWorked: boolean]
   | readonly [type: 'evict', writer: Writer, beats: number]
 export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'early'
 
@@ -94,8 +95,9 @@ const areStatements: Fits = (value) => Array.isArray(value) && value.every(isSta
 const SHAPES = {
   command: new Map<unknown, Fits>([
     ...['write', 'script', 'commit'].map((type) => [type, tupleOf(isName, isWriter, areStatements)] as const),
-    ...['begin', 'beat', 'leave'].map((type) => [type, tupleOf(isName, isWriter)] as const),
+    ...['begin', 'leave'].map((type) => [type, tupleOf(isName, isWriter)] as const),
     ['migrate', tupleOf(isName, isWriter, areStatements, orNull(isCount))],
+    ['beat', tupleOf(isName, isWriter, (value) => typeof value === 'boolean')],
     ['evict', tupleOf(isName, isWriter, isCount)],
   ]),
   query: new Map<unknown, Fits>([
