@@ -1,6 +1,7 @@
 /**
- * Makes `previous.mjs.br`: the entry point `mosaik` of a release in one file, with its own copy of the dependencies
- * except QUIC's binary. ARCHIVE is the `mosaik-<version>.tgz` that `pnpm release` writes in a checkout of that release.
+ * Makes `previous.mjs.br`: the entry points `mosaik` and `mosaik/sqlite` of a release in one file, with its own copy of the
+ * dependencies except QUIC's binary. ARCHIVE is the `mosaik-<version>.tgz` that `pnpm release` writes in a checkout of that
+ * release.
  *
  *     node tools/test/upgrade/bundle.ts ARCHIVE
  */
@@ -24,7 +25,9 @@ const archive = process.argv[2]
 if (archive === undefined) throw new Error('name the archive of the release')
 using directory = mkdtempDisposableSync(join(tmpdir(), 'release-'))
 execFileSync('tar', ['-xzf', archive, '-C', directory.path])
-const build = await rolldown({ input: join(directory.path, 'package/dist/index.js'), platform: 'node', plugins: [withoutOptionalChunks] })
+const input = join(directory.path, 'package/dist/both.js')
+writeFileSync(input, "export * from './index.js'; export * from './sqlite.js'")
+const build = await rolldown({ input, platform: 'node', plugins: [withoutOptionalChunks] })
 const { output } = await build.generate({ codeSplitting: false, minify: true, keepNames: true, comments: false })
 const packed = brotliCompressSync(output[0].code)
 writeFileSync(join(import.meta.dirname, 'previous.mjs.br'), packed)

@@ -9,7 +9,7 @@ import { root } from '../../../../tools/test/workspace.ts'
 import { PLACES, Shop } from './shop.ts'
 
 /** The commit of the previous release. */
-const PREVIOUS = 'a727d969'
+const PREVIOUS = '344bdd8f'
 const CLIENT = 'upgraded-client.ts'
 const STEPS = ['order', 'job', 'delayed', 'child', 'parent']
 
