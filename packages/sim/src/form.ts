@@ -32,6 +32,14 @@ export function usesDiskMachine(seed: string): boolean {
   return Number(seed) >= FIRST_DISK_SEED && (Number(seed) - FIRST_DISK_SEED) % 400 < 100
 }
 
+/** The first seed of `groups` whose machine has `usesTime`. Half of the first 50 are on disk. */
+export const FIRST_TIME_SEED = 7_015
+
+/** Whether the machine of a seed of `groups` has `usesTime`. 50 consecutive seeds of every 200 do. */
+export function usesAgreedTime(seed: string): boolean {
+  return Number(seed) >= FIRST_TIME_SEED && (Number(seed) - FIRST_TIME_SEED) % 200 < 50
+}
+
 /** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
 export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 

@@ -67,7 +67,8 @@ const KEPT = {
 /** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
 const SAMPLES = {
   releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
-  groups: [271, 285, 306, 5460], // machines on disk with a forced recovery, and a state set aside; in 5460, a merge meets the batches of clients
+  // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. The last two use time.
+  groups: [271, 285, 306, 5460, 7017, 7041],
   collections: [5097], // clients
   database: [3],
   bullmq: [22, 45],

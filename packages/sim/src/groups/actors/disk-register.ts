@@ -33,6 +33,7 @@ const ITEM_LENGTH = 24
 export class DiskRegisterMachine implements DiskStateMachine<RegisterChange, number, RegisterQueryResult, RegisterReply> {
   readonly name = 'registers'
   readonly rulesVersion = 2
+  readonly usesTime: boolean
   /** The views that are opening or open. */
   readonly views: Set<number> = new Set()
   isOpen = false
@@ -45,6 +46,7 @@ export class DiskRegisterMachine implements DiskStateMachine<RegisterChange, num
   #hasReceived = false
 
   constructor(registers: RegisterMachine, file: ModelFile, around: DiskSurroundings) {
+    this.usesTime = registers.usesTime
     this.#registers = registers
     this.#file = file
     this.#around = around

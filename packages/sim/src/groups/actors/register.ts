@@ -56,11 +56,13 @@ export function changed(before: Register, change: RegisterChange): RegisterReply
  */
 export class RegisterMachine implements StateMachine<RegisterChange, number, RegisterQueryResult, RegisterReply, RegistersState> {
   readonly name = 'registers'
+  readonly usesTime: boolean
   readonly #observer: RegisterObserver
   #state: RegistersState = { registers: [], index: 0, offset: 0, chain: 0 }
   #registers: Register[] = []
 
-  constructor(observer: RegisterObserver) {
+  constructor(observer: RegisterObserver, usesTime = false) {
+    this.usesTime = usesTime
     this.#observer = observer
   }
 

@@ -1,4 +1,5 @@
 import type { RegisterInvariant } from '../world/groups-sim.ts'
+import { agreedTime } from './agreed-time.ts'
 import { bounded } from './bounded.ts'
 import { callOrder, currentReads, ownIndex } from './calls.ts'
 import { committedStays } from './committed-stays.ts'
@@ -25,5 +26,5 @@ import { yielding } from './yielding.ts'
 export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
-  nothingLost, recovery, yielding, bounded, surprises,
+  nothingLost, recovery, yielding, bounded, surprises, agreedTime,
 ] // prettier-ignore

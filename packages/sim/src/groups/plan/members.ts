@@ -98,7 +98,7 @@ export function withClients<Plan extends MembersPlan>(name: string, plan: Plan):
 }
 
 /** Changes a plan so that both sides of a partition continue, and later merge. Few other plans reach a merge. */
-function forking<Plan extends MembersPlan>(plan: Plan): Plan {
+export function forking<Plan extends MembersPlan>(plan: Plan): Plan {
   return {
     ...plan,
     storage: 'memory',

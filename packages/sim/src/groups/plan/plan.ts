@@ -1,6 +1,6 @@
 import { createDraw, type Draw } from '../../draw.ts'
-import { usesDiskMachine, usesGroupClients } from '../../form.ts'
-import { drawMembership, drawMembersPlan, withClients } from './members.ts'
+import { usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
+import { drawMembership, drawMembersPlan, forking, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
 import { FAULTS } from './types.ts'
 import type { GroupPlan, GroupsPlan } from './types.ts'
@@ -17,7 +17,22 @@ const SHAPE = {
 export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPlan {
   const plan = drawMembersPlan('groups', seed, SHAPE, limits)
   const whole = usesGroupClients(seed) ? withClients('groups', plan) : plan
-  return usesDiskMachine(seed) ? withDiskMachines(whole) : whole
+  const timed = usesAgreedTime(seed) ? withTime(whole) : whole
+  return usesDiskMachine(seed) ? withDiskMachines(timed) : timed
+}
+
+/** Lets the machines ask for the time, under clocks that may be over a minute apart. Half of these plans fork. */
+function withTime(given: GroupsPlan): GroupsPlan {
+  const draw = createDraw(`groups ${given.seed} with time`)
+  const plan = draw.chance(0.5) ? forking(given) : given
+  const maxSkewMs = draw.pick([2_000, 60_000, 60_000])
+  return {
+    ...plan,
+    usesTime: true,
+    maxSkewMs,
+    nodes: plan.nodes.map((node) => ({ ...node, skewMs: draw.int(-maxSkewMs, maxSkewMs) })),
+    faults: [...plan.faults, 'step', 'transfer'],
+  }
 }
 
 /** Gives every member a disk. The faults last longer and the logs are shorter, so that faults meet many transfers. */

@@ -31,6 +31,8 @@ export interface MembersPlan {
    * them.
    */
   readonly faults: readonly FaultName[]
+  /** The largest error to which a fault sets a wall clock, in ms. Default 2 000. */
+  readonly maxSkewMs?: number
 }
 
 export interface MemberNodePlan {
@@ -68,6 +70,7 @@ export interface GroupPlan extends MembershipPlan {
 
 export interface GroupsPlan extends MembersPlan {
   readonly groups: readonly GroupPlan[]
+  readonly usesTime?: boolean
   readonly onDisk?: OnDiskPlan
 }
 

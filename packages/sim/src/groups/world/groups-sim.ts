@@ -4,6 +4,7 @@ import { DiskRegisterMachine, type ModelFile } from '../actors/disk-register.ts'
 import {
   type RegisterChange,
   RegisterMachine,
+  type RegisterObserver,
   type RegistersState,
   type RegisterReply,
   type RegisterQueryResult,
@@ -53,12 +54,13 @@ export class RegisterRun extends MemberRun {
 
   constructor(sim: GroupsSim, proc: MemberProcess, plan: GroupPlan, inner: LogStore | undefined) {
     super(sim, proc, plan, inner)
-    this.machine = new RegisterMachine({
+    const observer: RegisterObserver = {
       lineage: () => this.lineage,
       applied: (change, reply, context, chain) => this.onApplied({ change, reply, chain }, context),
       taken: (state) => sim.notify((probe) => probe.onTaken?.(this, state)),
       installed: (state) => this.#onInstalled(sim, state),
-    })
+    }
+    this.machine = new RegisterMachine(observer, sim.plan.usesTime)
     const { onDisk } = sim.plan
     this.onDisk =
       onDisk && new DiskRegisterMachine(this.machine, sim.fileOn(diskOf(proc.machine, plan.index)), new DiskFaults(sim, this, onDisk))

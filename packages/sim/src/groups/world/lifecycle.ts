@@ -27,7 +27,9 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
   const bootstrap = sim.machines.flatMap(({ proc: other }) =>
     other === undefined || other === proc ? [] : other.endpoint.addresses.slice(0, 1),
   )
-  proc.discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: sim.plan.announceInterval })
+  const { announceInterval, maxSkewMs } = sim.plan
+  const tolerance = maxSkewMs === undefined ? {} : { maxTimeDrift: 2 * maxSkewMs + 15_000 }
+  proc.discovery = await createDiscovery(endpoint, { bootstrap, announceInterval, ...tolerance })
   proc.top = sim.enter(proc)
 }
 

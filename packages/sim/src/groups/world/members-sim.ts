@@ -421,7 +421,7 @@ export abstract class MemberRun {
   }
 
   /** Records that the state machine has applied a change, and checks it against the member's log. */
-  protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, { index, offset, term }: ApplyContext): void {
+  protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, { index, offset, term, now, seed }: ApplyContext): void {
     if (!this.isOpen && this.proc.state !== 'leaving') return
     if (this.isBroken) this.#hasThrown = true
     if (this.#hasThrown) throw new Error('simulated fault: the state machine throws')
@@ -431,7 +431,7 @@ export abstract class MemberRun {
       return this.#sim.fail('one-order', 'every member applies the entries of its own log (docs/consistency.md, promise 1)', problem)
     }
     this.markCommitted(index)
-    const applied = { ...what, entry, offset }
+    const applied = { ...what, entry, offset, now, seed }
     const first = entry.applied[offset]
     if (first === undefined) this.oracle.apply(applied)
     this.#sim.notify((probe) => probe.onApply?.(this, applied, first))

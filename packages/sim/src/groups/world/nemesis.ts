@@ -267,7 +267,8 @@ export class Nemesis<Run extends MemberRun> {
   #step(machine: MemberMachine): void {
     const { proc } = machine
     if (proc === undefined) return
-    const ms = Math.round(this.#draw.float(-2_000, 2_000)) - machine.skewMs
+    const { maxSkewMs = 2_000 } = this.#sim.plan
+    const ms = Math.round(this.#draw.float(-maxSkewMs, maxSkewMs)) - machine.skewMs
     this.#sim.log(`step the clock of ${machine.plan.label} by ${ms} ms`)
     machine.skewMs += ms
     this.#sim.world.stepClock(proc.endpoint, ms)

@@ -22,6 +22,9 @@ export interface Applied {
   readonly chain: string | number
   readonly entry: SeenEntry
   readonly offset: number
+  /** The time and the seed in the command's context. */
+  readonly now?: number | undefined
+  readonly seed?: string | undefined
 }
 
 /**
