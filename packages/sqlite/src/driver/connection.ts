@@ -10,7 +10,7 @@ import { type CompiledStatement, type Footprint, type Mode, StatementCompiler } 
 import { countsViolations, deferKeys, reloadSchema, takeViolations } from './foreign-keys.ts'
 import { ReplacedFunctions, type StatementRun } from './functions.ts'
 import { lastIdQueries, lastIdRefusal } from './last-id.ts'
-import { checkDrop, checkTemporaryTables, noGrowth, refused, tooManyRows, untilUpgrade, writeInQuery } from './refusals.ts'
+import { addAdvice, checkDrop, checkTemporaryTables, noGrowth, refused, tooManyRows, untilUpgrade, writeInQuery } from './refusals.ts'
 import { collectRows, OpenRows } from './rows.ts'
 import { finalize, localFailure } from './runtime.ts'
 
@@ -95,7 +95,10 @@ export class GuardedConnection {
     }
     this.#scope = undefined
     this.throwIfFailed()
-    if (Error.isError(reply)) this.#undo(scope)
+    if (Error.isError(reply)) {
+      addAdvice(reply)
+      this.#undo(scope)
+    }
     this.#release.run()
     return scope.doom ?? reply
   }
@@ -352,7 +355,7 @@ export class GuardedConnection {
     if (kind === 'schema') this.#forgetSchema()
     this.#replacing(() => this.#functions.expect(text, kind === 'schema'))
     const compiled = this.#compiler.compile(text)
-    for (const table of compiled.dropped) checkDrop(this.#db, table)
+    for (const table of compiled.dropped) checkDrop(this.#db, table, this.mode === 'below level')
     const virtual = kind === 'schema' ? [] : [...compiled.written.keys()].filter((table) => this.changes.watch(table))
     return { ...compiled, kind, virtual, writesVirtualTable: kind === 'write' && virtual.some((table) => compiled.written.get(table)) }
   }

@@ -7,12 +7,24 @@ export const refused = (what: string, advice: string): MosaikError => new Mosaik
 export const writeInQuery = (): MosaikError => refused('a write in query', 'it would change only one member; write in apply')
 export const differing = (what: string): MosaikError =>
   refused(what, 'its value would differ between members; put the value into the command')
-/** Adds to a refusal of release 0.9 how to get the later behaviour. */
-export const untilUpgrade = (refusal: Error): MosaikError =>
-  new MosaikError(
-    'ERR_UNSUPPORTED',
-    `${refusal.message}. To allow it, run Mosaik 0.10 or later on all members, without compatibleWith, and call group.upgrade()`,
+
+/** Below the level, the user's function must see the text of release 0.9, because it may store that. So the advice comes later. */
+const laterAdvice = new WeakMap<Error, string>()
+
+/** Marks a refusal of release 0.9 that the level lifts. */
+export function untilUpgrade(refusal: Error, then = ''): Error {
+  laterAdvice.set(
+    refusal,
+    `. To allow it, run Mosaik 0.10 or later on all members, without compatibleWith, and call group.upgrade()${then}`,
   )
+  return refusal
+}
+
+/** Adds how to get the later behaviour, if such a refusal has ended a command. */
+export function addAdvice(error: Error): void {
+  const advice = laterAdvice.get(error)
+  if (laterAdvice.delete(error)) error.message += advice
+}
 
 const INSPECTING_PRAGMA = /^(?:table_(?:x?info|list)|index_(?:x?info|list)|foreign_key_(?:list|check)|(?:integrity|quick)_check)$/
 const STORED_PRAGMA = /^(?:user_version|application_id)$/
@@ -54,17 +66,18 @@ const CHILD_TABLES = `SELECT child.name FROM sqlite_schema AS child, pragma_fore
   WHERE child.type = 'table' AND child.name != :table AND reference."table" = :table COLLATE NOCASE AND on_delete NOT IN ('NO ACTION', 'RESTRICT')`
 
 /** The usual way to rebuild a table drops it while foreign keys are off. While they are on, that would delete its children's rows. */
-export function checkDrop(db: DatabaseSync, table: string): void {
+export function checkDrop(db: DatabaseSync, table: string, isBelowLevel: boolean): void {
   const hasRows = (name: unknown): boolean => db.prepare(`SELECT 1 FROM main.${quotedName(name)} LIMIT 1`).get() !== undefined
   const child = db
     .prepare(CHILD_TABLES)
     .all({ table })
     .find(({ name }) => hasRows(name))
-  if (child !== undefined && hasRows(table))
-    throw refused(
-      `DROP TABLE ${table}`,
-      `ON DELETE would change the rows of ${String(child['name'])}; run PRAGMA foreign_keys = OFF first, outside BEGIN, or drop that table first`,
-    )
+  if (child === undefined || !hasRows(table)) return
+  const refusal = (advice: string): Error =>
+    refused(`DROP TABLE ${table}`, `ON DELETE would change the rows of ${String(child['name'])}; ${advice}`)
+  const keysOff = 'run PRAGMA foreign_keys = OFF first, outside BEGIN'
+  if (isBelowLevel) throw untilUpgrade(refusal('rebuild that table too, and drop the old one first'), `. Then ${keysOff}`)
+  throw refusal(`${keysOff}, or drop that table first`)
 }
 
 const UNFIT_TEMP = `SELECT name FROM sqlite_temp_schema WHERE type = 'table'
