@@ -1,17 +1,13 @@
-import { mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { brotliDecompressSync } from 'node:zlib'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import * as current from '../../../packages/node/src/index.ts'
-import { root } from '../workspace.ts'
+import { unpackPrevious } from './previous.ts'
 
 const directory = mkdtempDisposableSync(join(tmpdir(), 'previous-'))
-const bundle = join(directory.path, 'previous.mjs')
-writeFileSync(bundle, brotliDecompressSync(readFileSync(join(import.meta.dirname, 'previous.mjs.br'))))
-symlinkSync(join(root, 'node_modules'), join(directory.path, 'node_modules'), 'junction')
-const previous = createRequire(import.meta.url)(bundle) as typeof current
+const previous = createRequire(import.meta.url)(unpackPrevious(directory.path)) as typeof current
 
 const options = { listen: ['/ip4/127.0.0.1/tcp/0/tls'], zeroConfig: 'off', logger: false } as const
 const older = { ...previous, node: await previous.createNetwork('mixed', options) }

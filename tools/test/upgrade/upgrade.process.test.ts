@@ -1,18 +1,18 @@
 import { deepEqual } from 'node:assert/strict'
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { brotliDecompressSync } from 'node:zlib'
 import { expect, it, vi } from 'vitest'
 import { createNetwork, defineMap } from '../../../packages/node/src/index.ts'
 import { TIME_FACTOR } from '../time.ts'
 import { LOOPBACK } from '../transports.ts'
 import { root } from '../workspace.ts'
 import type { Feature, MemberArguments, Report } from './member.ts'
+import { unpackPrevious } from './previous.ts'
 
 const FEATURES: readonly Feature[] = ['stream', 'function', 'map', 'queue', 'topic', 'lock']
 const PLACES = [0, 1, 2]
@@ -30,12 +30,7 @@ class Service implements AsyncDisposable {
   readonly all: Member[] = []
   readonly running = new Map<number, Member>()
   readonly #directory = mkdtempSync(join(tmpdir(), 'upgrade-'))
-  readonly #libraries = { previous: join(this.#directory, 'previous.mjs'), current: join(root, 'packages/node/src/index.ts') }
-
-  constructor() {
-    writeFileSync(this.#libraries.previous, brotliDecompressSync(readFileSync(join(import.meta.dirname, 'previous.mjs.br'))))
-    symlinkSync(join(root, 'node_modules'), join(this.#directory, 'node_modules'), 'junction') // for QUIC's binary
-  }
+  readonly #libraries = { previous: unpackPrevious(this.#directory), current: join(root, 'packages/node/src/index.ts') }
 
   get addresses(): string[] {
     const reports = [...this.running.values()].flatMap((member) => member.reports)

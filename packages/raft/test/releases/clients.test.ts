@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { Journal } from '../group/world.ts'
 import { current, MixedGroup, previous } from './mixed.ts'
+import { release } from './released.ts'
 
 /** A place that only reads runs a client, and the others run replicas without an application. */
 const join = (program, groups, storage, client) => {
@@ -58,7 +59,8 @@ it('clients of both releases work while their replicas are upgraded and rolled b
   expect(clients.flatMap(({ warnings }) => warnings)).toEqual([])
 })
 
-it("a group's client waits for a current member, and members of the previous release apply its batches and fences", async () => {
+it("a group's client waits for a current member, and members of 0.8.0 apply its batches and fences", async () => {
+  const older = release('0.8.0')
   await using mixed = new MixedGroup('group clients', 'disk', (program, groups, storage, isClient) => ({
     group: groups.join({
       key: program.groupKey('lines'),
@@ -67,7 +69,7 @@ it("a group's client waits for a current member, and members of the previous rel
     }),
   }))
   const { world } = mixed
-  const members = [await mixed.add(previous), await mixed.add(previous), await mixed.add(previous)]
+  const members = [await mixed.add(older), await mixed.add(older), await mixed.add(older)]
   await mixed.settled(members)
   const { run, endpoint, warnings } = await mixed.add(current, true)
   const batch = run.group.executeMany(['a', 'b'], { timeout: '1m' })
@@ -77,7 +79,7 @@ it("a group's client waits for a current member, and members of the previous rel
   expect((await world.run(batch)).replies).toEqual([1, 2])
   const leader = await mixed.settled(members)
   const index = leader.group.committed.value + 1 // of the fence, which follows a write that is lost with its link
-  expect(leader.program).toBe(previous)
+  expect(leader.program).toBe(older)
 
   const heal = world.partition(endpoint)
   await expect(world.run(run.group.execute('lost', { timeout: 100 }))).rejects.toMatchObject({ code: 'ERR_UNKNOWN' })

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest'
 import { createGroups, type JoinOptions } from '../../src/index.ts'
 import { MAX_LEVEL } from '../../src/logic/level.ts'
 import { decodeEntryData, encodeEntryData } from '../../src/wire/entry-codec.ts'
-import { KINDS, type Lines } from './kinds.ts'
-import { current, heldBack, type Join, levelOne, type Place } from './mixed.ts'
+import { database, KINDS, type Lines } from './kinds.ts'
+import { current, heldBack, type Join, levelOne, type Place, previous } from './mixed.ts'
 import type { Release } from './released.ts'
 import { MANY, play, running, Upgrade } from './upgrade.ts'
 
@@ -110,6 +110,25 @@ it('a group of 0.5.1 rises an hour after its last older member has left', async 
   expect(run.group.level).toBe(0)
   await group.world.run('2m')
   expect(run.group.level).toBe(2)
+})
+
+it('a database keeps level 2 for two hours, and then returns to the previous release', async () => {
+  await using group = new Upgrade('two hours', 'disk', database)
+  await group.world.run(async () => {
+    for (let i = 0; i < 3; i++) await group.add(current)
+    await group.write(group.places[0], 'early', 2)
+  })
+  await group.world.run('2h')
+  await group.world.run(async () => {
+    await group.write(group.places[0], 'late', MANY)
+    expect(group.runs.map((run) => run.group.level)).toEqual([2, 2, 2])
+    for (const place of group.places) {
+      await group.replace(place, previous, 'killed')
+      await group.write(place, place.name, 2)
+      await group.settled()
+    }
+    for (const run of group.runs) expect(run.lines()).toHaveLength(MANY + 8)
+  })
 })
 
 it('level 1 has the bytes of 0.5.1, and the next level is not understood', () => {

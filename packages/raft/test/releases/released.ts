@@ -58,6 +58,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   '0.6.0': '1ff8d8da',
   '0.7.0': '6f3a7f98',
   '0.8.0': 'a727d969',
+  '0.9.0': '344bdd8f',
 }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */
