@@ -14,18 +14,20 @@ export function evictDeparted(calls: SqlCalls, peerEvents: PeerEvents): void {
   const ending = new AbortController()
   const { signal } = ending
   const report = (error: Error): void => endpoint.logger.debug('the places of departed SQL clients stay for now: %s', error.message)
-  const evict = async (peer: PeerId, mayReturn: boolean): Promise<void> => {
+  const evict = async (peer: PeerId): Promise<void> => {
     // This is a strong query, so a member that is cut off itself evicts nobody.
     const places = await calls.ask(['places', peer])
-    if (mayReturn && places.length > 0) await sleep(endpoint.clock, RECONNECT_MS, { signal })
-    if (mayReturn && endpoint.connections.value.has(peer)) return
+    if (places.length === 0) return
+    // Even a departure is no proof: a client that has not announced itself departs with each connection.
+    await sleep(endpoint.clock, RECONNECT_MS, { signal })
+    if (endpoint.connections.value.has(peer)) return
     for (const [writer, beats] of places) calls.tell(['evict', writer, beats])
   }
   const stop = endpoint.onBroken?.((peer) => {
-    evict(peer, true).catch(report)
+    evict(peer).catch(report)
   })
   const watchPeers = async (): Promise<void> => {
-    for await (const { type, peerId } of peerEvents({ signal })) if (type === 'departed') evict(peerId as PeerId, false).catch(report)
+    for await (const { type, peerId } of peerEvents({ signal })) if (type === 'departed') evict(peerId as PeerId).catch(report)
   }
   const watchGroup = async (): Promise<void> => {
     for await (const _ of group.events({ signal })) continue
