@@ -65,6 +65,7 @@ catalog:
   '@types/express': 5.0.6
   '@types/express-session': 1.19.0
   '@types/node': 26.6.12
+  '@types/pg': 8.23.1
   bittorrent-dht: 11.0.12
   bullmq: 6.9.0
   cbor-x: 1.6.9
@@ -97,6 +98,7 @@ catalog:
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
   pino: 10.4.0
+  pg: 8.23.1
   piscina: 5.4.0
   playwright-core: 1.66.1
   pm2: 7.0.4

@@ -14,6 +14,7 @@ import { locks } from './locks.ts'
 import { ls } from './ls.ts'
 import { pub } from './pub.ts'
 import { serve } from './serve.ts'
+import { sql } from './sql.ts'
 import { sub } from './sub.ts'
 import { top } from './top.ts'
 import { topic } from './topic.ts'
@@ -26,6 +27,7 @@ const networkCommands: readonly ProgramCommand<never>[] = [
   locks,
   jobs,
   topic,
+  sql,
   backup,
   restore,
   pub,

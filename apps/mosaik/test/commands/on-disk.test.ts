@@ -48,6 +48,12 @@ it('a state on disk shares no backup with other data, and mosaik restore names t
   await expect(decodeBackup(Buffer.from('SQLite format 3\0'.padEnd(512)), 'bank.db')).rejects.toThrow('restore: { from: path }')
 })
 
+it('mosaik sql says how to read a group with its own machine', () =>
+  simulate(async (scene, world) => {
+    await (await member(scene, world, 'ann')).group.execute(1)
+    await expect(scene.mosaik(['sql', 'SELECT 1', '--group-secret', 'sesame'])).rejects.toThrow(/"files".*sqliteMachine.*mosaik backup/)
+  }))
+
 it('mosaik doctor names a state that a merge has set aside', () =>
   simulate(async (scene, world) => {
     const both = [await member(scene, world, 'ann'), await member(scene, world, 'bob')]

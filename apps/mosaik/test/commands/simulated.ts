@@ -2,6 +2,7 @@
 import { sleep } from '@mosaik/core'
 import { defineFunction, defineMap, defineStream, fileLog, groupKey, type MapWriter, type Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
+import { openSql, type SqlClient } from '@mosaik/sqlite'
 import { expect } from 'vitest'
 import { readContexts } from '../../src/contexts.ts'
 import { FAST, opened, type Sample, SAMPLES } from './collections.ts'
@@ -39,6 +40,15 @@ export async function voters({ node }: Scene, world: SimWorld): Promise<readonly
   while (all[0].stock.group.status().members.filter(({ standing }) => standing === 'voter').length < 3) await sleep(world.clock, 100)
   await all[0].stock.insert('bolts', 1)
   return all
+}
+
+/** Starts a database with the key `sesame`, and one row in its table `t`. */
+export async function sqlMember({ node }: Scene, world: SimWorld): Promise<SqlClient> {
+  const network = await node('ann')
+  const storage = fileLog('/log', { disk: world.disk('ann').mount({ clock: network.discovery.endpoint.clock }) })
+  const client = openSql(network, { key: groupKey('sesame'), storage, replicas: 1 })
+  await client.executeMultiple('CREATE TABLE t (v UNIQUE); INSERT INTO t VALUES (1)')
+  return client
 }
 
 function collectionCases(command: string, sample: Sample): Readonly<Record<string, Case>> {
@@ -83,6 +93,11 @@ function collectionCases(command: string, sample: Sample): Readonly<Record<strin
 export const SIMULATED: Readonly<Record<string, Case>> = {
   ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([command, sample]) => Object.entries(collectionCases(command, sample)))),
   ...COORDINATION,
+
+  async sql(scene, world) {
+    await sqlMember(scene, world)
+    expect(await scene.mosaik(['sql', 'SELECT * FROM t', '--group-secret', 'sesame'])).toEqual([{ v: 1 }])
+  },
 
   async 'map ttl'({ node, mosaik }, world) {
     await (await node('ann')).collections.writer(Stock).insert('123e4567', 1)

@@ -28,7 +28,7 @@ export function* exportLines(entries: readonly CollectionEntry[], fields: readon
   const hasExpiry = entries.some((entry) => 'expiresAt' in entry)
   yield `${fields.join(',')}${hasExpiry ? `,${EXPIRES}` : ''}\n`
   for (const entry of entries) {
-    const cells = fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true)))
+    const cells = fields.map((field, i) => csvQuoted(cellText(entry[field], hasLiterals[i] === true)))
     yield `${cells.join(',')}${hasExpiry ? `,${expiryOf(entry) ?? ''}` : ''}\n`
   }
 }
@@ -59,7 +59,7 @@ function isLiteral(value: unknown): boolean {
   return value === null || typeof value === 'boolean' || typeof value === 'number'
 }
 
-function cellText(value: unknown, hasLiterals: boolean): string {
+export function cellText(value: unknown, hasLiterals: boolean): string {
   if (typeof value === 'string' && !hasLiterals && isPlainText(value)) return value
   // Use exponent notation for an integer beyond 2^53. If it were written as plain digits, an import would mistake it
   // for an id and read it as text.
@@ -67,6 +67,6 @@ function cellText(value: unknown, hasLiterals: boolean): string {
   return safeJsonCell(JSON.stringify(toJson(value)))
 }
 
-function quoted(text: string): string {
+export function csvQuoted(text: string): string {
   return /[",;|]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

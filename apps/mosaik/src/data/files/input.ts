@@ -100,7 +100,7 @@ function lineValue({ line, text, value }: FileRecord, parse: ReturnType<typeof l
   }
 }
 
-function rulesOf({ signal, logger }: Reading): RecordRules {
+export function rulesOf({ signal, logger }: Reading): RecordRules {
   return {
     signal,
     maxLine: MAX_INPUT_LINE,

@@ -1,0 +1,30 @@
+import { groupKey, MosaikError } from '@mosaik/node'
+import type { SqlClient } from '@mosaik/sqlite'
+import { type NetworkClient, refreshMembers } from '../../connect.ts'
+import { invalidOption } from '../../errors.ts'
+import { quoted } from '../../terminal/text.ts'
+
+const GIVE_KEY = 'give --group-secret the text that its members pass to groupKey()'
+const READ_BACKUP =
+  'A group with its own sqliteMachine takes no SQL from outside: run "mosaik backup copy.db --only NAME --group-secret …", and read that file with sqlite3'
+
+/** Becomes a client of the running database of `openSql` that has this key. Its integers are bigints. */
+export async function openRunningSql(client: NetworkClient, secret: string | undefined, signal: AbortSignal): Promise<SqlClient> {
+  if (secret === undefined) throw invalidOption(`the database needs its key; ${GIVE_KEY}. ${READ_BACKUP}`)
+  const { openSql } = await import('@mosaik/sqlite') // the other commands also run where `node:sqlite` does not
+  const groups = (await refreshMembers(client, signal)).groups.filter(({ kind }) => kind === 'group')
+  for (const { id, name = 'sql', health } of groups) {
+    const requireTicket = client.setup?.module.options?.(name)?.requireTicket ?? []
+    const database = openSql(client.network, { key: groupKey(secret), name, requireTicket, copy: false, intMode: 'bigint' })
+    if (database.group.id === id && health !== 'stopped') return database
+    await database.group.close()
+    if (database.group.id === id)
+      throw new MosaikError('ERR_OFFLINE', `the database has no majority of its voters; run "mosaik group ${id.slice(0, 10)}" for details`)
+  }
+  if (groups.length === 0) throw new MosaikError('ERR_NOT_FOUND', 'no node has a database of openSql; start the program first')
+  const names = groups.map(({ id, name }) => quoted(name ?? id.slice(0, 10))).join(', ')
+  throw new MosaikError(
+    'ERR_NOT_FOUND',
+    `no database of openSql has this key among the groups ${names}; ${GIVE_KEY}, and --setup if they require tickets. ${READ_BACKUP}`,
+  )
+}

@@ -1,0 +1,49 @@
+/** Turns the text that a user gives to `mosaik sql` into statements. */
+import { MosaikError } from '@mosaik/node'
+import { masked, scriptStepOf, splitStatements } from '@mosaik/sqlite/internal'
+import { invalidOption } from '../../errors.ts'
+import { quoted } from '../../terminal/text.ts'
+
+export interface ScriptStatement {
+  readonly sql: string
+  readonly line: number
+}
+
+const LINE_END = /\r\n?|\n/
+
+/** A call is atomic, so the result lacks a `BEGIN` and `COMMIT` around all statements. Throws for a script that cannot be meant. */
+export function parseScript(given: string): ScriptStatement[] {
+  // Only a line feed ends a comment, and DOS ends a file with Ctrl+Z.
+  const text = given.includes('\n') ? given : given.replaceAll('\r', '\n')
+  const statements = withLines(text.endsWith('\x1a') ? text.slice(0, -1) : text)
+  if (statements.length === 0) throw invalidOption('there is no statement; give one as an argument, or a script on the standard input')
+  const foreign = statements.find(({ sql }) => /^[.\\`#]/.test(sql))
+  if (foreign !== undefined)
+    throw scriptError(foreign, `${quoted(foreign.sql.split(LINE_END, 1).join().slice(0, 40))} is not SQL; remove it`)
+  const bounds = statements.filter(({ sql }) => ['begin', 'commit', 'rollback'].includes(scriptStepOf(sql) ?? ''))
+  const steps = bounds.map(({ sql }) => scriptStepOf(sql)).join()
+  if (steps.endsWith('begin'))
+    throw scriptError(bounds.at(-1), 'this BEGIN has no COMMIT, so the script may be incomplete; give the whole transaction in one script')
+  const isWrapped = steps === 'begin,commit' && bounds[0] === statements[0] && bounds[1] === statements.at(-1)
+  return isWrapped ? statements.slice(1, -1) : statements
+}
+
+export function scriptError(statement: ScriptStatement | undefined, problem: string): MosaikError {
+  const place = statement === undefined ? '' : `line ${statement.line}: `
+  return new MosaikError('ERR_INVALID_DATUM', `${place}${problem}. Nothing was written`)
+}
+
+function withLines(text: string): ScriptStatement[] {
+  const withoutComments = masked(text)
+  let end = 0
+  let line = 1
+  return splitStatements(text).map((sql) => {
+    const start = end + withoutComments.slice(end).search(/[^;\s]/)
+    const statement = { sql, line: line + lineEnds(text.slice(end, start)) }
+    line = statement.line + lineEnds(sql)
+    end = start + sql.length
+    return statement
+  })
+}
+
+const lineEnds = (text: string): number => text.split(LINE_END).length - 1

@@ -1,0 +1,6 @@
+/**
+ * What Mosaik's programs need of this package. It may change in any release, and the package `mosaik` does not export it.
+ *
+ * @module
+ */
+export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
