@@ -12,6 +12,7 @@ import { adapters } from './rows/adapters.ts'
 import { bullmqBench } from './rows/bullmq.ts'
 import { clients } from './rows/clients.ts'
 import { coordination } from './rows/coordination.ts'
+import { drizzle } from './rows/drizzle.ts'
 import { functions } from './rows/functions.ts'
 import { largeState } from './rows/large-state.ts'
 import { networkSize } from './rows/network-size.ts'
@@ -47,7 +48,7 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const TABLES = ['deployed', 'adapters', 'bullmq', 'real clients', 'large', 'sqlite', 'functions', 'coordination', 'network size']
+const TABLES = ['deployed', 'adapters', 'bullmq', 'real clients', 'large', 'sqlite', 'drizzle', 'functions', 'coordination', 'network size']
 const WRITTEN = values.quick ? [''] : TABLES
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(`--write replaces a whole table: use it with --quick alone, or with --only and one of: ${TABLES.join(', ')}`)
@@ -65,6 +66,7 @@ const allBenches: readonly Bench[] = [
   simulatedClients,
   largeState,
   sqlite,
+  drizzle,
   functions,
   coordination,
   ...(settings.only === '' ? [] : [networkSize]), // it takes an hour

@@ -18,6 +18,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   'large-state': () => import('./roles/large-state.ts'),
   sqlite: () => import('./roles/sqlite.ts'),
   'sqlite-cost': () => import('./roles/sqlite-cost.ts'),
+  drizzle: () => import('./roles/drizzle.ts'),
   machine: () => import('./roles/machine.ts'),
   'function-handler': () => import('./roles/function-handler.ts'),
   'function-caller': () => import('./roles/function-caller.ts'),

@@ -1,5 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
+import { basename } from 'node:path'
 
 const running = new Set<ChildProcess>()
 process.once('exit', () => {
@@ -10,7 +11,7 @@ process.once('exit', () => {
 export function versionsOf(commands: readonly string[]): string[] {
   return commands.flatMap((command) => {
     const { status, stdout } = spawnSync(command, ['--version'], { encoding: 'utf8' })
-    return status === 0 ? [`${command} ${/\d+\.\d+\.\d+/.exec(stdout)?.[0]}`] : []
+    return status === 0 ? [`${basename(command)} ${/\d+(?:\.\d+){1,2}/.exec(stdout)?.[0]}`] : []
   })
 }
 
