@@ -59,6 +59,13 @@ export const COMMANDS: readonly Command[] = [
     ...['member.ts a', 'member.ts b', 'member.ts c', 'client.ts'].map((program) => `start examples/tutorials/sqlite/${program}`),
     ...['group bank upgrade', 'backup bank.db'].map((verb) => `mosaik ${verb} --network-id bank --group-secret 'first key'`),
   ].map((script) => ({ command: `npx -y pnpm@12 ${script}`, elsewhere: 'examples/sqlite.process.test.ts' })),
+  ...[
+    ...[1, 2, 3].map(
+      (n) => `MOSAIK_REPLICAS=3 MOSAIK_DATA_DIR=/tmp/shop/${n} PORT=300${n} npx -y pnpm@12 start examples/tutorials/sqlite/shop.ts`,
+    ),
+    'curl -X POST http://127.0.0.1:3001/orders/hat',
+    "npx -y pnpm@12 mosaik sql 'SELECT * FROM orders' --network-id shop --group-secret 'shop key'",
+  ].map((command) => ({ command, elsewhere: 'examples/sqlite.process.test.ts' })),
   { command: 'npx -y pnpm@12 start examples/recipes/one-task.ts', times: 3, prints: / is ready$/m },
   { command: 'npx -y pnpm@12 start examples/tutorials/queue/worker.ts', times: 2, prints: / does \w+/ },
   { command: "npx -y pnpm@12 start examples/tutorials/queue/add.ts sweep cook 'wash up'", ends: true },
