@@ -1,4 +1,4 @@
-import { FIRST_DISK_SEED } from '../form.ts'
+import { FIRST_DISK_SEED, FIRST_TIME_SEED } from '../form.ts'
 import type { Fault } from './mutation.ts'
 
 /** Deliberate bugs in `@mosaik/raft` that the `groups` simulation must catch. */
@@ -287,5 +287,14 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     invariant: 'nobody-fails',
     seed: 240,
     from: FIRST_DISK_SEED,
+  },
+  {
+    name: 'time-follows-a-slow-clock',
+    file: 'raft/src/driver/log-time.ts',
+    find: 'isBehind ? last.now : now',
+    replacement: 'now',
+    invariant: 'time-is-agreed',
+    seed: 7017,
+    from: FIRST_TIME_SEED,
   },
 ]
