@@ -49,7 +49,7 @@ export function anonymousParameters(statement: string): number {
   return /[:@$]\w|\?\d/.test(text) ? 0 : text.split('?').length - 1
 }
 
-const SCRIPT_STEPS = {
+const SCRIPT_STEPS: Readonly<Record<ScriptStep, RegExp>> = {
   begin: /^BEGIN(?:DEFERRED|IMMEDIATE|EXCLUSIVE)?(?:TRANSACTION)?$/i,
   commit: /^(?:COMMIT|END)(?:TRANSACTION)?$/i,
   rollback: /^ROLLBACK(?:TRANSACTION)?$/i,
@@ -61,7 +61,7 @@ const SCRIPT_STEPS = {
 }
 
 /** A statement of a script that SQLite cannot run within the open transaction, so that the machine carries it out. */
-export type ScriptStep = keyof typeof SCRIPT_STEPS
+export type ScriptStep = 'begin' | 'commit' | 'rollback' | 'keys off' | 'keys on' | 'read keys' | 'tuning'
 
 export function scriptStepOf(statement: string): ScriptStep | undefined {
   if (!/^(?:BEGIN|COMMIT|END|ROLLBACK|PRAGMA|VACUUM)/i.test(statement)) return undefined

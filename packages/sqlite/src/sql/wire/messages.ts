@@ -109,7 +109,7 @@ const SHAPES = {
 }
 
 /** Returns the error for a malformed command or query. */
-export function shapeError(what: keyof typeof SHAPES, value: unknown): Error | undefined {
+export function shapeError(what: 'command' | 'query', value: unknown): Error | undefined {
   if (Array.isArray(value) && SHAPES[what].get(value[0])?.(value) === true) return undefined
   return new MosaikError('ERR_INVALID_DATUM', `the ${what} is malformed; run SQL with the methods of the client that openSql() returns`)
 }
