@@ -164,4 +164,5 @@ it('reports damage that a trial meets, as for a query', async () => {
   apply(['begin', A])
   expect(attempt('DELETE FROM t').failure[0]).toBe(11)
   expect(machine.queryFailure.cause.code).toBe('EBADMSG')
+  expect(machine.query(['read', statements('SELECT 1')]).failure).toBeUndefined()
 })
