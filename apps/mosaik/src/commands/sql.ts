@@ -14,6 +14,7 @@ import { csvRows, jsonRows, tableRows } from '../data/sql/rows.ts'
 import { parseScript, scriptError, type ScriptStatement } from '../data/sql/script.ts'
 import { invalidOption } from '../errors.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
+import { sanitize } from '../terminal/text.ts'
 import { plural } from '../terminal/units.ts'
 
 interface SqlFlags {
@@ -68,6 +69,8 @@ async function execute(
   statements: readonly ScriptStatement[],
 ): Promise<SqlResultSet[] | undefined> {
   const texts = statements.map((statement) => statement.sql)
+  const ignored = statements.find((one) => scriptStepOf(one.sql) === 'tuning' && !/(?:journal_mode|synchronous|auto_vacuum)$/i.test(one.sql))
+  if (ignored !== undefined) logger.warn('line %d is ignored, because Mosaik manages the file: %s', ignored.line, sanitize(ignored.sql))
   // Reads see one state anyway. An empty text keeps the positions by which errors name their statements.
   if (options.write !== true)
     return await database.batch(

@@ -46,6 +46,7 @@ it.each(['\n', '\r\n', '\r'])('reads joined files with the line end %j', (end) =
 it.each([
   ['-- nothing', 'there is no statement'],
   ['BEGIN; DELETE FROM t', 'has no COMMIT'],
+  ['CREATE TABLE t (v\u00a0TEXT)', 'no-break space'],
   ['.mode csv\nSELECT 1', '".mode csv" is not SQL'],
 ])('refuses %j', (script, message) => expect(() => parseScript(script)).toThrow(message))
 

@@ -20,6 +20,10 @@ export function parseScript(given: string): ScriptStatement[] {
   const foreign = statements.find(({ sql }) => /^[.\\`#]/.test(sql))
   if (foreign !== undefined)
     throw scriptError(foreign, `${quoted(foreign.sql.split(LINE_END, 1).join().slice(0, 40))} is not SQL; remove it`)
+  // SQLite would read these as part of a name.
+  const pasted = statements.find(({ sql }) => /[\u00a0\u200b\u202f‘’“”]/.test(masked(sql)))
+  if (pasted !== undefined)
+    throw scriptError(pasted, 'the statement has a no-break space, an invisible one or a curly quote; use plain spaces and quotes')
   const bounds = statements.filter(({ sql }) => ['begin', 'commit', 'rollback'].includes(scriptStepOf(sql) ?? ''))
   const steps = bounds.map(({ sql }) => scriptStepOf(sql)).join()
   if (steps.endsWith('begin'))
