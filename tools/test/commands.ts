@@ -61,7 +61,7 @@ export const COMMANDS: readonly Command[] = [
   ].map((script) => ({ command: `npx -y pnpm@12 ${script}`, elsewhere: 'examples/sqlite.process.test.ts' })),
   ...[
     ...[1, 2, 3].map(
-      (n) => `MOSAIK_REPLICAS=3 MOSAIK_DATA_DIR=/tmp/shop/${n} PORT=300${n} npx -y pnpm@12 start examples/tutorials/sqlite/shop.ts`,
+      (n) => `MOSAIK_REPLICAS=3 MOSAIK_DATA_DIR=~/mosaik-shop/${n} PORT=300${n} npx -y pnpm@12 start examples/tutorials/sqlite/shop.ts`,
     ),
     'curl -X POST http://127.0.0.1:3001/orders/hat',
     "npx -y pnpm@12 mosaik sql 'SELECT * FROM orders' --network-id shop --group-secret 'shop key'",

@@ -69,7 +69,9 @@ async function execute(
   statements: readonly ScriptStatement[],
 ): Promise<SqlResultSet[] | undefined> {
   const texts = statements.map((statement) => statement.sql)
-  const ignored = statements.find((one) => scriptStepOf(one.sql) === 'tuning' && !/(?:journal_mode|synchronous|auto_vacuum)$/i.test(one.sql))
+  const ignored = statements.find(
+    (one) => scriptStepOf(one.sql) === 'tuning' && !/(?:journal_mode|synchronous|auto_vacuum)$/i.test(one.sql),
+  )
   if (ignored !== undefined) logger.warn('line %d is ignored, because Mosaik manages the file: %s', ignored.line, sanitize(ignored.sql))
   // Reads see one state anyway. An empty text keeps the positions by which errors name their statements.
   if (options.write !== true)
