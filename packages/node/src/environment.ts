@@ -84,7 +84,7 @@ function withCompatibility(groups: NetworkOptions['groups'], env: Environment): 
 
 function withRejectedEntry(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
   const text = env['MOSAIK_REJECT_ENTRY']?.trim()
-  return text ? { ...groups, rejectEntry: check.options('groups', groups).rejectEntry ?? text } : groups
+  return text ? { ...groups, reject: check.options('groups', groups).reject ?? text } : groups
 }
 
 function membersVariable(env: Environment, name: string): number | undefined {

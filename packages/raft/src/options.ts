@@ -166,11 +166,11 @@ function limitsFor(retention: JoinOptions['retention'], defaults: Limits): Limit
   }
 }
 
-export function rejectEntryOf({ rejectEntry }: GroupsOptions): EntryName | undefined {
-  const text = check.text('rejectEntry', rejectEntry, { default: undefined })
+export function rejectEntryOf({ reject }: GroupsOptions): EntryName | undefined {
+  const text = check.text('reject', reject, { default: undefined })
   if (text === undefined) return undefined
   const advice = 'it must be LINEAGE-TERM-INDEX; copy it from the log of a member that got stuck'
-  return parseEntryName(text) ?? rejectArgument(`rejectEntry (MOSAIK_REJECT_ENTRY) is ${JSON.stringify(text)}; ${advice}`)
+  return parseEntryName(text) ?? rejectArgument(`reject (MOSAIK_REJECT_ENTRY) is ${JSON.stringify(text)}; ${advice}`)
 }
 
 export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {
@@ -224,7 +224,7 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
 export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
   client: true,
   compatibleWith: true,
-  rejectEntry: true,
+  reject: true,
   zone: true,
   handshakeTimeout: true,
   replicas: true,

@@ -516,7 +516,7 @@ export interface GroupsOptions extends ReplicaOptions {
    * The log entry of a machine on disk that all members reject for good, because it never ends or exhausts the heap. A
    * member that got stuck logs this `LINEAGE-TERM-INDEX`. Default in `createNetwork`: `MOSAIK_REJECT_ENTRY`.
    */
-  rejectEntry?: string
+  reject?: string
   /**
    * The failure domain of this node, such as `eu-1a`: any text of 1 to 256 characters. Groups spread their voters over
    * the zones. Default: a zone of its own.

@@ -67,7 +67,7 @@ async function follower() {
     executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },
     calls: { markRetry: () => void rig.lost++ },
     restorer: {},
-    snapshots: { room: { use: 0, onWritten: () => {} } },
+    snapshots: { describe: () => ({}), room: { use: 0, onWritten: () => {} } },
     leadership: { bondStarted: () => {} },
     contributor: { lost: () => {} },
     fail: (error: Error) => expect(error).toBeUndefined(),
