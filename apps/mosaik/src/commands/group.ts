@@ -196,7 +196,10 @@ async function upgradeGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   if ([...overview.databases, ...overview.collections].some((each) => each.group === state.id))
     throw invalidOption(`${nameOrId(state)} needs no upgrade: only a program's own state machine has a rulesVersion`)
   const newest = Math.max(0, ...state.members.map(({ rulesVersion = 0 }) => rulesVersion))
-  if (newest === state.rulesVersion) return run.output.say(`no member has later rules than version ${newest}, which the group follows`)
+  // For SQLite, an upgrade without new rules still ends the way back to release 0.9.
+  const hasLevels = state.members.some(({ stateBytes }) => stateBytes !== undefined)
+  if (newest === state.rulesVersion && !hasLevels)
+    return run.output.say(`no member has later rules than version ${newest}, which the group follows`)
   const members = state.members.filter(({ rulesVersion = 0 }) => rulesVersion === newest)
   const { clock } = client.network.discovery.endpoint
   const end = clock.monotonic() + UPGRADE_MS
