@@ -78,9 +78,21 @@ export function machineOn(
 }
 
 /** SQL draws from the runtime's seed. The user gets its hash, which may become public without revealing those values. */
-function userContext({ isBelowLevel: _, shortage: __, ...context }: ApplyContext & CommandTerms): ApplyContext & { rulesVersion: number } {
-  if (context.seed !== undefined) context.seed = hash('sha256', context.seed)
-  return Object.assign(context, { rulesVersion: context.rulesVersion ?? 0 })
+function userContext(given: ApplyContext): ApplyContext & { rulesVersion: number } {
+  const { index, offset, term, groupId, networkId, rulesVersion = 0, now } = given
+  if (now === undefined) return { index, offset, term, groupId, networkId, rulesVersion }
+  return {
+    index,
+    offset,
+    term,
+    groupId,
+    networkId,
+    rulesVersion,
+    now,
+    get seed() {
+      return hash('sha256', `${given.seed}`)
+    },
+  }
 }
 
 function checkedReply<Reply>(reply: Reply, { isBelowLevel }: CommandTerms): Reply {

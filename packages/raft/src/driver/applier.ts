@@ -24,7 +24,7 @@ import { encodeRejection } from './checkpoint/rejection.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
 import { keptSizeOf, type GuardedMachine } from './guarded-machine.ts'
-import { decodeLogTime, encodeLogTime, type LogTime, nextTime, seedAt } from './log-time.ts'
+import { agreedAt, decodeLogTime, encodeLogTime, type LogTime, nextTime } from './log-time.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
@@ -161,9 +161,9 @@ export class Applier {
     const { usesTime, levelHooks } = this.#env.machine
     if (this.#time === undefined) return levelHooks === undefined ? {} : { isBelowLevel: true }
     if (!usesTime) return {}
-    const { now, shortage } = this.#time
-    const seed = seedAt(this.#time, index, offset)
-    return shortage === undefined || levelHooks === undefined ? { now, seed } : { now, seed, shortage }
+    const { shortage } = this.#time
+    const time = agreedAt(this.#time, index, offset)
+    return shortage === undefined || levelHooks === undefined ? time : Object.assign(time, { shortage })
   }
 
   /** Passes over an entry without giving it to the machine. Each of its commands fails with `error`, also when it is resent. */
@@ -356,7 +356,6 @@ export class Applier {
       // A machine may store its context, which must then equal that on a member of release 0.6.
       const context =
         rulesVersion === 0 ? { index, offset, term, groupId, networkId } : { index, offset, term, groupId, networkId, rulesVersion }
-      if (machine.usesTime) Object.assign(context, this.#timeAt(index, offset))
       if (merger.skips(session, number + offset)) hasSkipped = true
       else if (merger.hasStamps) {
         const reply = machine.applyStamped(payload, context, session, number + offset, merger.coverage)
@@ -364,7 +363,7 @@ export class Applier {
         if (reply instanceof Unfinished && replies.length === 1) return reply.andThen((only) => [only])
         replies[offset] = finished(reply)
       } else {
-        replies[offset] = machine.apply(payload, context)
+        replies[offset] = machine.apply(payload, machine.usesTime ? Object.assign(this.#timeAt(index, offset), context) : context)
         if (!merger.mergesStates) merger.coverage.add(session, number + offset)
       }
     }

@@ -3,6 +3,7 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Shortage } from '../logic/disk-use.ts'
 import type { TimeData } from '../logic/entry.ts'
 import type { Index } from '../logic/types.ts'
+import type { AgreedTime } from '../machine.ts'
 import { shortageShape } from '../wire/entry-codec.ts'
 import { count, optional, struct, text, toCanonical } from '../wire/shape.ts'
 
@@ -24,9 +25,15 @@ export function nextTime(last: LogTime | undefined, { now, key, shortage }: Time
   return { now: isBehind ? last.now : now, key: Buffer.from(key).toString('hex'), ...(shortage && { shortage }) }
 }
 
-/** Returns the seed of a place in the log. No place extends another by SHA-256's padding, so the key needs no HMAC. */
-export function seedAt({ key }: LogTime, index: Index, offset: number): string {
-  return hash('sha256', `${key} ${index} ${offset}`)
+/** Returns the time and the seed of a place in the log. Few commands read their seed, so it is computed on demand. */
+export function agreedAt({ now, key }: LogTime, index: Index, offset: number): AgreedTime {
+  return {
+    now,
+    // No place extends another by SHA-256's padding, so the key needs no HMAC.
+    get seed() {
+      return hash('sha256', `${key} ${index} ${offset}`)
+    },
+  }
 }
 
 export function encodeLogTime(time: LogTime | undefined): Uint8Array {

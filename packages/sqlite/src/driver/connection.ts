@@ -103,10 +103,11 @@ export class GuardedConnection {
     return scope.doom ?? reply
   }
 
-  #open({ now, seed, isBelowLevel, shortage }: CommandTerms): CommandScope {
+  #open(terms: CommandTerms): CommandScope {
+    const { now, isBelowLevel, shortage } = terms
     this.endTrial()
     for (const statement of this.#begin) statement.run()
-    const scope = new CommandScope(this.#host, { now, seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll)
+    const scope = new CommandScope(this.#host, { now, seed: () => terms.seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll)
     if (shortage?.isFull === true) scope.maxGrowth = this.changes.growth
     this.changes.onCommand(shortage && { bytes: shortage.maxBytes, exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)) })
     return scope
@@ -170,7 +171,7 @@ export class GuardedConnection {
 
   /** Gives the following statements of the running command another time and seed. */
   setTime({ now, seed }: CommandTerms): void {
-    if (this.#scope !== undefined) this.#scope.agreed = { now, seed, streams: 0 }
+    if (this.#scope !== undefined) this.#scope.agreed = { now, seed: () => seed, streams: 0 }
   }
 
   /** Runs several commands, and undoes them all unless `stands` accepts the result. */

@@ -15,7 +15,7 @@ const MAX_BLOB_BYTES = 1e9
 /** The time and the seed of a command, which are the same on every member. A test that calls a machine may give neither. */
 export interface AgreedValues {
   readonly now?: number | undefined
-  readonly seed?: string | undefined
+  readonly seed: () => string | undefined
   readonly isBelowLevel?: boolean | undefined
   /** Number of statements that have drawn random values. */
   streams: number
@@ -29,7 +29,7 @@ export interface StatementRun {
   readonly pure: ReadonlySet<string> | undefined
   now?: SQLOutputValue
   /** Each statement has its own stream, so that the number of draws in its plan does not reach the next one. */
-  stream?: { readonly number: number; draws: number }
+  stream?: { readonly seed: string; readonly number: number; draws: number }
 }
 
 const builtIns = new Map<string, StatementSync[]>()
@@ -160,12 +160,13 @@ export class ReplacedFunctions {
     const { agreed } = run
     if (agreed === undefined) return callBuiltIn(name, values)
     if (!name.startsWith('random')) throw differing(`${name}()`)
-    if (agreed.seed === undefined) throw lacking(`${name}()`, agreed)
+    const seed = run.stream?.seed ?? agreed.seed()
+    if (seed === undefined) throw lacking(`${name}()`, agreed)
     const outputLength = name === 'random' ? 8 : Math.max(1, Math.trunc(Number(values[0])) || 1)
     if (outputLength > MAX_BLOB_BYTES) throw new RangeError('string or blob too big')
-    const stream = (run.stream ??= { number: agreed.streams++, draws: 0 })
+    const stream = (run.stream ??= { seed, number: agreed.streams++, draws: 0 })
     const bytes = createHash('shake128', { outputLength })
-      .update(`${agreed.seed} ${stream.number} ${stream.draws++}`)
+      .update(`${seed} ${stream.number} ${stream.draws++}`)
       .digest()
     return name === 'random' ? bytes.readBigInt64BE() : bytes
   }

@@ -15,12 +15,19 @@ function crcOf(data: string | Uint8Array, start: number): number {
   return ~crc
 }
 
+function dataOf(value: unknown): string | Uint8Array {
+  if (typeof value === 'string') return value
+  // A number gives the same digits as a bigint, and much faster.
+  if (typeof value === 'bigint' && Number.isSafeInteger(Number(value))) return String(Number(value))
+  return ArrayBuffer.isView(value) ? (value as Uint8Array) : String(value)
+}
+
 /** Continues `sum` over `length` values, of which those beyond the list are NULL. Members compare it, so it is a format. */
 export function rowChecksum(values: readonly unknown[], sum: number, length: number = values.length): number {
   for (let i = 0; i < length; i++) {
     const value = values[i] ?? null
     if (value !== null) {
-      const data = ArrayBuffer.isView(value) ? (value as Uint8Array) : String(value)
+      const data = dataOf(value)
       sum += typeof value === 'string' ? 1 : 2
       if (data.length > 0) sum = crcOf(data, sum >>> 0)
     }

@@ -6,6 +6,8 @@ import type { StoreVolume, VolumeUser } from '../volume.ts'
 
 /** Shortest time between two compactions of a collection's log while its disk has room, ms. */
 const COMPACT_MS = 5 * 60_000
+/** Shortest time between two questions to a machine about its growth, ms. */
+const PAGES_MS = 20
 
 type MachineFiles = Pick<DiskStateMachine<unknown, unknown, unknown>, 'pageUse'> & { readonly diskBytes: number }
 
@@ -21,6 +23,7 @@ export class DiskRoom implements VolumeUser {
   #stateBytes = 0
   /** `LogStore.bytes` at the last write, plus what the next checkpoint needed then. */
   #logBytes = 0
+  #grown = { at: -Infinity, bytes: 0 }
   #save: { readonly bytes: number; written: number } | undefined
   #compactedAt: number
 
@@ -80,8 +83,10 @@ export class DiskRoom implements VolumeUser {
 
   /** Called after each write to the log. */
   onWritten(): void {
-    const { store } = this.#context.env
-    const bytes = store.bytes + 2 * (this.#keeper.pageUse?.grown ?? 0)
+    const { store, clock } = this.#context.env
+    const now = clock.monotonic()
+    if (now - this.#grown.at >= PAGES_MS) this.#grown = { at: now, bytes: this.#keeper.pageUse?.grown ?? 0 }
+    const bytes = store.bytes + 2 * this.#grown.bytes
     this.#volume?.watch(store, Math.max(0, bytes - this.#logBytes))
     this.#logBytes = bytes
   }
