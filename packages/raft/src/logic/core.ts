@@ -136,8 +136,7 @@ function dispatch(s: State, event: Event): void {
     case 'round-trips':
       return announceRoundTrips(s, event.trips)
     case 'memory-use':
-      s.diskReserve = event.diskReserve
-      return setMemoryUse(s, s, event.use, event.diskUse ?? 0)
+      return onMemoryUse(s, event)
     case 'loop-stalling':
       return onLoopStalling(s)
     case 'election-timeout':
@@ -204,6 +203,11 @@ function onFetch(s: State, event: Extract<Event, { type: `snapshot-${'chosen' | 
   noteSnapshotSize(s, size)
   if (s.bootstrap.restoring === undefined) onSnapshotInstalled(s, snapshot)
   else onBackupInstalled(s, snapshot)
+}
+
+function onMemoryUse(s: State, { use, diskUse = 0, diskReserve }: Extract<Event, { type: 'memory-use' }>): void {
+  s.diskReserve = diskReserve
+  setMemoryUse(s, s, use, diskUse)
 }
 
 function restore(s: State, restored: RestoredState): void {
