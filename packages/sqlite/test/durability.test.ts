@@ -78,3 +78,14 @@ it('a failed command leaves no trace in the digest', () => {
   })
   expect(machine.digest()).toEqual(before)
 })
+
+it('the name of a state that is set aside is synced, and a state that is still in the write-ahead log needs a copy', () => {
+  const machine = opened()
+  machine.save()
+  const steps = recordSteps(machine.directory)
+  expect([machine.keepCheckpoint(join(machine.directory, 'first')), ...steps]).toEqual([true, 'sync .'])
+  using reader = new DatabaseSync(join(machine.directory, '1.db'), { readOnly: true })
+  reader.exec('BEGIN; SELECT 1 FROM t')
+  machine.save(2)
+  expect(machine.keepCheckpoint(join(machine.directory, 'second'))).toBe(false)
+})

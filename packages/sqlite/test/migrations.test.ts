@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { sqliteMachine } from '../src/index.ts'
 import { startCluster } from './cluster.ts'
 import { sqlMachine, temporary } from './support.ts'
@@ -13,8 +13,8 @@ async function release(cluster, migrations, members = cluster.members) {
   for (const member of members) await cluster.restart(member, { machine: () => sqlMachine(SETUP, migrations) })
 }
 
-async function withRelease(migrations) {
-  const cluster = await startCluster(() => sqlMachine(SETUP))
+async function withRelease(migrations, options) {
+  const cluster = await startCluster(() => sqlMachine(SETUP), options)
   await cluster.write(cluster.members[0], 'SELECT 1')
   await release(cluster, migrations)
   await cluster.pass('5s')
@@ -55,18 +55,21 @@ it.each([
 })
 
 it("a member on which the migration works follows the leader's failure", async () => {
-  const cluster = await withRelease(BROKEN)
+  const cluster = await withRelease(BROKEN, { latency: 0.1 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((each) => each !== leader)
   await release(cluster, CORRECTED, [follower])
+  await cluster.settled()
+  // The verdict reaches the follower only after its own run.
   const { levelHooks } = leader.machine
-  const { migrate } = levelHooks
+  const ofLeader = levelHooks.migrate
   levelHooks.migrate = (...args) => {
-    cluster.pause(leader)
-    cluster.world.clock.after(100, () => cluster.resume(leader))
-    return migrate(...args)
+    cluster.world.clock.after(100, cluster.partition(leader))
+    return ofLeader(...args)
   }
+  const migrate = vi.spyOn(follower.machine.levelHooks, 'migrate')
   await expect(cluster.run(leader.group.upgrade())).rejects.toThrow('UNIQUE')
+  expect(migrate).toHaveReturnedWith(undefined)
   await expectRows(cluster, [1, 1])
 })
 

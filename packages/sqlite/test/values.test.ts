@@ -50,7 +50,7 @@ describe('the last id', () => {
 
 it.each([
   ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000')", 'a'],
-  ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000'); SELECT fails", 'b'],
+  ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000'); SELECT fails FROM t", 'b'],
   ["INSERT INTO sqlite_stat1 VALUES ('t', 'a', '2000 1'), ('t', 'b', '2000 2000'); DROP TABLE sqlite_stat1", 'b'],
 ])('a restart changes no plan after %s', (sql, index) => {
   const machine = opened('CREATE TABLE t (a, b); CREATE INDEX a ON t (a); CREATE INDEX b ON t (b); ANALYZE sqlite_schema')
