@@ -1,4 +1,5 @@
 import { defineMap } from '@mosaik/node'
+import { Job } from 'bullmq'
 import { expect, it } from 'vitest'
 import { bullmqBackend } from '../../src/bullmq.ts'
 import { onService } from '../service.ts'
@@ -254,4 +255,85 @@ it.each(['new Worker', 'run', 'resume', 'getNextJob'])('only a handler passes th
     full.resolve()
     expect(await Promise.all([add(), followUp.promise])).toEqual(['ERR_FULL', 'added'])
   })(),
+)
+
+// Each of these takes the jobs `first`, `second` and `third`, and calls the handler while it holds the third.
+const MANUAL_WORKERS = {
+  async 'chains jobs through moveToCompleted'(worker, handler) {
+    let job = await worker.getNextJob('token')
+    while (job.name !== 'third') job = chained(worker, await job.moveToCompleted('', 'token'))
+    await handler()
+  },
+  async 'continues a chain through moveToFailed'(worker, handler) {
+    const first = await worker.getNextJob('token')
+    const second = chained(worker, await first.moveToCompleted('', 'token'))
+    await second.moveToFailed(new Error('failed'), 'token', true)
+    await handler()
+  },
+  async 'takes jobs until none is left'(worker, handler) {
+    const jobs = []
+    for (let n = 0; n < 4; n++) jobs.push(await worker.getNextJob(`token ${n}`, { block: false }))
+    await jobs[0].moveToCompleted('', 'token 0', false)
+    await handler()
+  },
+}
+const chained = (worker, [json, id]) => Job.fromJSON(worker, json, id)
+
+/** Starts a worker, fills the queues while its handler runs, and returns the outcomes of an add by the caller and by the handler. */
+async function addsAtTheLimit(node, start) {
+  const program = programOn(node)
+  const next = program.queue('next')
+  const add = () =>
+    next.add('more', LARGE).then(
+      () => 'added',
+      ({ code }) => code,
+    )
+  const started = Promise.withResolvers()
+  const full = Promise.withResolvers()
+  const followUp = Promise.withResolvers()
+  await program.queue().addBulk([{ name: 'first' }, { name: 'second' }, { name: 'third' }])
+  start(program, async () => {
+    started.resolve()
+    await full.promise
+    followUp.resolve(await add())
+  })
+  await started.promise
+  await fill(next)
+  expect(program.db.list()[0].bytes).toBeLessThan(2 ** 20)
+  full.resolve()
+  return { caller: await add(), handler: await followUp.promise }
+}
+
+it.each(Object.keys(MANUAL_WORKERS))('a manual worker that %s passes the limit, and its caller does not', (name) =>
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes }) => {
+    const outcomes = await addsAtTheLimit(nodes[0], (program, handler) => MANUAL_WORKERS[name](program.worker(null), handler))
+    expect(outcomes).toEqual({ caller: 'ERR_FULL', handler: 'added' })
+  })(),
+)
+
+it(
+  'a chain of failures does not let the caller of a manual worker pass the limit',
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes }) => {
+    const { caller } = await addsAtTheLimit(nodes[0], async (program, handler) => {
+      const job = await program.worker(null).getNextJob('token')
+      await job.moveToFailed(new Error('failed'), 'token', true)
+      await handler()
+    })
+    expect(caller).toBe('ERR_FULL')
+  }),
+)
+
+it(
+  'a handler still passes the limit after it has taken and finished another job',
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes }) => {
+    const outcomes = await addsAtTheLimit(nodes[0], (program, handler) => {
+      const worker = program.worker(async ({ name }) => {
+        if (name !== 'first') return
+        const other = await worker.getNextJob('token')
+        await other.moveToCompleted('', 'token', false)
+        await handler()
+      })
+    })
+    expect(outcomes).toEqual({ caller: 'ERR_FULL', handler: 'added' })
+  }),
 )

@@ -20,7 +20,7 @@ import type { Purge } from '../logic/removing.ts'
 import type { IterationOptions, Rhythm } from '../logic/schedulers.ts'
 import { holdOf, type JobCopy, type JobOutcome, NO_TOKEN, type Sweep, type TakeReply } from '../logic/working.ts'
 import { isOutage } from '../wire.ts'
-import { isInHandler, markHandlers } from './handler-context.ts'
+import { isInHandler, markCompletion, markHandlers, markJob } from './handler-context.ts'
 import type { QueueHost } from './host.ts'
 import { Prefetch, WORKER_TOKEN } from './prefetch.ts'
 import { inSteps } from './steps.ts'
@@ -110,7 +110,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
     return this.#init.host.then((host) =>
       host.batches.run(rule, this.qualifiedName, args, {
         isPatient: isPatient ? this.#isPatient : undefined,
-        isOfHandler: isInHandler(this.#init.host, host),
+        isOfHandler: isInHandler(this.#init, host.held),
       }),
     )
   }
@@ -122,6 +122,8 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
 
   /** BullMQ awaits this before each completion, so it keeps no rejection. It awaits it before each flow too, which must not hang. */
   async waitUntilReady(): Promise<void> {
+    // This is the only call that `Job.moveToCompleted` makes before its first `await`.
+    if (this.#init.isWorker) markCompletion(this.#init)
     if (this.#isReady) return
     const host = await this.#init.host
     if (!host.batches.hasReplied) await this.#run('metaOf', [], this.#init.name !== '')
@@ -217,7 +219,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   }
 
   async waitForJob(seconds: number): Promise<{ member: string; score: number } | null> {
-    markHandlers(this.#init)
+    markHandlers(this.#init, 'wait')
     if (this.#isInterrupted) throw lostConnection()
     const host = await this.#init.host
     const [ms, request] = [seconds * 1_000, { type: 'turn', queue: this.qualifiedName.toWellFormed(), holder: this.#holder }] as const
@@ -455,15 +457,14 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   // With these methods, a worker takes, holds and finishes jobs.
 
   async moveToActive(token: string, name?: string): Promise<unknown[]> {
-    const mark = markHandlers(this.#init)
-    if (!WORKER_TOKEN.test(token)) mark.job = null
+    markHandlers(this.#init, WORKER_TOKEN.test(token) ? 'loop' : 'getNextJob')
     const host = await this.#init.host
     try {
       // A new worker does not overtake those that wait. Nothing else is awaited here, so that its first request precedes the
       // calls that follow `waitUntilReady`, as on Redis.
       await this.#listed()
       const taken = await this.#prefetch.claim(token, host.clock, (next) => this.#take(host, this.#taker(host, token, name), next))
-      if (mark.job === null && taken.job !== undefined) mark.job = this.toKey(taken.job.id)
+      if (taken.job !== undefined) markJob('getNextJob', this.toKey(taken.job.id), host.held)
       return nextJobReply(taken)
     } catch (error) {
       await host.rest(FETCH_PAUSE_MS, this.#interruption)
@@ -525,6 +526,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
     const next = this.#prefetch.note(token, typeof outcome === 'number' ? undefined : nextOf?.(outcome))
     host.held.remove(this.toKey(id), token)
     if (next?.job !== undefined && !(await this.#hold(host, [next]))) this.#prefetch.note(token, Object.assign(next, { job: undefined }))
+    if (next?.job !== undefined) markJob('moveToCompleted', this.toKey(next.job.id), host.held)
     return accepted<R>(outcome, { job: id, command, state: 'active' })
   }
 

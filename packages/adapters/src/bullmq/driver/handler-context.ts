@@ -2,32 +2,56 @@
 //
 // BullMQ gives a backend no hook around a handler. But a Worker's loop asks or waits for jobs synchronously, so these requests mark
 // the loop's async context, and its handlers inherit the mark. The loop begins after an `await`, so the caller of `run` stays unmarked.
+//
+// A manual worker's loop is the program's own, and shares its first mark with its caller, which may be a producer. So each
+// `getNextJob` and `moveToCompleted` makes a new mark, which holds only for the jobs that the context has taken up to that call.
 import { AsyncLocalStorage } from 'node:async_hooks'
+import type { HeldJobs } from './held-jobs.ts'
 import type { QueueHost } from './host.ts'
 
 interface MarkedWorker {
   readonly host: Promise<QueueHost>
 }
 
-export interface HandlerMark {
+/** What has made a mark. A `wait` becomes `loop` or `getNextJob` with the request that follows it. */
+type MarkOrigin = 'wait' | 'loop' | 'getNextJob' | 'moveToCompleted'
+
+interface HandlerMark {
   readonly worker: MarkedWorker
-  /** After `getNextJob`, which marks the program's own context: the key of the one job for which the mark holds, or null. */
-  job?: string | null
+  origin: MarkOrigin
+  /** The keys of the jobs that the context has taken manually. */
+  jobs: readonly string[]
 }
 
 const marks = new AsyncLocalStorage<HandlerMark>()
 
-/** Marks the caller's async context. It must be called before any `await`. */
-export function markHandlers(worker: MarkedWorker): HandlerMark {
-  const current = marks.getStore()
-  if (current?.worker === worker && current.job === undefined) return current
-  const mark = { worker }
-  marks.enterWith(mark)
-  return mark
+function markOn({ host }: MarkedWorker): HandlerMark | undefined {
+  const mark = marks.getStore()
+  return mark?.worker.host === host ? mark : undefined
 }
 
-/** Whether the caller is a handler of a worker on this host. `opening` is the promise of `host`. */
-export function isInHandler(opening: Promise<QueueHost>, host: QueueHost): boolean {
+/** Marks the caller's async context. It must be called before any `await`. */
+export function markHandlers(worker: MarkedWorker, origin: MarkOrigin): void {
+  const current = markOn(worker)
+  if (current?.origin === 'loop') return
+  if (current?.origin === 'wait' && current.worker === worker) current.origin = origin
+  else marks.enterWith({ worker, origin, jobs: current?.jobs ?? [] })
+}
+
+/** Gives a manual worker a new mark, for the job that its completion may take. It must be called before any `await`. */
+export function markCompletion(worker: MarkedWorker): void {
+  const current = markOn(worker)
+  if (current !== undefined && current.jobs.length > 0) markHandlers(worker, 'moveToCompleted')
+}
+
+/** Adds a job to the caller's mark, if that has this origin. */
+export function markJob(origin: MarkOrigin, job: string, held: HeldJobs): void {
   const mark = marks.getStore()
-  return mark?.worker.host === opening && mark.job !== null && (mark.job === undefined || host.held.has(mark.job))
+  if (mark?.origin === origin) mark.jobs = [...mark.jobs.filter((key) => key !== job && held.has(key)), job]
+}
+
+/** Whether the caller is a handler of a worker on the same host as `connection`. */
+export function isInHandler(connection: MarkedWorker, held: HeldJobs): boolean {
+  const mark = markOn(connection)
+  return mark !== undefined && (mark.origin === 'loop' || mark.jobs.some((job) => held.has(job)))
 }

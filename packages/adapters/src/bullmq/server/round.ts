@@ -121,12 +121,16 @@ export class Round {
 
   /** Returns undefined if the call must wait for the room that the chores will free. */
   #runCall(place: CallPlace, limits: RoomLimits): CallEnd | undefined {
-    const [{ draft }, room, text] = [this, this.#room, place[0].calls[place[1]] as string]
-    const [call, { mayWait, holdsJob, handlerCalls }] = [decodeCall(text), place[0]]
+    const { draft } = this
+    const room = this.#room
+    const [batch, index] = place
+    const { mayWait, holdsJob, handlerCalls } = batch
+    const text = batch.calls[index] as string
+    const call = decodeCall(text)
     const bytes = draft.store.length + text.length
     draft.mayStart = () => room.mayStart(limits, bytes)
     for (const [queue, kept] of room.eventsToShrink(limits, bytes)) this.#chores.set(queue, kept)
-    const isOfHandler = holdsJob === true && (handlerCalls?.includes(place[1]) ?? true)
+    const isOfHandler = holdsJob === true && (handlerCalls?.includes(index) ?? true)
     const isActive = isOfHandler || servesActiveJob(draft.queue(call[1]), call)
     if (isGrowing(draft, call) && !(isActive && room.isExempt(limits, bytes))) {
       const refusal = room.refusal(limits, bytes, isActive ? 'active' : 'new')
