@@ -84,7 +84,7 @@ export interface CopyRuntime {
    * pass through old states.
    */
   readonly isReplaying: boolean
-  /** Whether the log has never caught up, and no read has warned of that. */
+  /** Whether the log has never caught up or reached an awaited version, and no read has warned of that. */
   isEarly: boolean
   /** Whether a program has read the state of a replica since this was last cleared. See `Attempt.hasReadHandles`. */
   wasRead: boolean

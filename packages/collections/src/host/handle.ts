@@ -400,6 +400,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       reaches: async (given, wait = {}) => {
         const version = checkVersion(given instanceof Promise ? await given : given)
         await this.#explained(`version ${version.index}`, replica.reaches(version, this.#bounded(wait)), wait)
+        replica.host.isEarly = false
       },
     }
   }

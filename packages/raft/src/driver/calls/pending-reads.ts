@@ -183,9 +183,11 @@ export class PendingReads {
   /** Runs the queries of a confirmed batch. All groups of the node share one time slice, so a burst causes no election. */
   #run(batch: Batch): void {
     const slice = timeSlice(this.#clock)
+    // A collection's strong read runs no query, and its result must not arrive after that of a later write.
+    const { isOwn } = this.#context.env.machine.profile
     let done = 0
     for (const read of batch.reads) {
-      if (slice.isOver || !batch.isConfirmed) break
+      if ((isOwn && slice.isOver) || !batch.isConfirmed) break
       done++
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue
