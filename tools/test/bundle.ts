@@ -24,7 +24,7 @@ module.registerHooks?.({
 /** Each of these modules shares a chunk with its static imports, unless an earlier chunk has them. */
 const CHUNKS = [
   ...['', 'internal/', 'system/', 'jwt/', 'testing/'].map((part) => `packages/core/src/${part}index.ts`),
-  ...['discovery', 'streams', 'functions', 'raft', 'collections', 'inspect'].map((name) => `packages/${name}/src/index.ts`),
+  ...['sqlite', 'discovery', 'streams', 'functions', 'raft', 'collections', 'inspect'].map((name) => `packages/${name}/src/index.ts`),
   'packages/node/src/network.ts',
   ...['node', 'cli', 'tee'].map((name) => `packages/${name}/src/index.ts`),
   'packages/sim/src/worlds.ts',

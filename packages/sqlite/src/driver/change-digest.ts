@@ -17,7 +17,7 @@ const TABLE = `SELECT list.type, sql FROM pragma_table_list(:name) AS list, main
   WHERE list.schema = 'main' AND stored.type = 'table' AND stored.name = :name AND :name NOT GLOB 'sqlite_*'`
 const PLAIN_TABLE = "SELECT iif(rootpage = 0, 'virtual', type) AS type, sql FROM main.sqlite_schema WHERE type = 'table' AND name = :name"
 /** Heap that the rows of one statement may take before its further rows are recorded in a table, in bytes. */
-const HEAP_BYTES = 2 ** 20
+const HEAP_BYTES = 8 * 2 ** 20
 /** The same while the volumes have no room for that table. The statement then fails. */
 const MAX_HEAP_BYTES = 64 * 2 ** 20
 const PAGE_BYTES = 4_096
