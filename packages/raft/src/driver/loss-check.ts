@@ -21,7 +21,10 @@ export class LossCheck {
   /** Returns a codec with the bytes of `KEPT`, for the values called `name`. */
   codec(name: string): Codec<unknown> {
     const onLoss = ({ text, isMinor }: Loss): void => {
-      if (!isMinor) return void (this.#loss = text)
+      if (!isMinor) {
+        this.#loss = text
+        return
+      }
       if (!this.#hasWarnedOfText) this.#logger.warn('%s, and is stored with U+FFFD in its place; call toWellFormed() in apply()', text)
       this.#hasWarnedOfText = true
     }

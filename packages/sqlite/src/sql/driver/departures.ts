@@ -18,7 +18,7 @@ export function evictDeparted(calls: SqlCalls, peerEvents: PeerEvents): void {
     // This is a strong query, so a member that is cut off itself evicts nobody.
     const places = await calls.ask(['places', peer])
     if (places.length === 0) return
-    // Even a departure is no proof: a client that has not announced itself departs with each connection.
+    // A departed client may still be alive, because one that has not announced itself departs whenever a connection ends.
     await sleep(endpoint.clock, RECONNECT_MS, { signal })
     if (endpoint.connections.value.has(peer)) return
     for (const [writer, beats] of places) calls.tell(['evict', writer, beats])

@@ -60,7 +60,7 @@ export type SqlQuery =
 export interface SqlAnswers {
   try: Outcome | 'lost' | 'resend'
   read: Outcome | 'resend'
-  /** `ready` has the numbers of the client's writers whose turn has come. */
+  /** `ready` has the numbers of the client's writers that may now write. */
   wait: { readonly ready: readonly number[]; readonly head: Progress } | 'lost'
   places: readonly Progress[]
 }
