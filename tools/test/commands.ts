@@ -22,7 +22,7 @@ export interface Command {
 export const COMMANDS: readonly Command[] = [
   { command: 'npm install --allow-git=root git+<URL of this repository>', elsewhere: 'tools/test/install.process.test.ts' },
   { command: 'npm pack --allow-git=all git+<URL of this repository>', elsewhere: 'tools/check-install.ts' },
-  { command: 'npm install ./mosaik-0.9.0.tgz', elsewhere: 'tools/test/install.process.test.ts' },
+  { command: 'npm install ./mosaik-0.10.0.tgz', elsewhere: 'tools/test/install.process.test.ts' },
   {
     command: 'npx --allow-git=root --package=git+<URL of this repository> mosaik-orderbook demo',
     elsewhere: 'tools/check-install.ts',
