@@ -104,7 +104,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   if (all.length === 0)
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no backup was written: ${reasons === '' ? 'no collection was found; a group with your own state machine needs --group-secret' : `nothing could be saved:${reasons}`}`,
+      `no backup was written: ${reasons === '' ? 'no collection was found; SQLite or a group with your own state machine needs --group-secret' : `nothing could be saved:${reasons}`}`,
     )
   const [only] = groups
   if (streamed.where !== undefined && only !== undefined) {

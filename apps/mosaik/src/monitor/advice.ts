@@ -30,8 +30,9 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
   if (cutOff.length > 0)
     advice.push(`Check for a firewall or an expired ticket: the other members cannot reach ${namesOf(cutOff)}, but this node can.`)
   if (health === 'stopped' && gone.length > 0) {
+    const secret = group.kind === 'group' ? ' --group-secret TEXT' : ''
     advice.push(
-      'If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover. Writes that only those disks had are then lost.',
+      `If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover${secret}. Writes that only those disks had are then lost.`,
     )
   }
   if (health === 'at-risk' && learners.length === 0) {

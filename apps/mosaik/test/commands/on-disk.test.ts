@@ -7,17 +7,18 @@ import { sqliteMachine } from '../../../../packages/sqlite/src/index.ts'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
 import { decodeBackup } from '../../src/data/backup/file.ts'
 import { writeOutput } from '../../src/data/files/output.ts'
+import { createScene } from './scene.ts'
 import { simulate } from './simulated.ts'
 
 const BYTES = 6_000_000
 
-async function member({ node }, world, label, name = 'files', more = {}) {
+async function member({ node, replicas = 1 }, world, label, name = 'files', more = {}) {
   const network = await node(label)
   const setup = (db) => db.exec('CREATE TABLE files (data)')
   const apply = (db, bytes) => db.exec(`INSERT INTO files VALUES (zeroblob(${bytes}))`)
   const storage = fileLog('/log', { disk: world.disk(label).mount({ clock: network.discovery.endpoint.clock }) })
   const machine = Object.assign(sqliteMachine({ name, setup, apply, query() {} }), more)
-  const group = network.groups.join({ key: groupKey('sesame'), machine, storage, replicas: 1 })
+  const group = network.groups.join({ key: groupKey('sesame'), machine, storage, replicas })
   const gauge = (metric) => Number(new RegExp(`^mosaik_groups_${metric}_bytes\\S* (\\d+)`, 'm').exec(network.metrics.text())?.[1] ?? 0)
   return { network, group, gauge }
 }
@@ -44,9 +45,45 @@ it('a state on disk shares no backup with other data, and mosaik restore names t
   await simulate(async (scene, world) => {
     for (const label of ['ann', 'bob']) await (await member(scene, world, label, label)).group.execute(1)
     await expect(scene.mosaik('backup all.gz --group-secret sesame')).rejects.toThrow('save it alone with --only')
+    await expect(scene.mosaik('backup all.gz')).rejects.toThrow(/SQLite .* needs --group-secret/)
   })
-  await expect(decodeBackup(Buffer.from('SQLite format 3\0'.padEnd(512)), 'bank.db')).rejects.toThrow('restore: { from: path }')
+  await expect(decodeBackup(Buffer.from('SQLite format 3\0'.padEnd(512)), 'bank.db')).rejects.toThrow(
+    'a new key and restore: { from: path } in openSql()',
+  )
 })
+
+it('the advice for a lost majority has the flag that the recovery needs', () =>
+  simulate(async (scene, world) => {
+    const start = (label) => member({ ...scene, replicas: 3 }, world, label)
+    const [ann, ...lost] = [await start('ann'), await start('bob'), await start('eve')]
+    await ann.group.execute(1)
+    await until(world, () => ann.group.status().members.filter(({ standing }) => standing === 'voter').length === 3)
+    for (const { network } of lost) world.crash(network)
+    await start('joe')
+    await sleep(world.clock, 20_000)
+    const [{ advice }] = await scene.mosaik('group files')
+    const [command] = /group NAME recover[^.]*/.exec(advice.join())
+    const recovered = await scene.mosaik(command.replace('NAME', 'files').replace('TEXT', 'sesame'))
+    expect(recovered).toMatchObject([{ leader: expect.any(String) }])
+  }))
+
+it('mosaik group upgrade ends the way back to 0.9 for SQLite without new rules', () =>
+  simulate(async (_, world) => {
+    let groups = { compatibleWith: '0.9' }
+    const scene = createScene((name, discovery) => world.node(name, { discovery, groups }))
+    const bytes = 'length(CURRENT_TIMESTAMP)'
+    const ann = await member(scene, world, 'ann')
+    await ann.group.execute(1)
+    groups = {}
+    const bob = await member(scene, world, 'bob')
+    await bob.group.execute(1)
+    await ann.network.close()
+    await sleep(world.clock, 20_000)
+    await expect(bob.group.execute(bytes)).rejects.toThrow('call group.upgrade()')
+    await scene.mosaik('group files upgrade --group-secret sesame')
+    await bob.group.execute(bytes)
+    expect(bob.group.rulesVersion).toBe(0)
+  }))
 
 it('mosaik sql says how to read a group with its own machine', () =>
   simulate(async (scene, world) => {

@@ -118,7 +118,7 @@ function checkStart(bytes: Buffer, file: string): void {
   if (bytes.toString('latin1', 0, SQLITE.length) === SQLITE)
     throw new MosaikError(
       'ERR_INVALID_DATUM',
-      `${file} is a SQLite database; start its program with restore: { from: path } in groups.join()`,
+      `${file} is a SQLite database; to restore it, start all members with a new key and restore: { from: path } in openSql() or groups.join()`,
     )
   const way = 'to load an exported file or a JSON dump of Redis, use the import action'
   throw new MosaikError('ERR_INVALID_DATUM', `${file} ${bytes.length === 0 ? 'is empty' : `was not written by "mosaik backup"; ${way}`}`)
