@@ -38,6 +38,24 @@ it.each([
   await cluster.until(() => loser.groups.describe()[0].setAside === undefined, 'the report to change')
 })
 
+it('a killed member that returns alone after a recovery sets aside the commands since its last checkpoint too', async () => {
+  const cluster = await startCluster()
+  const [survivor, old, lost] = cluster.members
+  await cluster.write(old, "INSERT INTO t VALUES ('early')")
+  await cluster.pass('15s')
+  cluster.crash(survivor)
+  await cluster.write(old, "INSERT INTO t VALUES ('late')")
+  cluster.crash(old)
+  cluster.crash(lost)
+  await cluster.restart(survivor)
+  await cluster.add()
+  await cluster.run(survivor.group.recover())
+  await cluster.write(survivor, "INSERT INTO t VALUES ('recovered')")
+  await cluster.restart(old)
+  await cluster.until(() => eventOf(old, 'superseded') !== undefined, 'the merge')
+  expect(valuesIn(eventOf(old, 'superseded').path)).toEqual(['early', 'late'])
+})
+
 it('of repeated divergences the first is kept, and no weak query sees empty tables meanwhile', async () => {
   const cluster = await startCluster(undefined, { latency: 20 })
   const [odd, other] = cluster.members

@@ -311,7 +311,8 @@ export class EffectExecutor {
   }
 
   #applied(last: Span, index: number = lastIndexOf(last)): void {
-    const { view, contributor } = this.#context
+    const { view, contributor, snapshots } = this.#context
+    snapshots.onApplied?.(last.term, index)
     view.position.set({ term: last.term, index })
     this.#context.incarnation?.runner.submit({ type: 'applied', index })
     if (contributor.pending !== undefined) contributor.wake()

@@ -54,6 +54,7 @@ export interface StateKeeper {
   read<Result>(query: () => Result): Result
   /** Returns true if `error` has cost only the machine's state, which the member can fetch once it has started again. */
   survives?(error: Error): boolean
+  onApplied?(term: number, index: number): void
   /** Returns the error with which a diverged member stops, if another fetch would not help. */
   onDiverged?(index: number, isAlone: boolean): Error | undefined
   /** Changes the state from one version of the rules to another, if the machine has to. */

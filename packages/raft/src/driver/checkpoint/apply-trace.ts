@@ -1,42 +1,66 @@
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
 import type { Logger } from '@mosaik/core'
+import type { RestoredState } from '../../logic/effects.ts'
 import { type EntryName, formatEntryName, parseEntryName } from '../../logic/entry-name.ts'
 import type { Steps } from '../../merging.ts'
 import { hasCode, thrownText } from '../../storage/errors.ts'
+import type { LogStore } from '../../storage/types.ts'
 
 const RECORD_BYTES = 100
+const UNUSABLE = '%s cannot be used, so the next start cannot name a stuck entry, or replay the log without a leader; check the disk: %s'
+
+/** `applying` names the entry that is being applied, if it is traced. `applied` names the last entry that was applied. */
+type TraceFile = 'applying' | 'applied'
 
 /**
- * A file with the name of the entry that is being applied. Its writes are synchronous, because the event loop may never
- * run again, and are not synced, because they need to outlast only the process. A member also works without it.
+ * The files that tell a member how far its last process came. Their writes are synchronous, because the event loop may never
+ * run again, and are not synced, because they need to outlast only the process. A member also works without them.
  */
 export class ApplyTrace {
-  readonly #path: string
+  readonly #directory: string
   readonly #logger: Logger
-  #fd: number | undefined
+  readonly #fds = new Map<TraceFile, number>()
+  #applied: EntryName | undefined
   #isClosed = false
 
-  constructor(directory: string, logger: Logger) {
-    this.#path = `${directory}/applying`
+  constructor({ disk, directory }: NonNullable<LogStore['location']>, logger: Logger) {
+    this.#directory = disk.realDirectory?.(directory, () => this.close()) ?? directory
     this.#logger = logger
+    this.#applied = this.read('applied')
   }
 
-  /** Returns the entry within which the last process has ended, if it was traced. */
-  read(): EntryName | undefined {
+  read(file: TraceFile): EntryName | undefined {
     try {
-      return parseEntryName(readFileSync(this.#path, 'latin1'))
+      return parseEntryName(readFileSync(`${this.#directory}/${file}`, 'latin1'))
     } catch (error) {
-      if (!hasCode(error, 'ENOENT')) this.#giveUp(error)
+      if (!hasCode(error, 'ENOENT')) this.#giveUp(file, error)
       return undefined
     }
   }
 
+  /** Raises the commit index to the last applied entry. The state then returns without a leader, before a merge can set it aside. */
+  withApplied(restored: RestoredState): RestoredState {
+    const { hardState, log } = restored
+    const applied = this.#applied
+    if (applied === undefined || applied.lineage !== hardState.lineage?.id || log === undefined) return restored
+    // A member may apply an entry before it has stored it, so its log may be shorter, or still have another leader's entries.
+    const index = Math.min(applied.index, log.lastIndex)
+    if (log.termAt(index) !== applied.term) return restored
+    return { ...restored, hardState: { ...hardState, commit: Math.max(hardState.commit, index) } }
+  }
+
+  onApplied(name: EntryName): void {
+    if (name.lineage === this.#applied?.lineage && name.index <= this.#applied.index) return // a replay
+    this.#applied = name
+    this.#write('applied', formatEntryName(name))
+  }
+
   during<Result>(name: EntryName, work: () => Result): Result {
-    this.#write(formatEntryName(name))
+    this.#write('applying', formatEntryName(name))
     try {
       return work()
     } finally {
-      this.#write('')
+      this.#write('applying', '')
     }
   }
 
@@ -48,25 +72,28 @@ export class ApplyTrace {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    try {
-      if (this.#fd !== undefined) closeSync(this.#fd)
-    } catch (error) {
-      this.#giveUp(error)
+    for (const [file, fd] of this.#fds) {
+      try {
+        closeSync(fd)
+      } catch (error) {
+        this.#giveUp(file, error)
+      }
     }
   }
 
-  #write(text: string): void {
+  #write(file: TraceFile, text: string): void {
     if (this.#isClosed) return
     try {
-      this.#fd ??= openSync(this.#path, 'w', 0o600)
-      writeSync(this.#fd, text.padEnd(RECORD_BYTES), 0)
+      const fd = this.#fds.get(file) ?? openSync(`${this.#directory}/${file}`, 'w', 0o600)
+      this.#fds.set(file, fd)
+      writeSync(fd, text.padEnd(RECORD_BYTES), 0)
     } catch (error) {
-      this.#giveUp(error)
+      this.#giveUp(file, error)
     }
   }
 
-  #giveUp(error: unknown): void {
-    this.#logger.warn('%s cannot be used, so the next start cannot name a stuck entry; check the disk: %s', this.#path, thrownText(error))
+  #giveUp(file: TraceFile, error: unknown): void {
+    this.#logger.warn(UNUSABLE, `${this.#directory}/${file}`, thrownText(error))
     this.close()
   }
 }

@@ -8,6 +8,7 @@ import { metaOf } from '../../logic/snapshot/snapshot.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
 import type { AgreedTime } from '../../machine.ts'
+import type { LogStore } from '../../storage/types.ts'
 import { AnnexReceiver, annexSections, NO_ITEMS } from '../../wire/annex.ts'
 import {
   DAMAGED_PART,
@@ -45,6 +46,7 @@ import {
 } from '../state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
 import { decodeStoredState, encodeStoredSnapshot, encodeStoredState } from '../store.ts'
+import { ApplyTrace } from './apply-trace.ts'
 import { AsideFiles } from './aside-files.ts'
 import { Damage, isDamage } from './damage.ts'
 import { Differences } from './differences.ts'
@@ -89,6 +91,7 @@ export class CheckpointManager implements StateKeeper {
   readonly #outgoing: OutgoingTransfers
   readonly #sender: SnapshotSender
   readonly #removedData: RemovedData
+  #trace: ApplyTrace | undefined
   #aborter = new AbortController()
   #cancelled: Promise<void> = Promise.resolve()
   #next = Promise.withResolvers<void>()
@@ -160,8 +163,15 @@ export class CheckpointManager implements StateKeeper {
     const recovered = await recoverMember(this.#context, this.#disk, this.#damage, this.#aside)
     this.newest = recovered.note && { meta: recovered.restored.snapshot as SnapshotMeta, note: recovered.note }
     this.#root = this.newest?.meta.root ?? ''
-    await this.watch.open(recovered.restored.log?.lastIndex ?? 0)
-    return recovered
+    const { store, logger } = this.#context.env
+    const trace = (this.#trace = new ApplyTrace(store.location as NonNullable<LogStore['location']>, logger))
+    await this.watch.open(trace, recovered.restored.log?.lastIndex ?? 0)
+    return { ...recovered, restored: trace.withApplied(recovered.restored) }
+  }
+
+  onApplied(term: number, index: number): void {
+    const lineage = this.#context.state?.lineage?.id
+    if (lineage !== undefined) this.#trace?.onApplied({ lineage, term, index })
   }
 
   installStored(): Promise<[]> {
@@ -350,7 +360,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   closeFiles(): Promise<void> {
-    this.watch.close()
+    this.#trace?.close()
     return this.#disk.close()
   }
 

@@ -12,7 +12,7 @@ import { encodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 import type { EntryWatch } from '../state-keeper.ts'
-import { ApplyTrace } from './apply-trace.ts'
+import type { ApplyTrace } from './apply-trace.ts'
 
 const FILE_PREFIX = 'rejected-'
 const STUCK =
@@ -70,7 +70,7 @@ export class StuckEntries implements EntryWatch {
   }
 
   /** Reads the trace and the rejections of a store whose log ends at `lastIndex`. Throws `ERR_STORAGE`. */
-  async open(lastIndex: Index): Promise<void> {
+  async open(trace: ApplyTrace, lastIndex: Index): Promise<void> {
     const { disk, directory } = this.#location
     const { logger, rejectEntry } = this.#context.env
     const files = await disk.list(directory).catch((cause: unknown) => {
@@ -81,8 +81,8 @@ export class StuckEntries implements EntryWatch {
       .flatMap((file) => parseEntryName(file.slice(FILE_PREFIX.length)) ?? [])
     this.release()
     this.#tracesPast = lastIndex
-    this.#trace = new ApplyTrace(disk.realDirectory?.(directory, () => this.close()) ?? directory, logger)
-    const stuck = this.#trace.read()
+    this.#trace = trace
+    const stuck = trace.read('applying')
     if (stuck !== undefined && formatEntryName(stuck) !== (rejectEntry && formatEntryName(rejectEntry)))
       logger.error(STUCK, stuck.lineage, stuck.term, stuck.index, formatEntryName(stuck))
   }
@@ -139,10 +139,6 @@ export class StuckEntries implements EntryWatch {
     this.#reject(poll.name, signal).catch((cause: unknown) => {
       if (!signal.aborted) this.#context.fail(storageError(`the rejection of an entry cannot be stored: ${thrownText(cause)}`, cause))
     })
-  }
-
-  close(): void {
-    this.#trace?.close()
   }
 
   #applyTraced(entry: Entry): Steps<void> | undefined {

@@ -40,7 +40,7 @@ const MAX_NAMED = 16
  */
 const MAX_PENDING = 3
 const DISCARDED =
-  'this member discards %s of its Raft log (lineage %s) that lineage %s lacks, although they may have been acknowledged. The event superseded has them%s. To prevent this, set replicas, and restore a backup only under a new key'
+  'this member discards %s of its Raft log (lineage %s) that lineage %s lacks, although they may have been acknowledged. The event superseded has them%s. That is expected after recover(). Otherwise, set replicas, and restore a backup only under a new key'
 
 export interface MigrationContext extends DriverContext {
   readonly calls: CallLanes
