@@ -86,7 +86,8 @@ export class ApplyTrace {
     try {
       const fd = this.#fds.get(file) ?? openSync(`${this.#directory}/${file}`, 'w', 0o600)
       this.#fds.set(file, fd)
-      writeSync(fd, text.padEnd(RECORD_BYTES), 0)
+      const record = Buffer.from(text.padEnd(RECORD_BYTES)) // Deno appends a string, whatever the position
+      writeSync(fd, record, 0, record.length, 0)
     } catch (error) {
       this.#giveUp(file, error)
     }
