@@ -14,7 +14,7 @@ const ORDERS = 8
 /** Runs the check once in a project that has `mosaik`. Resolves with the platform as a node reports it, and each step's time. */
 export async function checkPlatform(platform: Platform, project: Project): Promise<string> {
   // Stripping the types at each start would take an emulator several seconds.
-  for (const name of ['stream', 'threads', 'replica', 'sqlite']) {
+  for (const name of ['stream', 'threads', 'replica', 'sqlite', 'sql']) {
     const source = readFileSync(join(import.meta.dirname, `programs/${name}.ts`), 'utf8')
     writeFileSync(
       join(project.path, `${name}.js`),
@@ -29,6 +29,12 @@ export async function checkPlatform(platform: Platform, project: Project): Promi
     quic: () => stream(processes, '/ip4/127.0.0.1/udp/0/quic-v1'),
     threads: async () => assert.match(await processes.start('threads.js').exits(0), /^49$/m),
     sqlite: () => sqlite(processes),
+    async sql() {
+      assert.match(await processes.start('sql.js', 'data-orders').exits(0), /^1 orders$/m)
+      const restarted = await processes.start('sql.js', 'data-orders').exits(0)
+      assert.match(restarted, /^2 orders$/m)
+      assert.doesNotMatch(restarted, /MOSAIK_REJECT_ENTRY/)
+    },
     async database() {
       await shop.start(REPLICAS)
       await shop.order(0)

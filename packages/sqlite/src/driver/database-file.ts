@@ -3,6 +3,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { GuardedConnection } from './connection.ts'
 import { readAt, withFile } from './files.ts'
 import { PageView } from './page-view.ts'
+import { guardFunctions } from './row-errors.ts'
 import { sqlite } from './runtime.ts'
 
 const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;
@@ -61,6 +62,7 @@ export class DatabaseFile {
     this.#pageSize = pragmaNumber(db, 'page_size')
     this.#pageCount = db.prepare('PRAGMA page_count')
     this.#freeCount = db.prepare('PRAGMA freelist_count')
+    guardFunctions(db)
     this.connection = new GuardedConnection(db, path)
     this.#copyBackAndBegin()
     this.#resources = resources.move()

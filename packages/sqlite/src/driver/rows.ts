@@ -4,9 +4,11 @@ import { rowHeapBytes } from '../logic/sizes.ts'
 import type { Mode } from './compiler.ts'
 
 const MIB = 2 ** 20
+// oxlint-disable-next-line no-restricted-globals -- Bun's heap has no limit, and Bun reports a multiple of the memory in use
+const HEAP_BYTES = 'bun' in process.versions ? Infinity : getHeapStatistics().heap_size_limit
 /** Heap that the rows of one statement may take. In a command, the limit must be the same on every member. */
 const MAX_BYTES: Readonly<Record<Mode, number>> = {
-  query: Math.min(1_024 * MIB, getHeapStatistics().heap_size_limit / 4),
+  query: Math.min(1_024 * MIB, HEAP_BYTES / 4),
   command: 128 * MIB,
   'below level': Infinity,
 }

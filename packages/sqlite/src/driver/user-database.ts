@@ -3,6 +3,7 @@ import { checkedParameters, portableParameters } from '../logic/parameters.ts'
 import { splitStatements, type StatementKind } from '../logic/sql-text.ts'
 import type { SqliteDatabase, SqliteStatement } from '../types.ts'
 import type { GuardedConnection } from './connection.ts'
+import { everyRow } from './row-errors.ts'
 import { collectRows } from './rows.ts'
 
 /** Returns a rowid beyond 2⁵³ as a bigint, where Node would throw after the write or round it, depending on its version. */
@@ -22,7 +23,7 @@ export function userDatabase(connection: () => GuardedConnection): SqliteDatabas
   const runToEnd = (statement: StatementSync, kind: StatementKind): unknown => {
     if (connection().mode === 'below level' || (kind !== 'read' && kind !== 'pragma')) return runStatement(statement, [], true)
     statement.setReadBigInts(true)
-    return statement.iterate().forEach(() => {})
+    return everyRow(statement, []).forEach(() => {})
   }
   return {
     exec(sql) {
@@ -45,7 +46,7 @@ export function userDatabase(connection: () => GuardedConnection): SqliteDatabas
       return {
         run: method((one, values) => runStatement(one, values, readBigInts)),
         get: method((one, values) => configured(one).get(...values)),
-        all: method((one, values) => collectRows(configured(one).iterate(...values), connection().mode)),
+        all: method((one, values) => collectRows(everyRow(configured(one), values), connection().mode)),
         iterate(...given: unknown[]) {
           const values = bound(given)
           const rows = connection().iterate(sql, values, (one) => configured(one).iterate(...values))

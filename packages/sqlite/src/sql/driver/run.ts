@@ -1,6 +1,7 @@
 /** Runs a call's statements on a member. */
 import type { SQLOutputValue, StatementSync } from 'node:sqlite'
 import type { GuardedConnection } from '../../driver/connection.ts'
+import { everyRow } from '../../driver/row-errors.ts'
 import { collectRows, type RowTally } from '../../driver/rows.ts'
 import { portableParameters } from '../../logic/parameters.ts'
 import { failureOf } from '../logic/errors.ts'
@@ -17,7 +18,7 @@ function cellOf(value: SQLOutputValue): ResultCell {
 
 function rowsOf(statement: StatementSync, values: unknown[]): IteratorObject<SQLOutputValue[]> {
   statement.setReturnArrays(true)
-  return statement.iterate(...(values as never[])) as unknown as IteratorObject<SQLOutputValue[]>
+  return everyRow(statement, values as never[]) as IteratorObject<SQLOutputValue[]>
 }
 
 export function selectRows<Row>(connection: GuardedConnection, sql: string, ...values: unknown[]): Row[] {
