@@ -45,10 +45,14 @@ export class Shop {
     return this.clients.filter(({ process }) => !process.isKilled)
   }
 
+  dataDir(place: number): string {
+    return join(this.#directory, `${place}`)
+  }
+
   /** `project` is a folder in which another release is installed. Without it, a process runs the workspace's sources. */
-  async startReplica(place: number, project?: string): Promise<void> {
-    const own = { MOSAIK_DATA_DIR: join(this.#directory, `${place}`), MOSAIK_REPLICAS: `${PLACES.length}` }
-    const env = { ...process.env, XDG_CONFIG_HOME: this.#directory, ...this.env, ...own }
+  async startReplica(place: number, project?: string, variables: Record<string, string> = {}): Promise<void> {
+    const own = { MOSAIK_DATA_DIR: this.dataDir(place), MOSAIK_REPLICAS: `${PLACES.length}` }
+    const env = { ...process.env, XDG_CONFIG_HOME: this.#directory, ...this.env, ...own, ...variables }
     const argv = [...(project ? [join(project, 'node_modules/.bin/mosaik')] : MOSAIK), 'serve', 'shop', '--json']
     const child = spawn(process.execPath, argv, { env, stdio: ['ignore', 'pipe', 'pipe'] })
     const replica: Replica = { child, closed: once(child, 'close'), addresses: [], isReady: false }

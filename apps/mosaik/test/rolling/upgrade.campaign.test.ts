@@ -1,4 +1,6 @@
+import { existsSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { pathToFileURL } from 'node:url'
 import { createNetwork, defineMap } from '@mosaik/node'
 import bullmq from 'bullmq/package.json' with { type: 'json' }
@@ -6,15 +8,34 @@ import { expect, it, onTestFinished } from 'vitest'
 import { createProjects } from '../../../../tools/projects.ts'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { root } from '../../../../tools/test/workspace.ts'
+import { ENTRIES_PER_ROUND, ledgerOptions } from './ledger.ts'
 import { PLACES, Shop } from './shop.ts'
 
 /** The commit of the previous release. */
 const PREVIOUS = '344bdd8f'
 const CLIENT = 'upgraded-client.ts'
 const STEPS = ['order', 'job', 'delayed', 'child', 'parent']
+const SETUP = 'ledger-setup.ts'
+const WAY_BACK = { MOSAIK_COMPATIBLE_WITH: '0.9' }
+const NEEDS_LEVEL = 'CREATE TABLE stamps AS SELECT CURRENT_TIMESTAMP AS at'
+
+/** Has a replica call `upgrade()` and take a backup. The members compare their digests at its checkpoint. */
+async function upgradeAndBackUp(shop) {
+  const backup = `${shop.dataDir(0)}.db`
+  shop.replicas.get(0).child.kill('SIGUSR2')
+  await shop.until('the backup', () => existsSync(backup))
+  rmSync(backup)
+}
+
+/** Reads a stopped replica's file with plain SQLite. */
+function entriesIn(dataDir) {
+  using db = new DatabaseSync(globSync(join(dataDir, '**/state/*.db'))[0], { readOnly: true })
+  const rows = db.prepare('SELECT client, number FROM entries').all()
+  return rows.map(({ client, number }) => `${client} ${number}`).sort()
+}
 
 it(
-  'a service of the previous release with clients and BullMQ is upgraded, rolled back and upgraded again, and runs each job once',
+  'a service of the previous release with clients, BullMQ and SQLite is upgraded, rolled back and upgraded again, and applies each write once',
   async () => {
     using projects = createProjects()
     const project = projects.create('previous')
@@ -26,7 +47,7 @@ it(
       `git+${pathToFileURL(root)}#${PREVIOUS}`,
       `bullmq@${bullmq.version}`,
     )
-    project.copyProgram(join(import.meta.dirname, CLIENT))
+    for (const file of [CLIENT, SETUP, 'ledger.ts']) project.copyProgram(join(import.meta.dirname, file))
     const [previous, current] = [project.path, undefined]
 
     const shop = new Shop()
@@ -44,31 +65,51 @@ it(
         await shop.works()
       }
     }
-    for (const place of PLACES) await shop.startReplica(place, previous)
+    const startReplica = (place, release, variables) =>
+      shop.startReplica(place, release, { MOSAIK_CLI_SETUP: join(release ?? import.meta.dirname, SETUP), ...variables })
+    const roll = async (release, variables) => {
+      for (const place of PLACES) {
+        await shop.stopReplica(place)
+        await startReplica(place, release, variables)
+        await shop.ready()
+        await shop.works()
+      }
+    }
+    for (const place of PLACES) await startReplica(place, previous)
     await shop.ready()
     for (let n = 0; n < 4; n++) await start(previous)
     await shop.works()
     for (const release of [current, previous, current]) {
+      await upgradeAndBackUp(shop) // the variable keeps the way back open
       const clients = shop.living
       // Two clients roll back first, as the manual advises. The other two meet replicas that are older than they are.
       if (release === previous) await replace(clients.splice(0, 2), release)
-      for (const place of PLACES) {
-        await shop.stopReplica(place)
-        await shop.startReplica(place, release)
-        await shop.ready()
-        await shop.works()
-      }
+      await roll(release, WAY_BACK)
       await replace(clients, release)
     }
+    await roll(current)
 
     await using judge = await createNetwork(shop.env.MOSAIK_NETWORK_ID, { env: shop.env, client: true })
     const counts = judge.database('shop').reader(defineMap('counts'))
+    const ledger = judge.groups.join({ ...ledgerOptions(), copy: false })
     await judge.ready()
+    await expect(ledger.execute(NEEDS_LEVEL)).rejects.toThrow('is refused')
+    await upgradeAndBackUp(shop)
+    await ledger.execute(NEEDS_LEVEL)
+    await shop.works()
+
     const keys = shop.clients.flatMap(({ process, rounds }) =>
       STEPS.flatMap((step) => Array.from({ length: rounds }, (_, n) => `${step} ${process.name} ${n + 1}`)),
     )
     await shop.until('the acknowledged jobs', () => keys.every((key) => counts.has(key)))
     expect([...counts.entries()].filter(([, count]) => count !== 1)).toEqual([])
+
+    for (const client of shop.living) await stop(client)
+    for (const place of PLACES) await shop.stopReplica(place)
+    const entries = shop.clients.flatMap(({ process, rounds }) =>
+      Array.from({ length: rounds * ENTRIES_PER_ROUND }, (_, n) => `${process.name} ${n + 1}`),
+    )
+    for (const place of PLACES) expect(entriesIn(shop.dataDir(place))).toEqual(entries.toSorted())
   },
   400_000 * TIME_FACTOR,
 )

@@ -1,6 +1,6 @@
 /**
- * Like `client.ts`, with BullMQ beside a WorkQueue. It also runs on the previous release, so it imports no file of the
- * workspace. The line `stop` on stdin closes it as a release would.
+ * Like `client.ts`, with BullMQ and SQLite beside a WorkQueue. It also runs on the previous release, so it imports only
+ * files that are copied with it. The line `stop` on stdin closes it as a release would.
  */
 import { equal } from 'node:assert/strict'
 import { createInterface } from 'node:readline'
@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { bullmqBackend } from '@mosaik/adapters/bullmq'
 import { createNetwork, defineLocks, defineMap, defineWorkQueue } from '@mosaik/node'
 import { FlowProducer, type Job, Queue, Worker } from 'bullmq'
+import { ENTRIES_PER_ROUND, ledgerOptions } from './ledger.ts'
 
 const PACE_MS = 100
 const report = (type: string) => console.log(JSON.stringify({ type }))
@@ -27,6 +28,7 @@ const counts = db.writer(defineMap<string, number>('counts'), { copy })
 const jobs = db.writer(defineWorkQueue<string>('jobs'), { copy: false })
 const [settings, backend] = [{ connection: {} }, bullmqBackend(db)]
 const [mail, flows] = [new Queue('mail', settings, backend), new FlowProducer(settings, backend)]
+const ledger = network.groups.join({ ...ledgerOptions(), copy: false })
 await network.ready()
 const lock = await db.writer(defineLocks('locks')).acquire(name)
 
@@ -45,8 +47,16 @@ const worker = new Worker('mail', send, { ...settings, concurrency: 16, removeOn
 for (const event of ['error', 'failed', 'stalled'] as const) worker.on(event, (...details: unknown[]) => fail(event, ...details))
 report('online')
 
+async function book(round: number) {
+  const last = round * ENTRIES_PER_ROUND
+  for (let number = last - ENTRIES_PER_ROUND + 1; number <= last; number++)
+    await ledger.execute(`INSERT INTO entries VALUES (NULL, '${name}', ${number}, zeroblob(500))`)
+  equal((await ledger.query(name)).result, last)
+}
+
 for (let round = 1; !stopping.signal.aborted; round++) {
   const data = `${name} ${round}`
+  const booked = book(round).catch(fail)
   await db.transaction((tx) => {
     tx.holds(lock)
     tx.in(counts).increment(`order ${data}`)
@@ -54,8 +64,8 @@ for (let round = 1; !stopping.signal.aborted; round++) {
   })
   await mail.add('delayed', data, { delay: 2_000 })
   await flows.add({ name: 'parent', queueName: 'mail', data, children: [{ name: 'child', queueName: 'mail', data }] })
+  await Promise.all([booked, delay(PACE_MS)])
   report('done')
-  await delay(PACE_MS)
 }
 await worker.close()
 await network.close()
