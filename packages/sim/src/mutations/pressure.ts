@@ -94,7 +94,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
       },
     ],
     invariant: 'jobs-move',
-    seed: 1015,
+    seed: 2967,
   },
   {
     name: 'crashed-voter-is-not-awaited',
