@@ -11,7 +11,7 @@ it.each(['restart', 'snapshot'])('the rest of a burst waits for a new read index
   const state = {}
   const asked = []
   const incarnation = { runner: { submit: ({ id }) => asked.push(id) } }
-  const reads = new PendingReads(stubContext({ clock, afterCalls() {} }, { state, incarnation }))
+  const reads = new PendingReads(stubContext({ clock, machine: { profile: { isOwn: true } }, afterCalls() {} }, { state, incarnation }))
   const burst = Promise.all([1, 2].map(() => reads.read(() => (spent += 10), { timeout: 1_000 })))
   reads.leaderChanged(true)
   reads.ready(asked.pop())
