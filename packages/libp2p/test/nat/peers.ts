@@ -99,16 +99,19 @@ export async function startBehind(lab: Lab, relay: Peer, hosts: readonly string[
 }
 
 /**
- * Connects two peers through the relay, retrying until it works. They then upgrade to a direct connection if they can.
+ * Connects two peers through the relay, with retries. They then upgrade to a direct connection if they can.
  */
 export async function meet(from: Peer, to: Peer): Promise<void> {
-  for (;;) {
+  const signal = AbortSignal.timeout(60_000 * TIME_FACTOR)
+  while (!signal.aborted) {
     const tried = from.lines.length
     await to.until('a slot at the relay', ({ addresses }) => addresses.some(isRelayed))
     from.connect(to.addresses.find(isRelayed)!)
     await from.until(`an answer from ${to.id}`, ({ lines }) => lines.slice(tried).some((line) => /^(?:reached|failed)/.test(line)))
     if (from.lines.includes(`reached ${to.id}`, tried)) return
   }
+  const lastLines = [from, to].flatMap(({ id, lines }) => [`${id} has logged:`, ...lines.slice(-20)])
+  throw new Error(['the peers could not connect through the relay', ...lastLines].join('\n'))
 }
 
 export const isRelayed = (address: string): boolean => address.includes('/p2p-circuit/')
