@@ -13,7 +13,10 @@ interface MarkedWorker {
   readonly host: Promise<QueueHost>
 }
 
-/** What has made a mark. A `wait` becomes `loop` or `getNextJob` with the request that follows it. */
+/**
+ * The call that has marked an async context. `loop` is a Worker's own request for a job. `wait` is `waitForJob`, which both a
+ * Worker's loop and `getNextJob` call, so the next request for a job changes it to one of those.
+ */
 type MarkOrigin = 'wait' | 'loop' | 'getNextJob' | 'moveToCompleted'
 
 interface HandlerMark {
