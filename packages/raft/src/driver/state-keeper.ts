@@ -54,6 +54,7 @@ export interface StateKeeper {
   read<Result>(query: () => Result): Result
   /** Returns true if `error` has cost only the machine's state, which the member can fetch once it has started again. */
   survives?(error: Error): boolean
+  /** Called with the last entry of each applied batch, before its position is published. */
   onApplied?(term: number, index: number): void
   /** Returns the error with which a diverged member stops, if another fetch would not help. */
   onDiverged?(index: number, isAlone: boolean): Error | undefined

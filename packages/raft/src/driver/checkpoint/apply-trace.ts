@@ -13,7 +13,7 @@ const UNUSABLE = '%s cannot be used, so the next start cannot name a stuck entry
 type TraceFile = 'applying' | 'applied'
 
 /**
- * The files that tell a member how far its last process came. Their writes are synchronous, because the event loop may never
+ * The files that record how far a member has applied its log. Their writes are synchronous, because the event loop may never
  * run again, and are not synced, because they need to outlast only the process. A member also works without them.
  */
 export class ApplyTrace {
