@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
+import { withLazySeed } from '@mosaik/raft/internal'
 import type { CommandTerms } from './driver/connection.ts'
 import { type DatabaseWork, MachineRunner } from './driver/machine-runner.ts'
 import { checkFile } from './driver/page-check.ts'
@@ -81,18 +82,7 @@ export function machineOn(
 function userContext(given: ApplyContext): ApplyContext & { rulesVersion: number } {
   const { index, offset, term, groupId, networkId, rulesVersion = 0, now } = given
   if (now === undefined) return { index, offset, term, groupId, networkId, rulesVersion }
-  return {
-    index,
-    offset,
-    term,
-    groupId,
-    networkId,
-    rulesVersion,
-    now,
-    get seed() {
-      return hash('sha256', `${given.seed}`)
-    },
-  }
+  return withLazySeed({ index, offset, term, groupId, networkId, rulesVersion, now }, () => hash('sha256', `${given.seed}`))
 }
 
 function checkedReply<Reply>(reply: Reply, { isBelowLevel }: CommandTerms): Reply {

@@ -37,6 +37,15 @@ it('all members get the same times and seeds, also one that starts from a snapsh
     expect(new Set(first.map(({ seed }) => seed)).size).toBe(40)
   }))
 
+it('a machine can copy its context, or reply with it, and keeps the seed', () =>
+  stage(1, async (scene) => {
+    const [node] = await scene.nodes(1, QUIET)
+    const machine = { ...diary(true), apply: (_, context) => [context, { ...context }, structuredClone(context)] }
+    const { reply } = await node.groups.join({ key: groupKey('diary'), machine }).execute(null)
+    expect(reply[0].seed).toMatch(/^[\da-f]{64}$/)
+    expect(reply).toStrictEqual([reply[0], reply[0], reply[0]])
+  }))
+
 it('a leader whose machine does not ask writes the time too, and a group in which none asks keeps its level', () =>
   stage(2, async (scene) => {
     const nodes = await scene.nodes(2, QUIET)

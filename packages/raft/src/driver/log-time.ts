@@ -25,15 +25,25 @@ export function nextTime(last: LogTime | undefined, { now, key, shortage }: Time
   return { now: isBehind ? last.now : now, key: Buffer.from(key).toString('hex'), ...(shortage && { shortage }) }
 }
 
-/** Returns the time and the seed of a place in the log. Few commands read their seed, so it is computed on demand. */
+/** Returns the time and the seed of a place in the log. */
 export function agreedAt({ now, key }: LogTime, index: Index, offset: number): AgreedTime {
-  return {
-    now,
-    // No place extends another by SHA-256's padding, so the key needs no HMAC.
-    get seed() {
-      return hash('sha256', `${key} ${index} ${offset}`)
-    },
-  }
+  // No place extends another by SHA-256's padding, so the key needs no HMAC.
+  return withLazySeed({ now }, () => hash('sha256', `${key} ${index} ${offset}`))
+}
+
+const COMPUTE_SEED = Symbol('computeSeed')
+/** All contexts share this getter. V8 would keep that of an object literal, and all that it refers to, until a full collection. */
+const LAZY_SEED: PropertyDescriptor = {
+  enumerable: true,
+  get(this: { [COMPUTE_SEED]: () => string }) {
+    return this[COMPUTE_SEED]()
+  },
+}
+
+/** Gives `context` a seed that is computed on demand, because few commands read it. A copy of `context` has the seed too. */
+export function withLazySeed<Context extends AgreedTime>(context: Context, compute: () => string): Context {
+  Object.defineProperty(context, COMPUTE_SEED, { value: compute })
+  return Object.defineProperty(context, 'seed', LAZY_SEED)
 }
 
 export function encodeLogTime(time: LogTime | undefined): Uint8Array {

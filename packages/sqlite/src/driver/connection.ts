@@ -99,14 +99,14 @@ export class GuardedConnection {
       addAdvice(reply)
       this.#undo(scope)
     }
-    this.#release.run()
+    this.#release.get()
     return scope.doom ?? reply
   }
 
   #open(terms: CommandTerms): CommandScope {
     const { now, isBelowLevel, shortage } = terms
     this.endTrial()
-    for (const statement of this.#begin) statement.run()
+    for (const statement of this.#begin) statement.get() // `run` takes twice as long, to build its result
     const scope = new CommandScope(this.#host, { now, seed: () => terms.seed, isBelowLevel, streams: 0 }, !this.changes.watchesAll)
     if (shortage?.isFull === true) scope.maxGrowth = this.changes.growth
     this.changes.onCommand(shortage && { bytes: shortage.maxBytes, exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)) })
@@ -150,7 +150,7 @@ export class GuardedConnection {
     this.#orFail(() => {
       this.throwIfFailed()
       this.#undo(trial)
-      this.#release.run()
+      this.#release.get()
     })
   }
 
