@@ -18,6 +18,8 @@ export type Batch = {
   readonly holdsJob?: boolean
   /** The indexes of the calls that handlers have made. Release 0.9 neither sends nor reads them, and counts all calls. */
   readonly handlerCalls?: readonly number[]
+  /** Whether `handlerCalls` may lack those of a manual worker. Release 0.9 neither sends nor reads it. */
+  readonly hasUntracedWorker?: boolean
   readonly calls: readonly string[]
 }
 

@@ -337,3 +337,44 @@ it(
     expect(outcomes).toEqual({ caller: 'ERR_FULL', handler: 'added' })
   }),
 )
+
+async function takeInHelper(worker) {
+  await worker.waitUntilReady()
+  return await worker.getNextJob('token')
+}
+
+// Each of these finishes a job that its async context does not know of, and then calls the handler while it holds another.
+const UNTRACED_WORKERS = {
+  async 'gets its jobs from a helper'(worker, handler) {
+    await (await takeInHelper(worker)).moveToCompleted('', 'token', false)
+    await takeInHelper(worker)
+    await handler()
+  },
+  async 'takes several jobs at once'(worker, handler) {
+    const jobs = await Promise.all(['a', 'b', 'c'].map((token) => worker.getNextJob(token)))
+    await jobs[2].moveToCompleted('', 'c', false)
+    await jobs[1].moveToCompleted('', 'b', false)
+    await handler()
+  },
+  async 'chains jobs through moveToFailed'(worker, handler) {
+    let job = await worker.getNextJob('token')
+    while (job.name !== 'third') job = chained(worker, await job.moveToFailed(new Error('failed'), 'token', true))
+    await handler()
+  },
+}
+
+it.each(Object.keys(UNTRACED_WORKERS))('a manual worker that %s adds jobs at the limit, and its process cannot stop the workers', (name) =>
+  onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes, start }) => {
+    const producer = programOn(nodes[0]).queue('next')
+    const program = programOn(await start({ client: true }))
+    const next = program.queue('next')
+    const worker = program.worker(null)
+    await program.queue().addBulk([{ name: 'first' }, { name: 'second' }, { name: 'third' }])
+    await fill(producer)
+    await UNTRACED_WORKERS[name](worker, () => next.add('more', LARGE))
+    expect((await fill(next)).error.message).toContain('may fill 105 %')
+    expect(await takeInHelper(program.worker(null, {}, 'next'))).toMatchObject({ data: DATA })
+    await worker.close()
+    expect((await fill(next)).error.message).toContain('may fill 90 %')
+  })(),
+)

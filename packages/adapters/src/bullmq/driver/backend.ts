@@ -20,7 +20,7 @@ import type { Purge } from '../logic/removing.ts'
 import type { IterationOptions, Rhythm } from '../logic/schedulers.ts'
 import { holdOf, type JobCopy, type JobOutcome, NO_TOKEN, type Sweep, type TakeReply } from '../logic/working.ts'
 import { isOutage } from '../wire.ts'
-import { isInHandler, markCompletion, markHandlers, markJob } from './handler-context.ts'
+import { checkTrace, isInHandler, markCompletion, markHandlers, markJob } from './handler-context.ts'
 import type { QueueHost } from './host.ts'
 import { Prefetch, WORKER_TOKEN } from './prefetch.ts'
 import { inSteps } from './steps.ts'
@@ -86,9 +86,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   }
 
   get keys(): IQueueBackend['keys'] {
-    const keys: IQueueBackend['keys'] = {}
-    for (const name of KEY_NAMES) keys[name] = this.toKey(name)
-    return keys
+    return Object.fromEntries(KEY_NAMES.map((name) => [name, this.toKey(name)]))
   }
 
   /** Runs a rule on this queue. A worker's call waits out an outage, because BullMQ would pause for 15 s after an error. */
@@ -519,6 +517,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
     nextOf?: (result: R) => TakeReply | undefined,
   ) {
     const host = await this.#init.host
+    checkTrace(this.#init, host.held, this.toKey(id), token)
     // The rule may take a job, which must not overtake those that go back.
     if (this.#prefetch.unclaimed !== undefined) await this.#prefetch.unclaimed
     const outcome = await run(host).catch((error: unknown) => (this.#prefetch.note(token), Promise.reject(error)))

@@ -5,9 +5,13 @@
 //
 // A manual worker's loop is the program's own, and shares its first mark with its caller, which may be a producer. So each
 // `getNextJob` and `moveToCompleted` makes a new mark, which holds only for the jobs that the context has taken up to that call.
+//
+// A mark cannot follow a job that a helper returns. Such a worker is *untraced*: its handlers look like the producers of its process.
+// All of them get a part of the handlers' margin, which is too small to stop the workers.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { HeldJobs } from './held-jobs.ts'
 import type { QueueHost } from './host.ts'
+import { WORKER_TOKEN } from './prefetch.ts'
 
 interface MarkedWorker {
   readonly host: Promise<QueueHost>
@@ -57,4 +61,9 @@ export function markJob(origin: MarkOrigin, job: string, held: HeldJobs): void {
 export function isInHandler(connection: MarkedWorker, held: HeldJobs): boolean {
   const mark = markOn(connection)
   return mark !== undefined && (mark.origin === 'loop' || mark.jobs.some((job) => held.has(job)))
+}
+
+/** Called when the caller finishes `job`. If that is a manual worker that does not count as a handler, the worker is untraced. */
+export function checkTrace(connection: MarkedWorker, held: HeldJobs, job: string, token: string): void {
+  if (!isInHandler(connection, held) && !WORKER_TOKEN.test(token)) held.setUntraced(job)
 }

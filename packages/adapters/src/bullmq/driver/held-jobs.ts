@@ -6,6 +6,8 @@ export class HeldJobs {
   readonly #clock: Clock
   /** The locks by the keys of their jobs, in the order of their last renewal. `until` is a monotonic time. */
   readonly #locks = new Map<string, { readonly token: string; readonly holder: string; readonly until: number }>()
+  /** The holders that are untraced workers, as `handler-context.ts` defines them. */
+  readonly #untraced = new Set<string>()
   #onChange: (() => void) | undefined
 
   constructor(clock: Clock) {
@@ -15,6 +17,16 @@ export class HeldJobs {
   get isEmpty(): boolean {
     this.#dropExpired()
     return this.#locks.size === 0
+  }
+
+  get hasUntracedWorker(): boolean {
+    return this.#untraced.size > 0
+  }
+
+  /** Counts the worker that holds `job` as untraced, until it closes. */
+  setUntraced(job: string): void {
+    const lock = this.#locks.get(job)
+    if (lock !== undefined) this.#untraced.add(lock.holder)
   }
 
   has(job: string): boolean {
@@ -39,6 +51,7 @@ export class HeldJobs {
   }
 
   removeAllOf(holder: string): void {
+    this.#untraced.delete(holder)
     for (const [job, lock] of this.#locks) if (lock.holder === holder) this.remove(job, NO_TOKEN)
   }
 

@@ -37,7 +37,10 @@ export class QueueHost {
       session: this.newId(),
       timeout,
       ended: this.#ending.signal,
-      send: (batch, ms) => this.#call([name, { ...batch, maxBytes, holdsJob: !this.held.isEmpty }], db.procedures.aheadOfCopies(ms)),
+      send: (batch, ms) => {
+        const { isEmpty, hasUntracedWorker } = this.held
+        return this.#call([name, { ...batch, maxBytes, holdsJob: !isEmpty, hasUntracedWorker }], db.procedures.aheadOfCopies(ms))
+      },
     })
     db.group.members.until(() => false).catch((error: unknown) => this.#ending.abort(error))
     db.beforeClose(() => this.#drain())

@@ -5,9 +5,9 @@ import type { QueueMap } from './queue-map.ts'
 
 /**
  * Shares of a limit: from which room is *short*, and what the events of all queues may then keep, or the fresh ones of one
- * queue; up to which new jobs are admitted, jobs start, and active jobs may add data.
+ * queue; up to which new jobs are admitted, the process of an untraced worker may add them, jobs start, and active jobs may add data.
  */
-const SHARES = { short: 0.8, events: 1 / 64, fresh: 1 / 4, new: 0.9, start: 1.2, active: 1.5 }
+const SHARES = { short: 0.8, events: 1 / 64, fresh: 1 / 4, new: 0.9, untraced: 1.05, start: 1.2, active: 1.5 }
 /**
  * A survey covers at most this many queues, and about this many jobs of each state. It holds for `ms` and 1 ms for each queue, unless
  * the memory changes by this share.
@@ -15,6 +15,9 @@ const SHARES = { short: 0.8, events: 1 / 64, fresh: 1 / 4, new: 0.9, start: 1.2,
 const SURVEY = { queues: 10_000, jobs: 64, ms: 250, change: 0.03 }
 const KEEPS_FINISHED =
   "%d of BullMQ's %d jobs have finished, and room is short; set removeOnComplete and removeOnFail, or call queue.clean()"
+
+/** The share up to which a call may add data. */
+export type CallShare = 'new' | 'untraced' | 'active'
 
 export interface MemoryUsage {
   readonly used: number
@@ -57,13 +60,13 @@ export class QueueRoom {
     return false
   }
 
-  /** Whether an active job may add `bytes` even if the database refuses data. */
-  isExempt(limits: RoomLimits, bytes: number): boolean {
-    return !this.#exceeds(SHARES.active, limits, bytes)
+  /** Whether a call may add `bytes` even if the database refuses data. */
+  isExempt(limits: RoomLimits, bytes: number, share: CallShare): boolean {
+    return share !== 'new' && !this.#exceeds(SHARES[share], limits, bytes)
   }
 
   /** Returns the error for a call that is not exempt, if its `bytes` do not fit. */
-  refusal([node, map]: RoomLimits, bytes: number, share: 'new' | 'start' | 'active'): Error | undefined {
+  refusal([node, map]: RoomLimits, bytes: number, share: CallShare | 'start'): Error | undefined {
     const full = [map, node].find(({ used, limit }) => used + bytes > SHARES[share] * limit)
     if (full === undefined) return undefined
     const usage =

@@ -6,7 +6,7 @@ import { readReceipt, writeReceipt } from '../logic/receipts.ts'
 import { PIECE, PIECE_LENGTH } from '../logic/records.ts'
 import type { TextStore } from '../logic/store.ts'
 import type { Batch, QueueReply } from '../wire.ts'
-import type { QueueRoom, RoomLimits } from './room.ts'
+import type { CallShare, QueueRoom, RoomLimits } from './room.ts'
 
 /** A transaction takes no further call once it has this many calls, written entries, read entries, or characters in writes and outcomes. */
 const FULL = { calls: 256, writes: 3 * PIECE, reads: 40 * PIECE, length: PIECE_LENGTH }
@@ -124,21 +124,26 @@ export class Round {
     const { draft } = this
     const room = this.#room
     const [batch, index] = place
-    const { mayWait, holdsJob, handlerCalls } = batch
     const text = batch.calls[index] as string
     const call = decodeCall(text)
     const bytes = draft.store.length + text.length
     draft.mayStart = () => room.mayStart(limits, bytes)
     for (const [queue, kept] of room.eventsToShrink(limits, bytes)) this.#chores.set(queue, kept)
-    const isOfHandler = holdsJob === true && (handlerCalls?.includes(index) ?? true)
-    const isActive = isOfHandler || servesActiveJob(draft.queue(call[1]), call)
-    if (isGrowing(draft, call) && !(isActive && room.isExempt(limits, bytes))) {
-      const refusal = room.refusal(limits, bytes, isActive ? 'active' : 'new')
-      if (refusal !== undefined) return mayWait && (this.#isFreeing || this.#chores.size > 0) ? undefined : failedCall(refusal)
+    const ofCaller = shareOfCaller(place)
+    const share = ofCaller === 'active' || servesActiveJob(draft.queue(call[1]), call) ? 'active' : ofCaller
+    if (isGrowing(draft, call) && !room.isExempt(limits, bytes, share)) {
+      const refusal = room.refusal(limits, bytes, share)
+      if (refusal !== undefined) return batch.mayWait && (this.#isFreeing || this.#chores.size > 0) ? undefined : failedCall(refusal)
       this.growing.push(place)
     }
     if (call[0] === 'takeSeveral') this.requests.push([call[1], call[2].holder])
     this.ran.push(place)
     return runCall(draft, call)
   }
+}
+
+function shareOfCaller([{ holdsJob, handlerCalls, hasUntracedWorker }, index]: CallPlace): CallShare {
+  if (holdsJob !== true) return 'new'
+  if (handlerCalls?.includes(index) ?? true) return 'active'
+  return hasUntracedWorker === true ? 'untraced' : 'new'
 }
