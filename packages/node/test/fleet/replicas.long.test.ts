@@ -245,7 +245,7 @@ describe('three replicas', () => {
       const [a] = await three(true)
       const heal = cut(a)
       await world.run('20s')
-      await expect(a.orders.group.recover()).rejects.toThrow('no leader')
+      await expect(a.orders.group.recover()).rejects.toThrow(/no leader.*start replacements/)
       await world.run('5s')
       const d = await start({ volume: 'd' })
       heal()

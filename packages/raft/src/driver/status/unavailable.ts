@@ -38,6 +38,12 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   return `${since}: ${reach(s)}${prospects(s)} (lineage ${shortId(s.lineage.id)})`
 }
 
+/** Returns the next step after a forced recovery for which too few members were present, or an empty text. */
+export function adviceOnRecovery(state: Readonly<State> | undefined): string {
+  if (state === undefined || mayGatherQuorum(state as State)) return ''
+  return '; if the other members are lost for good, start replacements with empty data directories, and then recover again'
+}
+
 function explainLeader(s: State): string {
   const responds = (peer: Peer): boolean => s.now - peer.lastContactAt <= s.options.timing.heartbeatInterval
   const voters = 1 + [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && responds(peer)).length
