@@ -85,7 +85,7 @@ export class HappyEyeballs {
     this.#isLost = true
     const whom = this.#init.peer ?? 'the address'
     const tried = failures.map((failure) => `\n  ${failure}`).join('')
-    const message = `${whom} could not be reached. Tried:${tried}\nIs the peer running, listening there, and not behind a firewall?`
+    const message = `${whom} could not be reached.\nTried:${tried}\nIs the peer running, listening there, and not behind a firewall?`
     this.#end.reject(new MosaikError('ERR_UNREACHABLE', message))
   }
 }
