@@ -35,6 +35,7 @@ const KEPT = {
     1579, // a watch continues on a member that is behind its version
     1754, // a close reaches its timeout, and the next process starts at once
     1098, // a removal is answered after its owner has begun to insert its leased entries again
+    7067, // a client loses its lease behind a large write, without any fault
     7931, // a partition silences a client's replica, and the next nearest one too
   ],
   jobs: [

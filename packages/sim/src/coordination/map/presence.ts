@@ -5,9 +5,9 @@ interface LeasedKey {
   readonly owner: MapMember
   /** The value that the owner has given the key: undefined after a removal, and `open` while that is not known. */
   value: number | undefined | 'open'
-  /** Virtual time of the owner's last call. */
+  /** Virtual time of the owner's last call, or of a later expiry. `leases-last` judges whether that expiry was justified. */
   changedAt: number
-  /** Whether a watch has shown the entry expire since that call. */
+  /** Whether a watch has shown the entry expire since the owner's last call. */
   hasExpired: boolean
 }
 
@@ -38,6 +38,7 @@ export class PresenceFeature implements MapFeature {
       if (type === 'write' && record.hasExpired && value === record.value) run.count('leased entries inserted again')
       if (type !== 'expire') continue
       record.hasExpired = true
+      record.changedAt = run.now
       if (!record.owner.isRunning) run.count('entries ended with their owner')
       else if (!record.owner.mayLoseLease) run.violate('leases-last', `${key} has expired, although its owner was not interrupted`)
     }
