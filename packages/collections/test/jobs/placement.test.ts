@@ -15,7 +15,7 @@ async function running(world, victim, ids, options) {
   const later = new Manual()
   for (const queue of queues) queue.work(later.handler, { concurrency: 8 })
   await world.pass(100)
-  return { node: world.nodeOf(first), queue: queues[0], later }
+  return { node: world.nodeOf(first), others: queues.map((each) => world.nodeOf(each)), queue: queues[0], later }
 }
 
 describe.each([
@@ -50,6 +50,16 @@ describe.each([
     expect(world.warnings.filter((line) => line.includes('can spare a voter'))).toHaveLength(1)
     await relieve(world, node)
     await world.wait(() => queue.get('blocks').state === 'active', ms)
+  })
+
+  it('that is blocked gets to no other voter, although those two reconnect meanwhile', async () => {
+    await using world = new QueueWorld('reconnected', { consensus: {} })
+    const { node, others, queue, later } = await running(world, victim, ['blocks'])
+    world.sim.pause(node.endpoint)
+    await world.pass(500)
+    world.sim.breakConnection(others[0].endpoint, others[1].endpoint)
+    await world.pass(60_000)
+    expect([later.ids, queue.get('blocks').state]).toEqual([[], 'waiting'])
   })
 })
 
@@ -147,4 +157,19 @@ describe('a worker', () => {
     await world.pass(100)
     expect([manual.ids, queue.get('late')]).toMatchObject([['long'], { state: 'waiting', attempt: 0 }])
   })
+})
+
+it('a suspect job in a group of two runs on a replacement that has connected before the bond of the dead voter ends', async () => {
+  await using world = new QueueWorld('early replacement', { consensus: {} })
+  const queue = await world.queue()
+  const second = await world.queue()
+  const manual = new Manual()
+  second.work(manual.handler)
+  await world.add(queue, ['a'], { attempts: 2 })
+  await world.wait(() => manual.ids.length === 1)
+  world.sim.pause(world.nodeOf(second).endpoint)
+  const later = new Manual()
+  world.open(await world.node()).work(later.handler)
+  await world.pass(60_000)
+  expect(later.ids).toEqual(['a'])
 })

@@ -1,5 +1,4 @@
 import type { PeerId } from '@mosaik/core'
-import type { Bond } from '@mosaik/raft'
 import { type AbsentVoter, MAX_HOLD_MS, type Silencing } from '../logic/clearance.ts'
 import type { JobListener } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
@@ -49,6 +48,8 @@ export class AbsentVoters {
   readonly #absences = new Map<PeerId, Absence>()
   /** The voters and learners that have a bond with this member. A learner leaves the group's members with its bond. */
   readonly #bonded = new Set<PeerId>()
+  /** Monotonic time since which each peer has been among the group's members. A voter stays one while it reconnects. */
+  #memberSince = new Map<PeerId, number>()
   /** By worker id. */
   readonly #starts = new Map<string, Start>()
 
@@ -93,6 +94,7 @@ export class AbsentVoters {
     const now = clock.monotonic()
     const bonded = new Set(group.bonds.value.map(({ peerId }) => peerId))
     for (const { peerId, standing } of group.members.value) if (standing !== 'observer' && bonded.has(peerId)) this.#bonded.add(peerId)
+    this.#memberSince = new Map(group.members.value.map(({ peerId }) => [peerId, this.#memberSince.get(peerId) ?? now]))
     const before = this.#bonded.size + 1
     for (const peer of this.#bonded.difference(bonded)) {
       this.#bonded.delete(peer)
@@ -100,8 +102,8 @@ export class AbsentVoters {
       const { hasDeparted, silence } = group.leadership.contactWith(peer)
       if (hasDeparted) continue
       // A replacement may connect before the bond of the dead process ends.
-      const isLater = ({ peerId, since }: Bond): boolean => this.#bonded.has(peerId) && clock.now() - since < silence && silence < Infinity
-      const electors = before - group.bonds.value.filter(isLater).length
+      const isLater = (other: PeerId): boolean => now - (this.#memberSince.get(other) ?? now) < silence && silence < Infinity
+      const electors = before - [...this.#bonded.intersection(bonded)].filter(isLater).length
       const seated = group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)
       const [hadSeat, followsStart] = [seated.includes(peer), this.#followsStart(peer)]
       this.#absences.set(peer, { since: now, seats: seated.length, electors, hadSeat, followsStart, hasDied: false })
