@@ -43,13 +43,17 @@ const KEPT = {
     3179, // a merge brings the completion of a running job, and frees its key
     5099, // a client dials a dead replica while another one returns
     5299, // a partition heals just after a client has returned to a replica without a leader
+    7024, // a voter reconnects just as a job blocks another one
   ],
   database: [
     5259, // a client that prefers a follower reaches only the leaders of two lineages
     7586, // the only voter commits after a long pause, and is then merged into the child of its own lineage
   ],
   locks: [5243], // a partition heals while a client waits to return to a replica without a leader
-  topic: [5001], // clients with and without copies
+  topic: [
+    5001, // clients with and without copies
+    7153, // a lineage ends in a merge, and the only voter of its successor is killed
+  ],
   functions: [456], // a process stands still past the timeout of its close
   operations: [
     ...Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios

@@ -44,6 +44,9 @@ export class ClientServiceOracle {
     const client = this.#client
     if (client.hasStoodStill || faults.hasSlowPath) return undefined
     const near = running.filter((each) => !each.isClient && !each.hasStoodStill && each.handle.isOnline && !faults.separates(client, each))
+    // A lineage that has ended takes no calls. If its successor has lost its leader, no replica can serve the client.
+    if (near.every(({ handle: { group } }) => !group.isLeader || group.status().missing?.includes('has ended in a merge') === true))
+      return undefined
     return near.find(({ handle: { group } }) => {
       const voters = group.isLeader ? group.members.value.filter(({ standing }) => standing === 'voter') : []
       return 2 * voters.filter(({ peerId }) => near.some(({ endpoint }) => endpoint.id === peerId)).length > voters.length
