@@ -30,6 +30,7 @@ export class NodeFaults {
   readonly #active: ActiveFaults
   /** For each active cut, the peers on one side. */
   readonly #cuts = new Set<readonly string[]>()
+  readonly #brokenAt = new Map<FaultTarget, number>()
   #slowPaths = 0
 
   constructor(run: FaultRun) {
@@ -44,6 +45,11 @@ export class NodeFaults {
   /** Whether a cut is between two processes, in either direction. */
   separates(a: FaultTarget, b: FaultTarget): boolean {
     return this.#cuts.values().some((side) => side.includes(a.endpoint.id) !== side.includes(b.endpoint.id))
+  }
+
+  /** Returns the virtual time at which a connection of this process was last broken. */
+  brokenAt(target: FaultTarget): number {
+    return this.#brokenAt.get(target) ?? -Infinity
   }
 
   pause(target: FaultTarget, ms: number): void {
@@ -75,6 +81,7 @@ export class NodeFaults {
   breakConnection(a: FaultTarget, b: FaultTarget): void {
     const run = this.#run
     run.log(`break ${a.name} – ${b.name}`)
+    this.#brokenAt.set(a, run.world.now).set(b, run.world.now)
     run.count('broken connections', Number(run.world.breakConnection(a.endpoint, b.endpoint)))
   }
 

@@ -47,6 +47,7 @@ const KEPT = {
   ],
   database: [
     5259, // a client that prefers a follower reaches only the leaders of two lineages
+    7099, // a client's connection breaks four times during a write of megabytes
     7586, // the only voter commits after a long pause, and is then merged into the child of its own lineage
   ],
   locks: [5243], // a partition heals while a client waits to return to a replica without a leader

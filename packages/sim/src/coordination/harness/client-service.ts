@@ -16,6 +16,8 @@ export class ClientServiceOracle {
   /** The reachable leader's lineage and term with the client's lineage, and the virtual time since which they are unchanged. */
   #offer: { readonly key: string; readonly since: number } | undefined
   #offlineSince = Infinity
+  /** Virtual time of the last broken connection during a large write. Such a write starts over, and later calls wait behind it. */
+  #resentAt = 0
 
   constructor(run: CoordinationRun, client: CoordinationMember) {
     this.#run = run
@@ -23,16 +25,17 @@ export class ClientServiceOracle {
   }
 
   check(running: readonly CoordinationMember[]): void {
-    const { now } = this.#run
+    const { now, faults, interruptions } = this.#run
     const client = this.#client
     this.#offlineSince = client.handle.isOnline ? Infinity : Math.min(this.#offlineSince, now)
+    if (interruptions.hadLargeWriteAt(faults.brokenAt(client))) this.#resentAt = faults.brokenAt(client)
     const leader = this.#reachableLeader(running)
     if (leader === undefined) return void (this.#offer = undefined)
     const key = `${leader.lineage} ${leader.handle.group.term} ${client.lineage}`
     if (this.#offer?.key !== key) this.#offer = { key, since: now }
     const limit = WAIT_MS + ((client.lineage ?? leader.lineage) === leader.lineage ? 0 : LINEAGE_MS)
     for (const { what, calledAt } of [{ what: 'the wait for a replica', calledAt: this.#offlineSince }, ...client.calls]) {
-      const waited = now - Math.max(calledAt, this.#offer.since)
+      const waited = now - Math.max(calledAt, this.#offer.since, this.#resentAt)
       if (waited > limit)
         this.#run.violate('clients-are-served', `${what} on ${client.name} has taken ${waited} ms while ${leader.name} led`)
     }

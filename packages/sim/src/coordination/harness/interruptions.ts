@@ -132,12 +132,16 @@ export class Interruptions {
     )
   }
 
-  /** Records that the log carries a large write. That excuses only a lease, and only if it takes as long as an interruption must. */
+  /** Records that the log carries a large write. That excuses the loss of a lease only if it takes as long as an interruption must. */
   waitBehind(write: Promise<unknown>): void {
     const period = { from: this.#run.now, to: this.#run.now + WRITE_MS, hasForked: false }
     this.#largeWrites.push(period)
     const end = (): void => void (period.to = this.#run.now)
     write.then(end, end)
+  }
+
+  hadLargeWriteAt(time: number): boolean {
+    return this.#largeWrites.some(({ from, to }) => from <= time && time <= to)
   }
 
   /** Records a fault that begins now and lasts for `ms`. */
