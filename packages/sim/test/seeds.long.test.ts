@@ -68,8 +68,8 @@ const KEPT = {
     6506, // a member closes with unmerged state in a lineage that has ended for a third one, whose only member is dead
   ],
   // In 108, a long disk failure makes the liveness probe restart a pod. 5003 has clients. In 6030, a new leader has a distant voter.
-  // In 702, a learner's first write goes to a leader that has vanished.
-  releases: [108, 115, 120, 182, 316, 702, 825, 5003, 6030],
+  // In 702, a learner's first write goes to a leader that has vanished. In 7159, five disks give way to memory at once.
+  releases: [108, 115, 120, 182, 316, 702, 825, 5003, 6030, 7159],
 }
 /** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
 const SAMPLES = {

@@ -159,6 +159,24 @@ test('the choice ignores the order of members, keeps to its limits, and comes to
   )
 })
 
+test.each([3, 5])('single changes come to rest while %i replicas on disk give way to members in memory', (replicas) => {
+  for (let leaving = 0; leaving <= replicas; leaving++) {
+    for (let seated = 0; seated <= replicas; seated++) {
+      const onDisk = Array.from({ length: replicas }, (_, i) => `${'ABCDE'[i]}*${i < leaving ? ':leaving' : ''}`)
+      const inMemory = Array.from({ length: replicas }, (_, i) => `${'vwxyz'[i]}${i < seated ? '*' : ''}`)
+      const text = [...onDisk, ...inMemory].join(' ')
+      const members = membersOf(text)
+      for (let changes = 0; ; changes++) {
+        const { voters, excluded } = chooseVoters(members, policyOf({ replicas }))
+        const next = voters.find(({ isVoter }) => !isVoter) ?? excluded.keys().find(({ isVoter }) => isVoter)
+        if (next === undefined) break
+        next.isVoter = !next.isVoter
+        expect(changes, text).toBeLessThan(2 * members.length)
+      }
+    }
+  }
+})
+
 it('the use of memory is announced in steps that end a little late', () => {
   let use = 0
   const steps = [0.69, 0.7, 0.69, 0.8, 0.79, 1, 0.99, 0.77, 0.67].map((share) => (use = memoryUseOf(share, use)))

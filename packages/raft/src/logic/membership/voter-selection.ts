@@ -172,10 +172,11 @@ function withKeptSeats(
 ): VoterCandidate[] {
   const hasEnoughDisks = countDisks(voters) >= ENOUGH_DISKS
   // A leaving voter would take the majority with it, although enough members stay to continue.
-  const isScalingDown =
-    voters.some(({ presence }) => presence === 'leaving') &&
-    voters.filter(responds).length <= voters.length / 2 &&
-    pool.filter(responds).length >= policy.quorum
+  const losesMajority = (some: readonly VoterCandidate[]): boolean =>
+    some.some(({ presence }) => presence === 'leaving') && some.filter(responds).length <= some.length / 2
+  // Voters in memory cannot save that majority, because the kept seats would displace them.
+  const onDisk = voters.filter(({ durable }) => durable)
+  const isScalingDown = (losesMajority(voters) || losesMajority(onDisk)) && pool.filter(responds).length >= policy.quorum
   if (isScalingDown || !(hasEnoughDisks || policy.isMixed)) return seated
   const seats = Math.max(coreSize(policy), hasEnoughDisks ? ENOUGH_DISKS : 0)
   const away = pool.filter((member) => member.isVoter && member.durable && !seated.includes(member))
