@@ -161,10 +161,12 @@ describe('a first start beside a refused node', () => {
   )
 
   it.each([
-    { ticket: 'never', restarts: true, starts: true },
+    { ticket: 'never', restarts: false, starts: true },
+    { ticket: 'never', restarts: true, starts: false }, // its store cannot tell
     { ticket: 'before', restarts: true, starts: false },
     { ticket: 'before', restarts: false, starts: false },
     { ticket: 'after', restarts: false, starts: false },
+    { ticket: 'after', restarts: true, starts: false },
   ])('waits only for a founder that has had a ticket: %j', ({ ticket, restarts, starts }) =>
     stage(ticket, async (scene) => {
       const fresh = await scene.node({ logger: false })
@@ -184,6 +186,29 @@ describe('a first start beside a refused node', () => {
       const map = fresh.collections.writer(guarded())
       await scene.pass(30_000)
       expect(map.isOnline).toBe(starts)
+    }),
+  )
+
+  it.each([false, true])('waits for a founder that has restarted without a command only once it has one: %s', (writes) =>
+    stage('restarted', async (scene) => {
+      const { lines, logger } = recorder()
+      const fresh = await scene.node({ logger })
+      addTicket(fresh, OLD)
+      const storage = (id) => fileLog(`/data/${id}`, { disk: scene.world.disk('founder').mount() })
+      const founder = await scene.node({ logger: false, secretKey: secretKey('identity of the founder'), groups: { storage } })
+      await founder.collections.writer(guarded()).when.online()
+      addTicket(founder, OLD)
+      await scene.pass(1_000)
+      scene.world.crash(founder)
+      scene.world.disk('founder').killAll()
+      const restarted = await scene.world.restart(founder)
+      const old = restarted.collections.writer(guarded())
+      if (writes) await old.set('tea', 3)
+      await scene.pass(30_000)
+      const map = fresh.collections.writer(guarded())
+      await scene.pass(30_000)
+      expect(map.isOnline).toBe(!writes)
+      expect(lines.some((line) => line.includes('does not start the group') && line.includes(restarted.local.id))).toBe(writes)
     }),
   )
 })

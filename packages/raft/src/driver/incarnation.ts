@@ -177,8 +177,7 @@ class RunningIncarnation implements Incarnation {
       onError: (error) => context.fail(fault(error)),
     })
     this.membership = this.#bond()
-    this.#claim = new DataClaim(this.membership)
-    this.#claim.update(this.core.state)
+    this.#claim = new DataClaim(this.membership, this.core.state)
     this.#tickedAt = clock.monotonic()
     this.#gatherUntil = this.#tickedAt + GATHER_MS
     this.#cancelGather = clock.after(this.#waitsForNobody() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
