@@ -93,6 +93,35 @@ it.each(['5s', '1h'])('an endless query with the timeout %s blocks one member, a
   }),
 )
 
+it('queries that are made while the replica is overdue go to another replica', () =>
+  stage(6, async (scene) => {
+    const { client, replica, others, runs } = await service(scene)
+    await replica.group.transferLeadership(others[0].node.local.id)
+    scene.world.pause(replica.node)
+    const early = expect(client.query(0, { timeout: '5s' })).rejects.toThrow('this or another call may have blocked its member')
+    await scene.pass(800)
+    await times(10, () => client.query(0, { timeout: '2s' }))
+    await early
+    expect(runs()).toBe(10)
+    scene.world.resume(replica.node)
+  }))
+
+it('a query that was held for an overdue replica is sent as soon as that is heard again', () =>
+  stage(6, async (scene) => {
+    const { client, replica } = await service(scene, 1)
+    for (const late of [800, 860, 920, 980]) {
+      await client.query(0)
+      scene.world.pause(replica.node)
+      await scene.pass(late)
+      const answer = client.query(0)
+      await scene.pass(10)
+      scene.world.resume(replica.node)
+      const resumed = scene.world.now
+      await answer
+      expect(scene.world.now - resumed).toBeLessThan(100)
+    }
+  }))
+
 it('a query moves at once from a vanished host', () =>
   stage(6, async (scene) => {
     const { client, replica, others } = await service(scene)

@@ -74,12 +74,13 @@ export class ClientReads {
     return read.promise
   }
 
-  requests(link: ReplicaLink): Request[] {
+  /** While the replica `isOverdue`, a read that may block is held back, because it could not move once it has been sent. */
+  requests(link: ReplicaLink, isOverdue: boolean): Request[] {
     if (this.#unsent.size === 0) return []
     const { settledUpTo } = this.#abandoned
     const requests: Request[] = []
     for (const read of this.#unsent) {
-      if (read.after > settledUpTo || !fitsWindow(this.#inFlightBytes, read.bytes)) break
+      if (read.after > settledUpTo || !fitsWindow(this.#inFlightBytes, read.bytes) || (isOverdue && read.mayBlock)) break
       this.#unsent.delete(read)
       this.#inFlight.set(read.id, read.bytes)
       this.#inFlightBytes += read.bytes
@@ -137,7 +138,10 @@ export class ClientReads {
     for (const read of this.#reads.values()) {
       if (now < read.deadline) continue
       const former = this.#inFlight.has(read.id) ? undefined : read.link
-      const why = former === undefined ? missing() : `it may have blocked its member ${former.peerId}, so it was not sent to another`
+      const why =
+        former === undefined
+          ? missing()
+          : `this or another call may have blocked its member ${former.peerId}, so the query was not sent to another`
       this.#end(read).reject(new MosaikError('ERR_OFFLINE', `the query timed out: ${why}`))
     }
   }
@@ -161,6 +165,6 @@ function errorOf([code, message, fields]: ReplicaError): MosaikError {
 function suspected(why: string): MosaikError {
   return new MosaikError(
     'ERR_OFFLINE',
-    `the query may have blocked its member, so it is not sent again: ${why}; check the query before you repeat it`,
+    `this query or another call may have blocked its member, so the query is not sent again: ${why}; check the query before you repeat it`,
   )
 }

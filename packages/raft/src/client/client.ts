@@ -313,7 +313,14 @@ export class GroupClient {
     for (const notice of this.#init.sink.notices()) link.send([['tell', notice]])
     const isServed = this.#isFed && this.#status?.leader !== null
     if (this.#isFed ? isServed : this.#hasHeardControl) link.send(this.#lanes[URGENT_LANE].requests(), true)
-    if (isServed) for (const calls of [this.#reads, this.#lanes[0]]) link.send(calls.requests(link))
+    if (!isServed) return
+    link.send(this.#reads.requests(link, this.#isOverdue(link)))
+    link.send(this.#lanes[0].requests())
+  }
+
+  /** Whether the replica's heartbeat is late. */
+  #isOverdue({ heardAt }: ReplicaLink): boolean {
+    return this.#init.peers.clock.monotonic() - heardAt > BEAT_MS + TICK_MS
   }
 
   async #stayConnected(): Promise<void> {
@@ -432,7 +439,7 @@ export class GroupClient {
     this.feedLineage = this.#status?.lineage as LineageId
     this.#position = { term, index }
     this.#frameTime = pingedAt ?? peers.clock.monotonic()
-    if (status !== null) this.wake()
+    if (status !== null || this.#reads.hasUnsent) this.wake()
     this.#isAhead = true
     sink.receive(changes)
     for (const outcome of outcomes) {
@@ -537,7 +544,7 @@ export class GroupClient {
     ) {
       const reason = { ...CloseReasons.Timeout, detail: this.#status?.missing ?? '' }
       // A replica whose heartbeat is overdue may have found a leader and begun a query.
-      if (now - link.heardAt > BEAT_MS + TICK_MS) this.#leave(reason)
+      if (this.#isOverdue(link)) this.#leave(reason)
       else link.end(reason)
     } else if (this.#shouldAvoid(link, this.leader)) this.#leave(Moved)
     else if (this.#ticks % REVIEW_TICKS === 0 && this.leader !== undefined && this.#isAtRest) void this.#review(link, this.leader)

@@ -50,7 +50,8 @@ export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
 export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise<T>, what: string, limits: CallConditions): Promise<T> {
   // A client does not repeat a query whose replica has gone silent and then away. Only the faults can cause that.
   const isUnderFaults = sim.phase === 'safety'
-  const mayEndEarly = (error: Error): boolean => isUnderFaults && error.message.startsWith('the query may have blocked its member')
+  const mayEndEarly = (error: Error): boolean =>
+    isUnderFaults && error.message.startsWith('this query or another call may have blocked its member')
   checkEnd(call, { ...limits, mayEndEarly }, run.proc.endpoint.clock, (problem) =>
     sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} ${problem}`),
   )
