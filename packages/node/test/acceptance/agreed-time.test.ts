@@ -1,5 +1,6 @@
+import { format } from 'node:util'
 import { sleep } from '@mosaik/core'
-import { groupKey } from '@mosaik/node'
+import { fileLog, groupKey } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
 import { stage } from './support.ts'
@@ -83,3 +84,69 @@ it.each([
   }
   await world.run(play, { within: '2h' })
 })
+
+function warnings() {
+  const lines = []
+  const warn = (...words) => void lines.push(format(...words))
+  return { ofTime: () => lines.filter((line) => line.includes('context.now')), logger: { debug() {}, info() {}, warn, error: warn } }
+}
+
+it('each member warns once of commands without a time, and names what holds the group back', () =>
+  stage(4, async (scene) => {
+    const [held, other] = [warnings(), warnings()]
+    const first = await scene.node({ logger: held.logger, groups: { compatibleWith: '0.9' } })
+    const second = await scene.node({ logger: other.logger })
+    const [old] = [first, second].map((node) => join(node, true, { consensus: { minMembers: 2 } }))
+    await Promise.all([first.ready(), second.ready()])
+    expect([held.ofTime(), other.ofTime()]).toEqual([[], []])
+    for (let i = 0; i < 3; i++) await old.execute(false)
+    await scene.pass(1_000)
+    expect(held.ofTime()).toEqual([expect.stringMatching(/this node has compatibleWith.*upgrade\(\)/)])
+    expect(other.ofTime()).toEqual([expect.stringMatching(new RegExp(`the member ${first.local.id} .*upgrade\\(\\)`))])
+  }))
+
+it('the very first command of a lone member warns', () =>
+  stage(5, async (scene) => {
+    const { ofTime, logger } = warnings()
+    await join(await scene.node({ logger, groups: { compatibleWith: '0.9' } })).execute(false)
+    expect(ofTime()).toHaveLength(1)
+  }))
+
+it.each([1, 3])('a release that adds usesTime to %d members warns at a new command, and not in a replay', (replicas) =>
+  stage(6, async (scene) => {
+    const { ofTime, logger } = warnings()
+    let nodes = []
+    for (let i = 0; i < replicas; i++) {
+      const storage = (id) => fileLog(`/data/${id}`, { disk: scene.world.disk(`disk ${i}`).mount() })
+      nodes.push(await scene.node({ logger, replicas, groups: { storage } }))
+    }
+    const restart = async () => {
+      await Promise.all(nodes.map((node) => node.close()))
+      nodes = await Promise.all(nodes.map((node) => scene.world.restart(node)))
+      return nodes.map((node) => join(node))[0]
+    }
+    await nodes.map((node) => join(node, false))[0].execute(true)
+
+    const group = await restart()
+    await Promise.all(nodes.map((node) => node.ready()))
+    expect(ofTime()).toEqual([])
+    await group.execute(true)
+    await scene.pass(1_000)
+    expect(ofTime()).toEqual(Array(replicas).fill(expect.stringMatching(/waits for an hour.*call upgrade\(\)/)))
+
+    await group.upgrade()
+    expect(await hasTime(await restart())).toBe(true)
+    expect(ofTime()).toHaveLength(replicas)
+  }),
+)
+
+it('the first command after a restart warns, although it was called before the member had caught up', () =>
+  stage(7, async (scene) => {
+    const { ofTime, logger } = warnings()
+    const storage = (id) => fileLog(`/data/${id}`, { disk: scene.world.disk('disk').mount() })
+    const node = await scene.node({ logger, groups: { storage } })
+    await join(node, false).execute(true)
+    await node.close()
+    expect(await hasTime(join(await scene.world.restart(node)))).toBe(false)
+    expect(ofTime()).toHaveLength(1)
+  }))

@@ -53,6 +53,8 @@ export interface ApplyListener {
   staged?(piece: PieceData): void
   /** Called when an `upgrade` entry has been applied, or a snapshot that includes one has been installed. */
   upgraded?(): void
+  /** Called when a command gets no time and no seed, although its machine `usesTime` and has no rules for that case. */
+  lacksTime?(): void
   /** Called at a `rules` entry, before the group follows the version `to`. */
   changesRules?(from: number, to: number, timeOf: (version: number) => AgreedTime): void
   /** Called instead for an entry that needs a verdict. No later entry is applied before the last step. */
@@ -351,6 +353,7 @@ export class Applier {
     const { session, number } = data.caller ?? data
     const replies = new Array<unknown>(payloads.length)
     let hasSkipped = false
+    if (machine.usesTime && this.#time === undefined && machine.levelHooks === undefined) this.#listener.lacksTime?.()
     for (let offset = 0; offset < replies.length; offset++) {
       const payload = payloads[offset] as Uint8Array
       // A machine may store its context, which must then equal that on a member of release 0.6.

@@ -18,6 +18,7 @@ import type { BackgroundQueue } from './background-queue.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { GuardedMachine } from './guarded-machine.ts'
 import type { Runner } from './runner.ts'
+import type { ChangeLimit } from './status/change-log.ts'
 import type { GroupMetrics } from './status/metrics.ts'
 import type { MemberView } from './status/view.ts'
 import type { Ticker } from './ticker.ts'
@@ -51,6 +52,7 @@ export interface MemberEnvironment {
   readonly prng: Prng
   /** Logger that prefixes every line with `title`. */
   readonly logger: Logger
+  readonly changeLimit: ChangeLimit
   readonly bonds: Bonds
   /** Detects that the process of a member on the same machine has exited. Undefined if the endpoint cannot do that. */
   readonly processes: LocalProcesses | undefined

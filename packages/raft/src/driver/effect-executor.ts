@@ -17,6 +17,7 @@ import type { LineageMigration } from './lineage/migration.ts'
 import type { Resubmission } from './lineage/resubmission.ts'
 import type { GracefulShutdown } from './shutdown.ts'
 import type { MemberLeadership } from './leadership.ts'
+import type { ChangeLog } from './status/change-log.ts'
 import type { EntryWatch, StateKeeper } from './state-keeper.ts'
 import type { BackupRestorer } from './snapshot/restorer.ts'
 
@@ -31,6 +32,9 @@ export interface ExecutorContext extends DriverContext {
   readonly contributor: Contributor
   readonly migration: LineageMigration
   readonly shutdown: GracefulShutdown
+  readonly changes: ChangeLog
+  /** Logs whether the member is ready, if that has changed. */
+  logReadiness(): void
   readonly life: { isUnloaded: boolean; unload(state: Readonly<State>): void; reload(): void }
 }
 
@@ -99,9 +103,12 @@ export class EffectExecutor {
         return view.role.set(effect.role)
       case 'leader':
         this.leaderChanged(effect.leader)
+        context.changes.leader(effect.leader, effect.term)
+        context.logReadiness()
         this.#transitions.leaderChanged(effect.leader, context.state?.lineage?.id, effect.term)
         return view.events.publish({ type: 'leader', leader: effect.leader, term: effect.term })
       case 'membership':
+        context.changes.voters(effect.configuration)
         incarnation.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== env.me))
         return view.update(incarnation)
       case 'take-snapshot':

@@ -5,7 +5,7 @@ import { missingVoters } from '../logic/membership/reachability.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
 import { hasPendingRules, rulesObstacle, rulesOf } from '../logic/rules.ts'
 import type { Index } from '../logic/types.ts'
-import { knowsOlderMember } from '../logic/upgrade.ts'
+import { knowsOlderMember, olderMember } from '../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from './context.ts'
 
@@ -27,6 +27,9 @@ const FAILURE_MS = 10_000
 const RAISE_ELECTIONS = 2
 const NOT_RAISED =
   'the group stays compatible with Mosaik 0.9, because a member needs that or a voter is absent; call upgrade() again later'
+const NO_TIME = 'apply() gets no context.now and no context.seed, although the machine has usesTime, because %s'
+const AWAITS_ROLLBACK =
+  'a running group waits for an hour before it uses them, which leaves time for the rollout and a rollback; call upgrade() once all members have usesTime'
 const OLDER_CALLER = 'upgrade() switches only to rulesVersion %d, which this member has, but the member %s has %d; call it on that member'
 const OLDER_RULES =
   'the group follows rulesVersion %d, although all its members have %d. A new group starts at 0; call upgrade() once the release needs no rollback'
@@ -56,6 +59,7 @@ export class UpgradeGate implements Gate {
   #awaited: string | undefined
   /** Monotonic time at which this leader says that the group could be upgraded. It is infinite once it has. */
   #remindAt: number | undefined
+  #hasWarnedOfTime = false
 
   constructor(context: GateContext) {
     this.#context = context
@@ -139,6 +143,25 @@ export class UpgradeGate implements Gate {
       if (state?.leader !== undefined && missingVoters(state).length === 0) this.request('write', level)
       await sleep(clock, settings.timing.heartbeatInterval / 10, { signal })
     }
+  }
+
+  /** Called for each command that lacks its time. A member that is behind only replays what has happened. */
+  warnOfMissingTime(): void {
+    const { env, state, readiness } = this.#context
+    if (this.#hasWarnedOfTime || state === undefined || readiness.phase === 'behind') return
+    this.#hasWarnedOfTime = true
+    const older = olderMember(state, TIME_LEVEL)
+    if (older === undefined) env.logger.warn(NO_TIME, AWAITS_ROLLBACK)
+    else if (older === env.me)
+      env.logger.warn(
+        NO_TIME,
+        'this node has compatibleWith (MOSAIK_COMPATIBLE_WITH) below 0.10; remove it on all members, and call upgrade()',
+      )
+    else
+      env.logger.warn(
+        NO_TIME,
+        `the member ${older} runs a release of Mosaik before 0.10, or has compatibleWith for one; upgrade that member or remove the option, and call upgrade()`,
+      )
   }
 
   /** Says what a pending `upgradeRules` waits for. */

@@ -81,7 +81,12 @@ function hasSay(s: State, peer: Peer, cause: Upgrade['cause']): boolean {
 
 /** Whether this member knows a member of any lineage that has announced a level below `level`. */
 export function knowsOlderMember(s: Readonly<State>, level: number): boolean {
-  return s.peers.values().some((peer) => isOlder(peer, level)) || unbondedOlderMember(s, level) !== undefined
+  return olderMember(s, level) !== undefined
+}
+
+/** Returns a member that keeps the group below `level`. It is this member itself if that is one. */
+export function olderMember(s: Readonly<State>, level: number): PeerId | undefined {
+  return unbondedOlderMember(s, level) ?? s.peers.values().find((peer) => isOlder(peer, level))?.id.peerId
 }
 
 /**
