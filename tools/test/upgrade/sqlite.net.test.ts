@@ -47,6 +47,7 @@ it('a SQLite group is upgraded, rolled back, upgraded again and raised, under th
       bootstrap: members.filter((_, i) => i !== place).flatMap(({ addresses }) => addresses),
       logger: { debug() {}, info() {}, warn() {}, error: (...words) => problems.push(format(...words)) },
       ...(!isClient && { dataDir: join(directory, String(place)) }),
+      ...(!isClient && release === previous && { groups: { compatibleWith: '0.9' } }),
     })
     onTestFinished(() => network.close())
     const options = { key: release.groupKey('mixed'), machine: release.sqliteMachine(rules), replicas: 3 }

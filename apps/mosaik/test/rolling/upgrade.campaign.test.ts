@@ -12,7 +12,7 @@ import { ENTRIES_PER_ROUND, ledgerOptions } from './ledger.ts'
 import { PLACES, Shop } from './shop.ts'
 
 /** The commit of the previous release. */
-const PREVIOUS = '344bdd8f'
+const PREVIOUS = '960b1ee9'
 const CLIENT = 'upgraded-client.ts'
 const STEPS = ['order', 'job', 'delayed', 'child', 'parent']
 const SETUP = 'ledger-setup.ts'
@@ -75,7 +75,7 @@ it(
         await shop.works()
       }
     }
-    for (const place of PLACES) await startReplica(place, previous)
+    for (const place of PLACES) await startReplica(place, previous, WAY_BACK)
     await shop.ready()
     for (let n = 0; n < 4; n++) await start(previous)
     await shop.works()

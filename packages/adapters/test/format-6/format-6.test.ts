@@ -8,7 +8,7 @@ import { keptFile, ledger, NAMES, startProgram } from './program.ts'
 
 const PARTS = ['snapshot', 'tail']
 
-it.each(['0.7.0', '0.8.0'])('an unchanged program of %s keeps its group ids, and opens its stores whole', async (version) => {
+it.each(['0.7.0', '0.8.0', '0.10.0'])('an unchanged program of %s keeps its group ids, and opens its stores whole', async (version) => {
   const stored = JSON.parse(readFileSync(keptFile(`${version}.json`), 'utf8'))
   await using world = simWorld({ seed: 1 })
   NAMES.forEach((name, i) => putFiles(world.disk(name), stored.members[i]))
@@ -34,11 +34,11 @@ it.each(['0.7.0', '0.8.0'])('an unchanged program of %s keeps its group ids, and
   })
 })
 
-it('a group starts from a backup of 0.8.0, with its rules', async () => {
+it.each(['0.8.0', '0.10.0'])('a group starts from a backup of %s, with its rules', async (version) => {
   await using world = simWorld({ seed: 1 })
   await world.run(async () => {
     const { groups } = await world.node('restored', { replicas: 1 })
-    const group = groups.join({ key: groupKey('restored'), machine: ledger(), restore: readFileSync(keptFile('0.8.0.backup')) })
+    const group = groups.join({ key: groupKey('restored'), machine: ledger(), restore: readFileSync(keptFile(`${version}.backup`)) })
     await group.execute('later')
     expect((await group.query(null)).result).toEqual(['first 0', 'snapshot 2', 'tail 2', 'later 2'])
   })

@@ -1,9 +1,9 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { brotliDecompressSync } from 'node:zlib'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import * as node from '@mosaik/node'
 import { expect, it } from 'vitest'
 import * as sqlite from '../../src/index.ts'
+import { unpackStores } from '../stores.ts'
 import { contents, fileIn, temporary } from '../support.ts'
 import { startMembers, STORES } from './program.ts'
 
@@ -12,10 +12,7 @@ const NEEDS_LEVEL = { work: 'INSERT INTO stamped DEFAULT VALUES' }
 
 function unpack() {
   const directory = temporary()
-  for (const [path, content] of Object.entries(JSON.parse(readFileSync(STORES, 'utf8')))) {
-    mkdirSync(dirname(join(directory, path)), { recursive: true })
-    writeFileSync(join(directory, path), brotliDecompressSync(Buffer.from(content, 'base64')), { mode: 0o600 })
-  }
+  unpackStores(STORES, directory)
   return { directory, ...JSON.parse(readFileSync(join(directory, 'rows.json'), 'utf8')) }
 }
 

@@ -1,9 +1,9 @@
 /** Writes `0.9.0.json`. The argument is the directory `dist` of an installed release 0.9.0. */
 import { spawnSync } from 'node:child_process'
-import { globSync, mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { brotliCompressSync } from 'node:zlib'
+import { packStores } from '../stores.ts'
 import { COMMANDS, type Release, startMembers, STORES } from './program.ts'
 
 async function runUntilKilled(dist: string, directory: string): Promise<void> {
@@ -23,6 +23,4 @@ if (dist === undefined) throw new Error('name the directory dist of release 0.9.
 if (ofChild !== undefined) await runUntilKilled(dist, ofChild)
 using directory = mkdtempDisposableSync(join(tmpdir(), 'format-7-'))
 spawnSync(process.execPath, [import.meta.filename, dist, directory.path], { stdio: 'inherit' })
-const paths = globSync('**', { cwd: directory.path }).filter((path) => statSync(join(directory.path, path)).isFile())
-const files = paths.map((path) => [path, brotliCompressSync(readFileSync(join(directory.path, path))).toString('base64')])
-writeFileSync(STORES, `${JSON.stringify(Object.fromEntries(files), undefined, 2)}\n`)
+packStores(directory.path, STORES)
