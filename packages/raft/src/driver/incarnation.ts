@@ -162,7 +162,7 @@ class RunningIncarnation implements Incarnation {
       },
       onFailed: (error) => context.fail(error),
     })
-    const proposals = new ProposalGate(this.core.state, context.leadership)
+    const proposals = new ProposalGate(this.core.state, context.leadership, () => context.snapshots.isStateLost === true)
     this.runner = new Runner({
       core: this.core,
       clock,

@@ -16,14 +16,19 @@ export interface EntriesAhead {
  * Lets `GroupLeadership.beforeCalls` put commands into a leader's log directly ahead of any proposal. That hook decides by the
  * applied state, so a new leader holds proposals until it has applied the entries of earlier terms. It does not refuse them, because a
  * follower would then retry only at its next heartbeat.
+ *
+ * A leader that has lost its state holds proposals too, until another member leads. It does not know the group's level, so its
+ * commands would lack their time.
  */
 export class ProposalGate {
   readonly #state: Readonly<State>
   readonly #leadership: EntriesAhead
+  readonly #lacksState: () => boolean
   #held: Event[] = []
   #heldIn = 0
 
-  constructor(state: Readonly<State>, leadership: EntriesAhead) {
+  constructor(state: Readonly<State>, leadership: EntriesAhead, lacksState: () => boolean = () => false) {
+    this.#lacksState = lacksState
     this.#state = state
     this.#leadership = leadership
   }
@@ -33,9 +38,12 @@ export class ProposalGate {
     const { leading, term, applied, log } = this.#state
     // Members send their proposals again when the leader changes.
     if (this.#held.length > 0 && (leading === undefined || term !== this.#heldIn)) this.#held = []
-    if (leading === undefined || leading.isClosed === true || this.#leadership.beforeCalls === undefined) return undefined
+    if (leading === undefined || leading.isClosed === true) return undefined
+    const isProposal = event.type === 'propose' || (event.type === 'message' && event.message.type === 'forward')
+    if (isProposal && this.#lacksState()) return this.#hold(event)
+    if (this.#leadership.beforeCalls === undefined) return undefined
     if (event.type === 'applied' && this.#held.length > 0) return [event, ...this.#held.splice(0)]
-    if (event.type !== 'propose' && (event.type !== 'message' || event.message.type !== 'forward')) return undefined
+    if (!isProposal) return undefined
     if (applied < leading.start - 1) return this.#hold(event)
     // Such a leader appends neither the proposals nor the hook's commands.
     if (leading.transfer !== undefined || log.yieldIndex !== undefined) return undefined
