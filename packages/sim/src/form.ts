@@ -27,8 +27,17 @@ export function usesGroupClients(seed: string): boolean {
 /** The first seed of `groups` whose machine is on disk. The ranges avoid the seeds that are recorded in memory. */
 export const FIRST_DISK_SEED = 240
 
-/** Whether a seed of `groups` has its machine on disk. 100 consecutive seeds of every 400 do. */
+/** The first seed of `groups` whose machine on disk has bad days. */
+export const FIRST_BAD_DAY_SEED = 7_401
+
+/** Whether a seed of `groups` has failed migrations, damaged files or a stuck entry. 100 consecutive seeds of every 200 do. */
+export function hasBadDays(seed: string): boolean {
+  return Number(seed) >= FIRST_BAD_DAY_SEED && (Number(seed) - FIRST_BAD_DAY_SEED) % 200 < 100
+}
+
+/** Whether a seed of `groups` has its machine on disk. Before the bad days begin, 100 consecutive seeds of every 400 do. */
 export function usesDiskMachine(seed: string): boolean {
+  if (Number(seed) >= FIRST_BAD_DAY_SEED) return hasBadDays(seed)
   return Number(seed) >= FIRST_DISK_SEED && (Number(seed) - FIRST_DISK_SEED) % 400 < 100
 }
 

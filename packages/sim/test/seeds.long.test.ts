@@ -23,6 +23,7 @@ const KEPT = {
     435, // the run ends while a member saves the snapshot that follows a burst
     5359, // a learner hears of a commit before it has the configuration that has made it
     466, // as 345, on a member that had caught up
+    7413, // a member that has lost its state becomes the leader
     1660, // a deposed leader replaces, on a learner, an entry that a later term has committed
   ],
   collections: [966], // a member follows its lineage into a child while it is fetching that child's state
@@ -74,8 +75,8 @@ const KEPT = {
 /** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
 const SAMPLES = {
   releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
-  // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. The last two use time.
-  groups: [271, 285, 306, 5460, 7017, 7041],
+  // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. 7017 and 7041 use time, and the last two have bad days.
+  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422],
   collections: [5097], // clients
   database: [3],
   bullmq: [22, 45],
@@ -92,6 +93,7 @@ const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 
 const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'network'])
 
 const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
+const BAD_DAYS = ['failed migrations', 'verdicts of a later leader', 'damaged states', 'rejected entries']
 const OPERATIONS = [
   'timed writes',
   'bursts',
@@ -159,7 +161,10 @@ it.each([
   ['network', []],
   ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
   ['bullmq', ['flows', 'completions', 'killed leaders', 'scheduled jobs', 'merges']],
-  ['groups', [...GATHERED, 'answers to clients', 'power cuts before an install', 'power cuts after a checkpoint', 'slow views']],
+  [
+    'groups',
+    [...GATHERED, 'answers to clients', 'power cuts before an install', 'power cuts after a checkpoint', 'slow views', ...BAD_DAYS],
+  ],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],
   ['releases', sized([], RELEASES)],

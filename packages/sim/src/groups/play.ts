@@ -43,6 +43,8 @@ const CLIENTS_MS = 35_000
 const PRUNE_MS = 1_000
 /** Time after which a member closes a view that its peer has abandoned, in ms: `snapshotTtl` on a slow clock. */
 const VIEWS_MS = 33_000
+/** Time allowed for the repairs and the upgrade that follow the faults, in ms. They need bonds, a leader and a fetch. */
+const AFTERMATH_MS = BONDS_MS + LEADER_MS + WRITE_MS
 const POLL_MS = 50
 const WITHIN_MS = 600_000
 
@@ -63,6 +65,8 @@ export interface Script<Run extends MemberRun> {
   readonly goals: readonly Goal[]
   /** A goal for the nodes that are clients. It may take `CLIENTS_MS` longer than the others. */
   readonly clientGoal?: Goal
+  /** What an operator does once the faults have healed, and the goal by which that work ends. The other goals follow. */
+  readonly aftermath?: { readonly begin: () => Promise<void> | undefined; readonly goal: Goal }
   /** A goal for the views of machines on disk, which is checked last. */
   readonly viewGoal?: Goal
   /** Returns additional statistics for the outcome. */
@@ -137,6 +141,10 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   sim.phase = 'healing'
   const healedAt = sim.now
   await nemesis.heal()
+  if (script.aftermath !== undefined) {
+    await script.aftermath.begin()
+    await reach(sim, [script.aftermath.goal], AFTERMATH_MS)
+  }
   await reach(sim, [bondsUp], BONDS_MS)
   await reach(sim, [oneLineage, ...goals], LEADER_MS)
   isOver = true

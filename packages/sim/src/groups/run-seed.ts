@@ -5,6 +5,7 @@ import { GROUP_INVARIANTS } from './invariants/index.ts'
 import { clientsServed, viewsClosed } from './invariants/liveness.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
+import { BadDays } from './world/bad-days/bad-days.ts'
 import { forceRecovery } from './world/disk-faults.ts'
 import { disturbElections } from './world/elections.ts'
 import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
@@ -20,6 +21,9 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
   const sim = new GroupsSim(drawGroupsPlan(seed, options), options.onLine)
   sim.watchWith(options.invariants ?? GROUP_INVARIANTS)
   const draw = sim.draw.under('fresh')
+  const days = sim.plan.onDisk?.badDays
+  const badDays = days && new BadDays(sim, days)
+  sim.badDays = badDays
   return playSeed(sim, {
     world: 'groups',
     ask: (client, run, of) => callRegisters(sim, client, run, of),
@@ -30,7 +34,10 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
       return change(sim, { client, run, kind: 'execute', changes, limits: { timeout, signal: undefined } })
     },
     makeStale: (old, of, cut) => makeStaleLeader(sim, old, of, cut),
-    disturb: () => (sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim)),
+    disturb: async () => {
+      await Promise.all([sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim), badDays?.play()])
+    },
+    ...(badDays && { aftermath: { begin: () => badDays.migrations?.finish(), goal: badDays } }),
     ...(sim.plan.onDisk && { viewGoal: viewsClosed }),
     goals: [],
     ...(usesGroupClients(seed) && { clientGoal: clientsServed }),

@@ -1,4 +1,4 @@
-import { FIRST_DISK_SEED, FIRST_TIME_SEED } from '../form.ts'
+import { FIRST_BAD_DAY_SEED, FIRST_DISK_SEED, FIRST_TIME_SEED } from '../form.ts'
 import type { Fault } from './mutation.ts'
 
 /** Deliberate bugs in `@mosaik/raft` that the `groups` simulation must catch. */
@@ -296,5 +296,32 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     invariant: 'time-is-agreed',
     seed: 7017,
     from: FIRST_TIME_SEED,
+  },
+  {
+    name: 'uncommitted-verdict-is-followed',
+    file: 'raft/src/driver/rules-trial.ts',
+    find: 'found !== undefined && found.index <= state.commit',
+    replacement: 'found !== undefined',
+    invariant: 'committed-by-a-majority',
+    seed: 7402,
+    from: FIRST_BAD_DAY_SEED,
+  },
+  {
+    name: 'rolled-back-leader-reports-success',
+    file: 'raft/src/driver/rules-trial.ts',
+    find: 'if (to > machine.rulesVersion) return',
+    replacement: 'if (to < 0) return',
+    invariant: 'machines-keep-their-contract',
+    seed: 7422,
+    from: FIRST_BAD_DAY_SEED,
+  },
+  {
+    name: 'failed-migration-gets-the-new-rules',
+    file: 'raft/src/driver/rules-trial.ts',
+    find: 'if (error === undefined) return trial.settle(true)',
+    replacement: 'if (trial.to > 0) return trial.settle(true)',
+    invariant: 'machines-keep-their-contract',
+    seed: 7408,
+    from: FIRST_BAD_DAY_SEED,
   },
 ]

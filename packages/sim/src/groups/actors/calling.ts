@@ -93,6 +93,7 @@ export function outcomeOfError(sim: MembersSim, run: MemberRun, signal: AbortSig
     if (error.code === 'ERR_OFFLINE') return 'lost'
     if (error.code === 'ERR_UNKNOWN' || error.code === 'ERR_SUPERSEDED') return 'unknown'
     if ((error.code === 'ERR_GROUP_FAILED' || error.code === 'ERR_STORAGE') && (run.mayFail || isInjected(error))) return 'unknown'
+    if (error.code === 'ERR_HANDLER_FAILED' && run.mayBeRejected) return 'unknown'
     if (error.code === 'ERR_CLOSED' && run.proc.state !== 'running') return 'unknown'
   }
   const what = `a call at ${run.name} failed with ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`

@@ -125,7 +125,8 @@ export async function read(
   const calledAt = sim.moment()
   const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
   // A member refuses weak queries at once while its machine on disk is empty, or is opening. In the latter case it knows no lineage.
-  const mayRefuse = !isStrong && run.isOnDisk && !run.isClient && (run.applied.index === 0 || run.group.lineage === undefined)
+  const isEmpty = run.isOnDisk && !run.isClient && (run.applied.index === 0 || run.group.lineage === undefined)
+  const mayRefuse = (!isStrong && isEmpty) || run.mayLackState
   const work = (mayRefuse ? query : checkIsolation(sim, run, query, what, limits)).then(
     ({ result: seen, index }) => {
       const member = run.isClient ? `client of ${seen.lineage}` : run.memberId
@@ -134,7 +135,14 @@ export async function read(
       sim.notify((probe) => probe.onRead?.(reading))
       if (isStrong) sim.notify((probe) => probe.onStrongRead?.(reading))
     },
-    (error: unknown) => void outcomeOfFailedCall(sim, run, limits, error),
+    (error: unknown) => {
+      if (!run.mayLackState || !isOfDamage(error)) outcomeOfFailedCall(sim, run, limits, error)
+    },
   )
   await checkSettles(sim, run, work, what, limits.timeout)
+}
+
+/** Whether a query has failed with the machine's own error for a damaged file. A client gets that as the cause. */
+function isOfDamage(error: unknown): boolean {
+  return error instanceof Error && (Reflect.get(error, 'code') === 'EBADMSG' || isOfDamage(error.cause))
 }

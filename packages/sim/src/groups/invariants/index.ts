@@ -17,6 +17,7 @@ import { ownTerm } from './own-term.ts'
 import { pruning } from './pruning.ts'
 import { reads } from './reads.ts'
 import { recovery } from './recovery.ts'
+import { rulesFollowTheLog } from './rules.ts'
 import { sameState } from './same-state.ts'
 import { snapshots } from './snapshots.ts'
 import { surprises } from './surprises.ts'
@@ -26,5 +27,5 @@ import { yielding } from './yielding.ts'
 export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
-  nothingLost, recovery, yielding, bounded, surprises, agreedTime,
+  nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog,
 ] // prettier-ignore

@@ -1,9 +1,9 @@
 import { createDraw, type Draw } from '../../draw.ts'
-import { usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
+import { hasBadDays, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
 import { drawMembership, drawMembersPlan, forking, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
-import { FAULTS } from './types.ts'
-import type { GroupPlan, GroupsPlan } from './types.ts'
+import { BAD_DAYS, FAULTS } from './types.ts'
+import type { GroupPlan, GroupsPlan, OnDiskPlan } from './types.ts'
 
 const SHAPE = {
   members: [3, 3, 3, 3, 4, 5, 5, 5, 6, 7],
@@ -18,7 +18,8 @@ export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPla
   const plan = drawMembersPlan('groups', seed, SHAPE, limits)
   const whole = usesGroupClients(seed) ? withClients('groups', plan) : plan
   const timed = usesAgreedTime(seed) ? withTime(whole) : whole
-  return usesDiskMachine(seed) ? withDiskMachines(timed) : timed
+  if (!usesDiskMachine(seed)) return timed
+  return hasBadDays(seed) ? withBadDays(withDiskMachines(timed)) : withDiskMachines(timed)
 }
 
 /** Lets the machines ask for the time, under clocks that may be over a minute apart. Half of these plans fork. */
@@ -36,7 +37,7 @@ function withTime(given: GroupsPlan): GroupsPlan {
 }
 
 /** Gives every member a disk. The faults last longer and the logs are shorter, so that faults meet many transfers. */
-function withDiskMachines(plan: GroupsPlan): GroupsPlan {
+function withDiskMachines(plan: GroupsPlan): GroupsPlan & { readonly onDisk: OnDiskPlan } {
   const draw = createDraw(`groups ${plan.seed} on disk`)
   const forcesRecovery = draw.chance(0.35)
   const quorum = draw.chance(forcesRecovery ? 0.8 : 0.2) ? 1 : 2
@@ -53,6 +54,14 @@ function withDiskMachines(plan: GroupsPlan): GroupsPlan {
     faultEveryMs: 2 * plan.faultEveryMs,
     onDisk: { replicas: 3, quorum, cuts: draw.pick([0.3, 1, 1]), errors: draw.pick([0, 1]), forcesRecovery },
   }
+}
+
+/** Adds one to three bad days. A migration needs time for its rollout, and level 3 for its verdict. */
+function withBadDays(plan: GroupsPlan & { readonly onDisk: OnDiskPlan }): GroupsPlan {
+  const draw = createDraw(`groups ${plan.seed} bad days`)
+  const badDays = draw.some(BAD_DAYS, draw.pick([1, 1, 2, 2, 3]))
+  const migration = badDays.includes('migration') && { usesTime: true, safetyMs: plan.safetyMs + 4_000, thinkMs: 2 * plan.thinkMs }
+  return { ...plan, ...migration, onDisk: { ...plan.onDisk, badDays } }
 }
 
 function drawGroup(draw: Draw, index: number): GroupPlan {

@@ -82,7 +82,11 @@ export interface OnDiskPlan {
   readonly cuts: number
   readonly errors: number
   readonly forcesRecovery: boolean
+  readonly badDays?: readonly BadDay[]
 }
+
+export const BAD_DAYS = ['migration', 'damage', 'stuck entry'] as const
+export type BadDay = (typeof BAD_DAYS)[number]
 
 export const FAULTS = [
   'partition', 'one-way', 'isolate-leader', 'split', 'break', 'pause', 'crash', 'restart', 'crash-leader', 'outage', 'wipe', 'leave', 'transfer', 'stale-leader', 'step', 'slow', 'churn', 'rot', 'throw',

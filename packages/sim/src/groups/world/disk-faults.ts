@@ -53,6 +53,14 @@ export class DiskFaults implements DiskSurroundings {
     return new Promise((resolve) => void this.#run.proc.endpoint.clock.after(this.#draw.around(200), () => resolve(view)))
   }
 
+  damaged(): Error {
+    return Object.assign(new InjectedError('the file is damaged'), { code: 'EBADMSG' })
+  }
+
+  checking(): Promise<void> {
+    return new Promise((resolve) => void this.#run.proc.endpoint.clock.after(this.#draw.pick([0, 20, 600]), resolve))
+  }
+
   unique(): number {
     return this.#sim.moment()
   }

@@ -1,6 +1,6 @@
 import { createGroups, type Group, groupKey, type Groups, type LineageId, type LogStore } from '@mosaik/raft'
 import type { InvariantSpec } from '../../watched-run.ts'
-import { DiskRegisterMachine, type ModelFile } from '../actors/disk-register.ts'
+import { DiskRegisterMachine, FIRST_RELEASE, type ModelFile, type Release } from '../actors/disk-register.ts'
 import {
   type RegisterChange,
   RegisterMachine,
@@ -13,7 +13,7 @@ import type { GroupPlan, GroupsPlan } from '../plan/types.ts'
 import { consensusOf } from './consensus.ts'
 import { DiskFaults } from './disk-faults.ts'
 import { diskLog, diskOf, followGroup, groupEventText } from './lifecycle.ts'
-import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
+import { type MemberCall, type MemberMachine, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
 /** The callbacks through which an invariant observes members that run the simulation's register state machine. */
 export interface RegisterProbe extends MemberProbe {
@@ -21,6 +21,16 @@ export interface RegisterProbe extends MemberProbe {
   onTaken?(run: RegisterRun, state: RegistersState): void
   onInstall?(run: RegisterRun, state: RegistersState): void
   onRead?(reading: RegisterReading): void
+}
+
+/** What the members learn from the bad days of `bad-days/`, and report to them. */
+export interface BadDayHooks {
+  readonly migrations:
+    | { releaseOf(machine: MemberMachine): Release; onMigrating(run: RegisterRun): void; onFailed(run: RegisterRun): void }
+    | undefined
+  readonly stuckEntry:
+    | { readonly reject: string | undefined; readonly hasStruck: boolean; onApplying(run: RegisterRun, index: number): void }
+    | undefined
 }
 
 export type RegisterInvariant = InvariantSpec<GroupsSim, RegisterProbe>
@@ -51,6 +61,11 @@ export class RegisterRun extends MemberRun {
   readonly machine: RegisterMachine
   /** The same machine in its file, if the plan has it on disk. */
   readonly onDisk: DiskRegisterMachine | undefined
+  readonly file: ModelFile
+  readonly release: Release
+  /** Whether a call of `upgrade()` is pending. */
+  isUpgrading = false
+  readonly #sim: GroupsSim
 
   constructor(sim: GroupsSim, proc: MemberProcess, plan: GroupPlan, inner: LogStore | undefined) {
     super(sim, proc, plan, inner)
@@ -62,8 +77,39 @@ export class RegisterRun extends MemberRun {
     }
     this.machine = new RegisterMachine(observer, sim.plan.usesTime)
     const { onDisk } = sim.plan
-    this.onDisk =
-      onDisk && new DiskRegisterMachine(this.machine, sim.fileOn(diskOf(proc.machine, plan.index)), new DiskFaults(sim, this, onDisk))
+    this.#sim = sim
+    this.file = sim.fileOn(diskOf(proc.machine, plan.index))
+    this.release = sim.badDays?.migrations?.releaseOf(proc.machine) ?? FIRST_RELEASE
+    const traits = {
+      release: this.release,
+      hasVerdicts: sim.badDays?.migrations !== undefined,
+      hasChecks: sim.badDays !== undefined,
+      onApplying: (index: number) => sim.badDays?.stuckEntry?.onApplying(this, index),
+      onMigrating: () => sim.badDays?.migrations?.onMigrating(this),
+    }
+    this.onDisk = onDisk && new DiskRegisterMachine(this.machine, this.file, new DiskFaults(sim, this, onDisk), traits)
+  }
+
+  /** Whether a verdict has let a migration stand that this member's release lacks, or cannot run. */
+  get lacksRules(): boolean {
+    const highest = this.release.rulesVersion - Number(this.release.isBroken)
+    const entries = [...this.oracle.lineages.values()].flatMap(({ entries: byIndex }) => [...byIndex.values()].flat())
+    const later = entries.filter(({ data }) => data.kind === 'rules' && data.version > highest).map(({ index }) => index)
+    return entries.some(({ data }) => data.kind === 'verdict' && data.failure === undefined && later.includes(data.of))
+  }
+
+  /** Whether the world has given the member, or for a client any member, a reason to refuse queries at once. */
+  get mayLackState(): boolean {
+    const runs = this.isClient ? this.#sim.runs : [this]
+    return this.mayBeRejected || runs.some(({ file }) => file.wasDamaged === true)
+  }
+
+  override get mayBeRejected(): boolean {
+    return this.#sim.badDays?.stuckEntry?.hasStruck === true
+  }
+
+  override get mayFail(): boolean {
+    return super.mayFail || (this.#sim.badDays?.migrations !== undefined && this.lacksRules)
   }
 
   override get isOnDisk(): boolean {
@@ -90,6 +136,8 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   readonly plan: GroupsPlan
   readonly calls: RegisterCall[] = []
   readonly readings: RegisterReading[] = []
+  /** Set before the first process starts, if the plan has bad days. */
+  badDays: BadDayHooks | undefined
   readonly #files = new Map<string, ModelFile>()
 
   constructor(plan: GroupsPlan, onLine?: (line: string) => void) {
@@ -104,7 +152,8 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   }
 
   enter(proc: MemberProcess): Groups {
-    const groups = createGroups(proc.discovery)
+    const reject = this.badDays?.stuckEntry?.reject
+    const groups = createGroups(proc.discovery, reject === undefined ? {} : { reject })
     for (const plan of this.plan.groups) this.#join(groups, proc, plan)
     return groups
   }
@@ -125,7 +174,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
     if (run.isClient) return void this.#followClient(run, groups.join({ ...options, machine: run.onDisk ?? run.machine, copy: false }))
     run.group =
       run.onDisk === undefined ? groups.join({ ...options, machine: run.machine }) : groups.join({ ...options, machine: run.onDisk })
-    followGroup(this, run)
+    followGroup(this, run, () => this.badDays?.migrations?.onFailed(run))
   }
 
   /** Gives a client's handle what the actors and faults use of a member's. */

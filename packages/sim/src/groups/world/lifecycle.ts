@@ -33,14 +33,21 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
   proc.top = sim.enter(proc)
 }
 
+/** Kills a machine's process if it runs, and starts the next one. A process that is leaving stays. */
+export async function restartMember(sim: MembersSim, machine: MemberMachine): Promise<void> {
+  if (machine.proc?.isOpen === true) crashMember(sim, machine.proc, false)
+  if (machine.proc !== undefined) await startMember(sim, machine)
+}
+
 /** Logs the events and commits of a member's group, and passes them to the invariants. */
-export function followGroup(sim: MembersSim, run: MemberRun): void {
+export function followGroup(sim: MembersSim, run: MemberRun, onFailed?: () => void): void {
   const events = run.group.events()
   const work = async (): Promise<void> => {
     for await (const event of events) {
       if (!run.isOpen && run.proc.state !== 'leaving') return
       sim.log(`${run.name}: ${groupEventText(sim, event)}`)
       if (event.type === 'superseded') sim.seen.superseded += 1
+      if (event.type === 'failed') onFailed?.()
       if (event.type === 'failed' && !run.isReopening) void repair(sim, run.proc)
       sim.notify((probe) => probe.onEvent?.(run, event))
     }

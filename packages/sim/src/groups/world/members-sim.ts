@@ -283,6 +283,11 @@ export abstract class MemberRun {
     return false
   }
 
+  /** Whether the world has made a command of this member's group fatal, so that an operator may reject it. */
+  get mayBeRejected(): boolean {
+    return false
+  }
+
   /** Whether the member's handle can write. */
   get mayWrite(): boolean {
     return true
@@ -421,7 +426,8 @@ export abstract class MemberRun {
   }
 
   /** Records that the state machine has applied a change, and checks it against the member's log. */
-  protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, { index, offset, term, now, seed }: ApplyContext): void {
+  protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, context: ApplyContext): void {
+    const { index, offset, term, now, seed, rulesVersion } = context
     if (!this.isOpen && this.proc.state !== 'leaving') return
     if (this.isBroken) this.#hasThrown = true
     if (this.#hasThrown) throw new Error('simulated fault: the state machine throws')
@@ -431,7 +437,7 @@ export abstract class MemberRun {
       return this.#sim.fail('one-order', 'every member applies the entries of its own log (docs/consistency.md, promise 1)', problem)
     }
     this.markCommitted(index)
-    const applied = { ...what, entry, offset, now, seed }
+    const applied = { ...what, entry, offset, now, seed, rulesVersion }
     const first = entry.applied[offset]
     if (first === undefined) this.oracle.apply(applied)
     this.#sim.notify((probe) => probe.onApply?.(this, applied, first))
@@ -442,7 +448,7 @@ export abstract class MemberRun {
    * Marks all entries up to the index `upTo` as committed in the simulator's records. Called when a member applies or
    * commits the entry at that index, which implies that all earlier entries are committed too.
    */
-  protected markCommitted(upTo: Index): void {
+  markCommitted(upTo: Index): void {
     const { log } = this.asked
     for (let index = Math.max(this.#marked, log.boundary.index) + 1; index <= upTo; index++) {
       const entry = log.at(index)

@@ -25,6 +25,7 @@ export interface Applied {
   /** The time and the seed in the command's context. */
   readonly now?: number | undefined
   readonly seed?: string | undefined
+  readonly rulesVersion?: number | undefined
 }
 
 /**
