@@ -19,7 +19,6 @@ publicHoistPattern: ['*']
 catalog:
   '@arethetypeswrong/cli': 0.18.5
   '@changesets/cli': 3.2.0
-  '@chainsafe/libp2p-noise': 17.0.0
   '@chainsafe/libp2p-quic': 2.1.6
   '@chainsafe/libp2p-quic-darwin-arm64': 2.1.6
   '@chainsafe/libp2p-quic-darwin-x64': 2.1.6
@@ -28,7 +27,6 @@ catalog:
   '@chainsafe/libp2p-quic-linux-x64-gnu': 2.1.6
   '@chainsafe/libp2p-quic-linux-x64-musl': 2.1.6
   '@chainsafe/libp2p-quic-win32-x64-msvc': 2.1.6
-  '@chainsafe/libp2p-yamux': 8.0.1
   '@dagrejs/dagre': 3.1.5
   '@fastify/cookie': 11.1.6
   '@fastify/rate-limit': 11.3.0
@@ -43,12 +41,14 @@ catalog:
   '@libp2p/interface': 3.5.0
   '@libp2p/kad-dht': 16.4.5
   '@libp2p/memory': 2.0.22
+  '@libp2p/noise': 17.0.3
   '@libp2p/peer-id': 6.0.20
   '@libp2p/ping': 3.1.13
   '@libp2p/tcp': 11.0.30
   '@libp2p/tls': 3.1.10
   '@libp2p/upnp-nat': 4.0.28
   '@libp2p/utils': 7.4.9
+  '@libp2p/yamux': 8.0.3
   '@libsql/client': 0.18.0
   '@libsql/kysely-libsql': 0.4.1
   '@multiformats/multiaddr': 13.0.3
@@ -58,7 +58,7 @@ catalog:
   '@opentelemetry/api': 1.10.0
   '@opentelemetry/context-async-hooks': 3.1.2
   '@opentelemetry/core': 3.2.0
-  '@opentelemetry/sdk-trace': 3.1.2
+  '@opentelemetry/sdk-trace': 3.2.0
   '@socket.io/redis-adapter': 8.3.0
   '@standard-schema/spec': 1.1.0
   '@types/dns-packet': 5.6.5
@@ -72,7 +72,7 @@ catalog:
   cborg: 7.0.0
   commander: 15.1.0
   connect-redis: 11.0.0
-  croner: 11.2.1
+  croner: 11.2.2
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   dns-packet: 5.6.1
@@ -84,7 +84,7 @@ catalog:
   fastify: 5.12.10
   graphql-redis-subscriptions: 2.7.0
   graphql-subscriptions: 3.1.0
-  hono: 5.0.7
+  hono: 5.0.8
   immutable: 5.2.1
   ioredis: 6.2.0
   keyv: 6.2.0
@@ -94,7 +94,7 @@ catalog:
   modern-tar: 0.8.7
   multiformats: 14.0.8
   node: 26.10.0
-  oxfmt: 0.83.0
+  oxfmt: 0.85.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
   pino: 10.4.0
@@ -117,7 +117,7 @@ catalog:
   socket.io-msgpack-parser: 3.0.2
   sorted-btree: 2.1.0
   string-width: 9.0.0
-  turbo: 2.11.18
+  turbo: 2.11.19
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.1
   typescript: 7.1.2
