@@ -14,12 +14,12 @@ export type Batch = {
   /** The wall-clock time of the process. */
   readonly sentAt: number
   readonly maxBytes: number | null
-  /** Whether a worker of the process has a job. Release 0.8 neither sends nor reads it. */
-  readonly holdsJob?: boolean
-  /** The indexes of the calls that handlers have made. Release 0.9 neither sends nor reads them, and counts all calls. */
-  readonly handlerCalls?: readonly number[]
-  /** Whether `handlerCalls` may lack those of a manual worker. Release 0.9 neither sends nor reads it. */
-  readonly hasUntracedWorker?: boolean
+  /** Whether a worker of the process has a job. */
+  readonly holdsJob: boolean
+  /** The indexes of the calls that handlers have made. */
+  readonly handlerCalls: readonly number[]
+  /** Whether `handlerCalls` may lack those of a manual worker. */
+  readonly hasUntracedWorker: boolean
   readonly calls: readonly string[]
 }
 

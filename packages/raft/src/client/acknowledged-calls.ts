@@ -21,7 +21,7 @@ export class AcknowledgedCalls {
   #forgotten: AcknowledgedCall | undefined
 
   add(status: ReplicaStatus, index: Index, term: Term, payloads: readonly Uint8Array[]): void {
-    const lineage = forksOf(status).find(([, , , shared]) => index <= shared)?.[0] ?? status.lineage
+    const lineage = status.forks?.find(([, , , shared]) => index <= shared)?.[0] ?? status.lineage
     this.#calls.push({ lineage, index, term, payloads })
     this.#bytes += sizeOfCall(payloads)
     while (this.#bytes > MAX_BYTES) {
@@ -48,10 +48,5 @@ export class AcknowledgedCalls {
 function includes(status: ReplicaStatus, call: AcknowledgedCall): boolean {
   const inherits = ([parent, index, term, shared]: Fork): boolean =>
     parent === call.lineage && call.index <= (call.term <= term ? index : shared)
-  return call.lineage === status.lineage || forksOf(status).some(inherits)
-}
-
-/** A replica of release 0.9 names only its parent. */
-function forksOf({ forks, parent, fork, uncommitted }: ReplicaStatus): readonly Fork[] {
-  return forks ?? (parent === null || fork === null ? [] : [[parent, fork, uncommitted?.[1] ?? 0, uncommitted?.[0] ?? fork]])
+  return call.lineage === status.lineage || (status.forks ?? []).some(inherits)
 }

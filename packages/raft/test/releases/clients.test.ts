@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import { Journal } from '../group/world.ts'
 import { current, MixedGroup, previous } from './mixed.ts'
-import { release } from './released.ts'
 
 /** A place that only reads runs a client, and the others run replicas without an application. */
 const join = (program, groups, storage, client) => {
@@ -59,8 +58,7 @@ it('clients of both releases work while their replicas are upgraded and rolled b
   expect(clients.flatMap(({ warnings }) => warnings)).toEqual([])
 })
 
-it("a group's client waits for a current member, and members of 0.8.0 apply its batches and fences", async () => {
-  const older = release('0.8.0')
+it("members of the previous release apply the batches and fences of a group's client", async () => {
   await using mixed = new MixedGroup('group clients', 'disk', (program, groups, storage, isClient) => ({
     group: groups.join({
       key: program.groupKey('lines'),
@@ -69,21 +67,16 @@ it("a group's client waits for a current member, and members of 0.8.0 apply its 
     }),
   }))
   const { world } = mixed
-  const members = [await mixed.add(older), await mixed.add(older), await mixed.add(older)]
+  const members = [await mixed.add(previous), await mixed.add(previous), await mixed.add(previous)]
   await mixed.settled(members)
-  const { run, endpoint, warnings } = await mixed.add(current, true)
-  const batch = run.group.executeMany(['a', 'b'], { timeout: '1m' })
-  await world.run(11_000)
-  expect(warnings).toEqual([expect.stringContaining('needs members of release 0.9')])
-  await world.run(mixed.replace(members[0], current, 'closed'))
-  expect((await world.run(batch)).replies).toEqual([1, 2])
+  const { run, endpoint } = await mixed.add(current, true)
+  expect((await world.run(run.group.executeMany(['a', 'b']))).replies).toEqual([1, 2])
   const leader = await mixed.settled(members)
   const index = leader.group.committed.value + 1 // of the fence, which follows a write that is lost with its link
-  expect(leader.program).toBe(older)
 
   const heal = world.partition(endpoint)
   await expect(world.run(run.group.execute('lost', { timeout: 100 }))).rejects.toMatchObject({ code: 'ERR_UNKNOWN' })
-  world.breakConnection(endpoint, members[0].endpoint)
+  for (const member of members) world.breakConnection(endpoint, member.endpoint)
   heal()
   for (const { group } of mixed.runs.toReversed()) expect(await world.run(group.query('all'))).toEqual({ result: ['a', 'b'], index })
 })

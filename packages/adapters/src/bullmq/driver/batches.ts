@@ -15,7 +15,7 @@ export interface BatchesInit {
   readonly timeout: number
   /** Aborts when the database has ended. */
   readonly ended: AbortSignal
-  send(batch: Omit<Batch, 'maxBytes'>, timeout: number): Promise<QueueReply>
+  send(batch: Omit<Batch, 'maxBytes' | 'holdsJob' | 'hasUntracedWorker'>, timeout: number): Promise<QueueReply>
 }
 
 interface CallTraits {

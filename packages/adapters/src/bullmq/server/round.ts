@@ -143,7 +143,7 @@ export class Round {
 }
 
 function shareOfCaller([{ holdsJob, handlerCalls, hasUntracedWorker }, index]: CallPlace): CallShare {
-  if (holdsJob !== true) return 'new'
-  if (handlerCalls?.includes(index) ?? true) return 'active'
-  return hasUntracedWorker === true ? 'untraced' : 'new'
+  if (!holdsJob) return 'new'
+  if (handlerCalls.includes(index)) return 'active'
+  return hasUntracedWorker ? 'untraced' : 'new'
 }
