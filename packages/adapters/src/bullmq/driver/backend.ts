@@ -1,31 +1,23 @@
 // The backend of one Queue, Worker, QueueEvents or FlowProducer. It stands in for a connection to Redis.
 import { EventEmitter, once, setMaxListeners } from 'node:events'
 import { MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
-import type { DependenciesOpts, IQueueBackend, JobJson, JobsOptions, JobState, KeepJobs, MinimalJob } from 'bullmq'
-import type {
-  MoveToDelayedOpts,
-  MoveToWaitingChildrenOpts,
-  ParentKeyOpts,
-  RepeatableOptions,
-  RetryJobOpts,
-  RetryOptions,
-  WorkerOptions,
-} from 'bullmq'
+import type { DependenciesOpts, IQueueBackend, JobJson, JobsOptions, JobState, KeepJobs } from 'bullmq'
+import type { MoveToDelayedOpts, MoveToWaitingChildrenOpts, ParentKeyOpts, RepeatableOptions, RetryJobOpts, RetryOptions } from 'bullmq'
 import type { ArgumentsOf, ResultOf, RuleName } from '../logic/calls.ts'
 import { eventsIn, MISSED } from '../logic/events.ts'
 import type { EdgePage } from '../logic/reads.ts'
 import { EDGE_KINDS, type EdgeKind, type FinishedState, type NewJob, PIECE, PIECE_LENGTH, type QueuedState } from '../logic/records.ts'
-import { type RefusalCode, stateNamed, type Taker } from '../logic/records.ts'
+import { type RefusalCode, stateNamed } from '../logic/records.ts'
 import type { Purge } from '../logic/removing.ts'
 import type { IterationOptions, Rhythm } from '../logic/schedulers.ts'
-import { holdOf, type JobCopy, type JobOutcome, NO_TOKEN, type Sweep, type TakeReply } from '../logic/working.ts'
+import { NO_TOKEN, type Sweep } from '../logic/working.ts'
 import { isOutage } from '../wire.ts'
-import { checkTrace, isInHandler, markCompletion, markHandlers, markJob } from './handler-context.ts'
+import { isInHandler, markCompletion, markHandlers } from './handler-context.ts'
 import type { QueueHost } from './host.ts'
-import { Prefetch, WORKER_TOKEN } from './prefetch.ts'
 import { inSteps } from './steps.ts'
-import { accepted, attemptFailureOf, finiteTime, jobJsonOf, keepOf, newJobOf, nextJobReply } from './translation.ts'
+import { accepted, attemptFailureOf, finiteTime, jobJsonOf, keepOf, newJobOf } from './translation.ts'
 import { CURSORS, KEY_NAMES, lostConnection } from './translation.ts'
+import { type AnyJob, type Finished, type WorkerInit, WorkerJobs } from './worker-jobs.ts'
 
 const HAS_MISSED = 'a QueueEvents of %s has missed removed events, so waitUntilFinished may never return; give that call a ttl'
 
@@ -36,23 +28,16 @@ function newInterruption(): AbortController {
   return controller
 }
 
-interface ConnectionInit {
-  readonly host: Promise<QueueHost>
+interface ConnectionInit extends WorkerInit {
   /** Empty for a FlowProducer. */
   readonly name: string
-  readonly options: Partial<WorkerOptions>
   readonly isWorker: boolean
 }
 
 /** The least that a job of a flow writes besides its data, in bytes. */
 const FLOW_JOB_BYTES = 600
 
-type AnyJob = Pick<MinimalJob, 'id' | 'opts'>
 type Keep = boolean | number | KeepJobs | undefined
-type Finished = Promise<{ result: unknown[]; finishedOn: number }>
-
-/** The pause after a failed request for a job, ms. BullMQ repeats the request at once. */
-const FETCH_PAUSE_MS = 1_000
 
 const DEFAULT_PAGE = 20
 
@@ -61,11 +46,9 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   readonly qualifiedName: string
   closing: Promise<void> | undefined
   readonly #init: ConnectionInit
-  /** The name under which a worker holds its locks. */
-  #holder = ''
   #listing: Promise<void> | undefined
   #isListed = false
-  readonly #prefetch: Prefetch
+  readonly #jobs: WorkerJobs
   readonly #closed = new AbortController()
   readonly #running = new Set<Promise<unknown>>()
   #blocking = newInterruption()
@@ -76,12 +59,17 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
 
   constructor(init: ConnectionInit) {
     super()
-    this.#prefetch = new Prefetch(init.options.concurrency ?? 1, (jobs) => void this.#giveBack(jobs))
+    this.#jobs = new WorkerJobs(init, {
+      call: (rule, ...args) => this.#call(rule, ...args),
+      toKey: (id) => this.toKey(id),
+      interruption: () => this.#interruption,
+      listed: () => this.#listed(),
+    })
     const { name, options, isWorker } = init
     this.#init = init
     this.qualifiedName = `${options.prefix ?? 'bull'}:${name}`
     if (!isWorker) return
-    this.#withHost((host) => (this.#holder = host.newId()))
+    this.#withHost((host) => (this.#jobs.holder = host.newId()))
     void this.setName(this.clientName(options.name ? `:w:${options.name}` : ''))
   }
 
@@ -132,7 +120,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   }
 
   close(force: boolean = false): Promise<void> {
-    this.#prefetch.release()
+    this.#jobs.releaseUnclaimed()
     return (this.closing ??= this.#close(force))
   }
 
@@ -140,7 +128,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
     this.#closed.abort()
     await this.disconnect()
     if (!force) await Promise.allSettled(this.#running)
-    if (this.#init.isWorker) this.#withHost(({ held }) => held.removeAllOf(this.#holder))
+    if (this.#init.isWorker) this.#withHost(({ held }) => held.removeAllOf(this.#jobs.holder))
     if (!force && this.#listing !== undefined) await this.#init.host.then((host) => host.listSettled()).catch(() => {})
     this.emit('close')
   }
@@ -220,7 +208,7 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
     markHandlers(this.#init, 'wait')
     if (this.#isInterrupted) throw lostConnection()
     const host = await this.#init.host
-    const [ms, request] = [seconds * 1_000, { type: 'turn', queue: this.qualifiedName.toWellFormed(), holder: this.#holder }] as const
+    const [ms, request] = [seconds * 1_000, { type: 'turn', queue: this.qualifiedName.toWellFormed(), holder: this.#jobs.holder }] as const
     if (host.isClosing || !(await host.db.procedures.arrival(this.#interruption))) await host.rest(ms, this.#interruption)
     else await host.wait(request, ms, this.#interruption).catch(() => {}) // the request for a job reports the error
     // A score in the future keeps a closing worker from taking a job.
@@ -454,84 +442,13 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
 
   // With these methods, a worker takes, holds and finishes jobs.
 
-  async moveToActive(token: string, name?: string): Promise<unknown[]> {
-    markHandlers(this.#init, WORKER_TOKEN.test(token) ? 'loop' : 'getNextJob')
-    const host = await this.#init.host
-    try {
-      // A new worker does not overtake those that wait. Nothing else is awaited here, so that its first request precedes the
-      // calls that follow `waitUntilReady`, as on Redis.
-      await this.#listed()
-      const taken = await this.#prefetch.claim(token, host.clock, (next) => this.#take(host, this.#taker(host, token, name), next))
-      if (taken.job !== undefined) markJob('getNextJob', this.toKey(taken.job.id), host.held)
-      return nextJobReply(taken)
-    } catch (error) {
-      await host.rest(FETCH_PAUSE_MS, this.#interruption)
-      throw error
-    }
-  }
-
-  /** Describes this worker, unless its node is closing. */
-  #taker(host: QueueHost, token: string, name: string | undefined = this.#init.options.name): Taker | undefined {
-    const { limiter } = this.#init.options
-    if (limiter) finiteTime('limiter.duration', limiter.duration)
-    return host.isClosing
-      ? undefined
-      : { token, holder: this.#holder, name, lockDuration: this.#lockDuration, limiter: limiter ?? undefined }
-  }
-
-  get #lockDuration(): number {
-    return finiteTime('lockDuration', this.#init.options.lockDuration ?? 30_000)
-  }
-
-  async #take(host: QueueHost, taker: Taker | undefined, next: readonly string[]): Promise<TakeReply[]> {
-    // After an error of a closed database, BullMQ would pause for 15 s before it could close the worker.
-    if (taker === undefined) return []
-    const replies = await this.#call('takeSeveral', taker, next)
-    if (replies[0]?.job === undefined && replies.length === 1) return replies
-    // The `add` of a job must return first, because programs attach their listeners after it.
-    const [mayStart] = await Promise.all([this.#hold(host, replies), host.batches.hasJustAdded ? host.turn() : undefined])
-    return mayStart ? replies : []
-  }
-
-  /** Notes the jobs in these replies, and resolves with whether their handlers may start. If not, the jobs have gone back. */
-  async #hold(host: QueueHost, replies: readonly TakeReply[]): Promise<boolean> {
-    const jobs = replies.flatMap(({ job }) => job ?? [])
-    for (const { id, lock } of jobs) if (lock !== undefined) host.held.add(this.toKey(id), lock.token, this.#holder, this.#lockDuration)
-    // BullMQ renews a lock only once the handler has started.
-    const mayStart = await host.db.procedures.arrival(this.#interruption, this.#lockDuration / 4)
-    if (!mayStart) await this.#giveBack(jobs)
-    return mayStart
-  }
-
-  async #giveBack(jobs: readonly JobCopy[]): Promise<void> {
-    await this.#call('giveBack', jobs.map(holdOf), this.#init.options.limiter).catch(() => {}) // they then count as stalled later
-    for (const job of jobs) (await this.#init.host).held.remove(this.toKey(job.id), holdOf(job)[1])
-  }
-
-  /** Runs a rule that ends the hold on an active job, and throws BullMQ's error if it is refused. */
-  async #endHold<R>(
-    id: string,
-    token: string,
-    command: string,
-    run: (host: QueueHost) => Promise<R | RefusalCode>,
-    nextOf?: (result: R) => TakeReply | undefined,
-  ) {
-    const host = await this.#init.host
-    checkTrace(this.#init, host.held, this.toKey(id), token)
-    // The rule may take a job, which must not overtake those that go back.
-    if (this.#prefetch.unclaimed !== undefined) await this.#prefetch.unclaimed
-    const outcome = await run(host).catch((error: unknown) => (this.#prefetch.note(token), Promise.reject(error)))
-    if (outcome === false) return outcome as never // the job has no child to wait for, and stays active
-    const next = this.#prefetch.note(token, typeof outcome === 'number' ? undefined : nextOf?.(outcome))
-    host.held.remove(this.toKey(id), token)
-    if (next?.job !== undefined && !(await this.#hold(host, [next]))) this.#prefetch.note(token, Object.assign(next, { job: undefined }))
-    if (next?.job !== undefined) markJob('moveToCompleted', this.toKey(next.job.id), host.held)
-    return accepted<R>(outcome, { job: id, command, state: 'active' })
+  moveToActive(token: string, name?: string): Promise<unknown[]> {
+    return this.#jobs.takeNext(token, name)
   }
 
   async moveToCompleted(job: AnyJob, value: unknown, keep: Keep, token: string, fetchNext: boolean): Finished {
     const fields = { returnvalue: JSON.stringify(value) ?? 'null' }
-    return await this.#finish(
+    return await this.#jobs.finish(
       job,
       { state: 'completed', fields, keep: keepOf(keep ?? this.#init.options.removeOnComplete) },
       token,
@@ -542,53 +459,35 @@ export class QueueBackend extends EventEmitter implements IQueueBackend {
   // oxlint-disable-next-line max-params -- BullMQ defines the signature
   moveToFailed(job: AnyJob, reason: string, keep: Keep, token: string, fetchNext: boolean, more?: Record<string, unknown>): Finished {
     const fields = { ...attemptFailureOf(more), failedReason: String(reason ?? null) }
-    return this.#finish(job, { state: 'failed', fields, keep: keepOf(keep ?? this.#init.options.removeOnFail) }, token, fetchNext)
+    return this.#jobs.finish(job, { state: 'failed', fields, keep: keepOf(keep ?? this.#init.options.removeOnFail) }, token, fetchNext)
   }
 
-  async #finish(job: AnyJob, given: Pick<JobOutcome, 'state' | 'fields' | 'keep'>, token: string, fetchNext: boolean): Finished {
-    const id = String(job.id)
-    const outcome = { ...given, attempts: job.opts.attempts, maxDataPoints: this.#init.options.metrics?.maxDataPoints }
-    const finish = (host: QueueHost) => this.#call('finish', id, token, outcome, fetchNext ? this.#taker(host, token) : undefined)
-    const { taken, finishedOn } = await this.#endHold(id, token, 'moveToFinished', finish, (result) => result.taken)
-    return { result: nextJobReply(taken), finishedOn }
-  }
-
-  async moveToDelayed(
-    id: string,
-    from: number,
-    delay: number,
-    token: string = NO_TOKEN,
-    options: MoveToDelayedOpts = {},
-  ): Promise<unknown[]> {
-    const times = { from: finiteTime('timestamp', from), delay: finiteTime('delay', delay) }
-    const how = { ...times, isAttempt: !options.skipAttempt, failure: attemptFailureOf(options.fieldsToUpdate) }
-    const postpone = (host: QueueHost) =>
-      this.#call('delayActive', id, token, how, options.fetchNext ? this.#taker(host, token) : undefined)
-    return nextJobReply(await this.#endHold<TakeReply | undefined>(id, token, 'moveToDelayed', postpone, (taken) => taken))
+  moveToDelayed(id: string, from: number, delay: number, token: string = NO_TOKEN, options: MoveToDelayedOpts = {}): Promise<unknown[]> {
+    return this.#jobs.postpone(id, from, delay, token, options)
   }
 
   moveToWaitingChildren(id: string, token: string, { child }: MoveToWaitingChildrenOpts = {}): Promise<boolean> {
-    return this.#endHold<boolean>(id, token, 'moveToWaitingChildren', () =>
+    return this.#jobs.endHold<boolean>(id, token, 'moveToWaitingChildren', () =>
       this.#call('awaitChildren', id, token, child && `${child.queue}:${child.id}`),
     )
   }
 
   async moveJobFromActiveToWait(id: string, token: string = NO_TOKEN): Promise<number> {
-    return (await this.#endHold(id, token, 'moveJobFromActiveToWait', () => this.#call('handBack', id, token))).limitedFor
+    return (await this.#jobs.endHold(id, token, 'moveJobFromActiveToWait', () => this.#call('handBack', id, token))).limitedFor
   }
 
   async retryJob(id: string, lifo: boolean, token: string = NO_TOKEN, options: RetryJobOpts = {}): Promise<void> {
-    await this.#endHold(id, token, 'retryJob', () => this.#call('retryActive', id, token, lifo, attemptFailureOf(options.fieldsToUpdate)))
+    await this.#jobs.endHold(id, token, 'retryJob', () =>
+      this.#call('retryActive', id, token, lifo, attemptFailureOf(options.fieldsToUpdate)),
+    )
   }
 
   async extendLock(id: string, token: string, duration: number): Promise<number> {
     return 1 - (await this.extendLocks([id], [token], duration)).length
   }
 
-  async extendLocks(ids: readonly string[], tokens: readonly string[], duration: number): Promise<string[]> {
-    const [ms, { held }] = [finiteTime('the duration of the lock', duration), await this.#init.host]
-    for (const [i, id] of ids.entries()) held.renew(this.toKey(id), tokens[i] as string, ms)
-    return await this.#call('renewLocks', ids, tokens, ms)
+  extendLocks(ids: readonly string[], tokens: readonly string[], duration: number): Promise<string[]> {
+    return this.#jobs.extendLocks(ids, tokens, duration)
   }
 
   // These methods only read.
