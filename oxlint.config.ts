@@ -24,6 +24,22 @@ const layers: Record<string, readonly string[]> = {
 /** The folders of `raft`. Each may import only those before it. */
 const raftFolders = ['logic', 'wire', 'storage', 'bond', 'link', 'procedures', 'driver', 'server', 'client', 'testing']
 
+/** The parts of `raft`'s driver, likewise. */
+const driverParts = [
+  'node',
+  'machine',
+  'log',
+  'status',
+  'context.ts',
+  'calls',
+  'apply',
+  'state',
+  'lineage',
+  'snapshot',
+  'checkpoint',
+  'member',
+]
+
 /** Globals that only `core/system` and `libp2p` may use, each with its replacement for the other layers. */
 const machine = {
   Date: 'clock.now()',
@@ -89,6 +105,20 @@ function raftOrder(folder: string, below: string, [, rule]: Rule): { files: stri
   }
   const patterns = [...(rule['patterns'] as object[]), order]
   return { files: [`packages/raft/src/${folder}/${below}`], rules: { 'no-restricted-imports': ['error', { ...rule, patterns }] } }
+}
+
+/** Adds the order of `driverParts` to the rule for the folder `driver`. */
+function driverOrder(part: string): { files: string[]; rules: Rules } {
+  const isFile = (name: string): boolean => name.endsWith('.ts')
+  const below = isFile(part) ? part : `${part}/*.ts`
+  const [, rule] = raftOrder('driver', below, layerImports('raft')).rules['no-restricted-imports'] as Rule
+  const later = driverParts.slice(driverParts.indexOf(part) + 1)
+  const order = {
+    group: later.map((name) => `${isFile(part) ? './' : '../'}${isFile(name) ? name : `${name}/**`}`),
+    message: `The parts of raft's driver import in this order: ${driverParts.join(' < ')}.`,
+  }
+  const patterns = [...(rule['patterns'] as object[]), order]
+  return { files: [`packages/raft/src/driver/${below}`], rules: { 'no-restricted-imports': ['error', { ...rule, patterns }] } }
 }
 
 const noMachineGlobals = Object.entries(machine).map(([name, instead]) => ({ name, message: `Use ${instead}.` }))
@@ -159,6 +189,7 @@ const overrides: { files: string[]; rules: Rules }[] = [
       ...['*.ts', '*/*.ts'].map((below) => raftOrder(folder, below, folder === 'logic' ? logicImports('raft') : layerImports('raft'))),
       raftOrder(folder, 'logic/*.ts', logicImports('raft')),
     ]),
+  ...driverParts.slice(0, -1).map(driverOrder),
   {
     files: [
       'packages/core/src/system/**',

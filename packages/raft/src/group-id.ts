@@ -2,7 +2,7 @@ import { blake3 } from '@noble/hashes/blake3.js'
 import { canonical, deriveId, idFromBytes, uniqueId } from '@mosaik/core'
 import type { CanonicalValue, Duration, GroupId, TicketValidator, UniqueId } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
-import { profileOf } from './driver/machine-profile.ts'
+import { profileOf } from './driver/machine/machine-profile.ts'
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 

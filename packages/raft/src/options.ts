@@ -1,7 +1,7 @@
 import type { TicketValidator } from '@mosaik/core'
 import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
 import type { HeartbeatTiming } from './bond/types.ts'
-import { profileOf, type SyncSettings } from './driver/machine-profile.ts'
+import { profileOf, type SyncSettings } from './driver/machine/machine-profile.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { LEVEL_OF_RELEASE, MAX_LEVEL, RELEASES } from './logic/level.ts'
 import type { Limits, Timing } from './logic/options.ts'

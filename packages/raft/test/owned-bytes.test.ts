@@ -1,6 +1,6 @@
 import { cbor } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { GuardedMachine } from '../src/driver/guarded-machine.ts'
+import { GuardedMachine } from '../src/driver/machine/guarded-machine.ts'
 import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'

@@ -3,7 +3,7 @@ import type { CanonicalValue, CloseReason, GroupId, Logger, PeerId, WaitOptions 
 import { Alarm, check, closedError, createClosing, explained, warnUnknownOptions } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { CallLimits, CallMethod } from '../driver/calls/call.ts'
-import type { GuardedMachine } from '../driver/guarded-machine.ts'
+import type { GuardedMachine } from '../driver/machine/guarded-machine.ts'
 import { sameMembers } from '../driver/status/members.ts'
 import { MemberView } from '../driver/status/view.ts'
 import { conditionsOf } from '../group.ts'

@@ -1,6 +1,6 @@
 import { type GroupId, MAX_MESSAGE_BYTES, MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
 import { check, showAs } from '@mosaik/core/internal'
-import type { GuardedMachine } from '../driver/guarded-machine.ts'
+import type { GuardedMachine } from '../driver/machine/guarded-machine.ts'
 import type { FeedSink } from '../link/feed.ts'
 import type { Index } from '../logic/types.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, RemoteGroup } from '../types.ts'

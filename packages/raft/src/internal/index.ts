@@ -4,7 +4,7 @@
  * @module
  */
 export type { ClientGroups, GroupClient } from '../client/client.ts'
-export { withLazySeed } from '../driver/log-time.ts'
+export { withLazySeed } from '../driver/apply/log-time.ts'
 export type { FeedClient, FeedSink, FeedSource, FeedSubscription } from '../link/feed.ts'
 export { CLIENT_PROTOCOL } from '../link/wire.ts'
 export { COMMAND_LEVEL, MAX_LEVEL, RELEASES } from '../logic/level.ts'

@@ -10,7 +10,7 @@ import type { State } from './state.ts'
 
 // A member of an older release skips a command that it does not know, so its state would diverge. The log therefore
 // gets an `upgrade` entry before the first such command, and older members stop at that entry. This file decides
-// whether the leader may append it. `driver/upgrade-gate.ts` holds the commands back until the entry is applied.
+// whether the leader may append it. `driver/apply/upgrade-gate.ts` holds the commands back until the entry is applied.
 // `rules.ts` does the same for the releases of a program's own state machine.
 
 interface Refusal {

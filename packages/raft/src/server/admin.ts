@@ -22,8 +22,8 @@ import {
   steerProof,
   type SteerRequest,
 } from '../wire/steering.ts'
-import { type BackupView, stateHeadOf } from '../driver/state-keeper.ts'
-import type { GroupMember } from '../driver/member.ts'
+import { type BackupView, stateHeadOf } from '../driver/state/state-keeper.ts'
+import type { GroupMember } from '../driver/member/member.ts'
 
 /**
  * Maximum number of concurrent administrative requests, in total and per peer. Further requests are refused with

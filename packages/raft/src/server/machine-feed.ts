@@ -1,7 +1,7 @@
 import { type CanonicalValue, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
 import { deadline, renderError } from '@mosaik/core/internal'
-import type { GroupMember } from '../driver/member.ts'
-import { isPromise } from '../driver/synchronous.ts'
+import type { GroupMember } from '../driver/member/member.ts'
+import { isPromise } from '../driver/machine/synchronous.ts'
 import type { FeedSource } from '../link/feed.ts'
 import { bytes } from '../wire/shape.ts'
 

@@ -2,7 +2,7 @@ import { type CanonicalValue, type CloseReason, CloseReasons, type Link, MosaikE
 import { Alarm, timeSlice } from '@mosaik/core/internal'
 import type { CallOutcome } from '../driver/calls/call.ts'
 import type { CallingClient, ForwardedSession } from '../driver/calls/forwarded-calls.ts'
-import type { GroupMember } from '../driver/member.ts'
+import type { GroupMember } from '../driver/member/member.ts'
 import type { Lineage } from '../logic/lineage/lineage.ts'
 import { FIRST_TRIM, MAX_TRIMS } from '../logic/session-trimming.ts'
 import type { LineageId } from '../logic/types.ts'

@@ -1,6 +1,6 @@
 import { datumCodec } from '@mosaik/core'
-import { isKeyed } from '../driver/guarded-machine.ts'
-import type { AnyMachine } from '../driver/guarded-machine.ts'
+import { isKeyed } from '../driver/machine/guarded-machine.ts'
+import type { AnyMachine } from '../driver/machine/guarded-machine.ts'
 import type { SnapshotItem, StateMachine } from '../types.ts'
 
 /**

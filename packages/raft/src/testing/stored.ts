@@ -1,5 +1,5 @@
 import { decodeCanonical } from '@mosaik/core'
-import { decodeStoredState, type StoredState } from '../driver/store.ts'
+import { decodeStoredState, type StoredState } from '../driver/log/store.ts'
 import type { EntryData } from '../logic/entry.ts'
 import type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 import type { LogEntry, SnapshotMark } from '../storage/types.ts'
@@ -11,7 +11,7 @@ export type { Configuration, Voter } from '../logic/configuration.ts'
 export type { EntryData } from '../logic/entry.ts'
 export type { Lineage } from '../logic/lineage/lineage.ts'
 export type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
-export type { StoredState } from '../driver/store.ts'
+export type { StoredState } from '../driver/log/store.ts'
 
 export interface StoredSnapshot {
   readonly incarnation: string

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { PeerAdmission } from '../../src/driver/admission.ts'
+import { PeerAdmission } from '../../src/driver/member/admission.ts'
 
 function bonded(releaseOf = () => undefined) {
   const refused = []

@@ -1,6 +1,6 @@
 import type { Clock } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { BatchScheduler } from '../../src/driver/batch-scheduler.ts'
+import { BatchScheduler } from '../../src/driver/node/batch-scheduler.ts'
 
 function rig() {
   const turns: (() => void)[] = []

@@ -1,6 +1,6 @@
 import type { Clock, PeerId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { CommitNotifier } from '../../src/driver/runner.ts'
+import { CommitNotifier } from '../../src/driver/log/runner.ts'
 import type { SendEffect } from '../../src/logic/effects.ts'
 import type { MessageBody } from '../../src/logic/messages.ts'
 

@@ -2,7 +2,7 @@ import { canonical, type Clock, generateSecretKey, peerIdOf, seededPrng, uniqueI
 import { expect, test } from 'vitest'
 import type { BondingOptions, Bonds, GroupTransport } from '../../src/bond/types.ts'
 import type { Incarnation } from '../../src/driver/context.ts'
-import { createIncarnation } from '../../src/driver/incarnation.ts'
+import { createIncarnation } from '../../src/driver/member/incarnation.ts'
 import { groupKey } from '../../src/group-key.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import { entryCountOf } from '../../src/logic/entry.ts'

@@ -1,7 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { GroupId, NetworkId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { GuardedMachine } from '../../src/driver/guarded-machine.ts'
+import { GuardedMachine } from '../../src/driver/machine/guarded-machine.ts'
 import { GuardedMemory } from '../../src/driver/snapshot/guarded-memory.ts'
 import type { ApplyContext, StateMachine } from '../../src/index.ts'
 

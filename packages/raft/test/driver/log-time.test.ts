@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { nextTime } from '../../src/driver/log-time.ts'
+import { nextTime } from '../../src/driver/apply/log-time.ts'
 
 it.each([
   [100_001, 100_001],

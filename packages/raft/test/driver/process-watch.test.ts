@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { ProcessWatch } from '../../src/driver/process-watch.ts'
+import { ProcessWatch } from '../../src/driver/member/process-watch.ts'
 import type { State } from '../../src/logic/state.ts'
 
 test('the groups of a node check each late process once per tick', () => {

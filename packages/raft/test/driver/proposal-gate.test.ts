@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { MAX_HELD_EVENTS, ProposalGate } from '../../src/driver/proposal-gate.ts'
+import { MAX_HELD_EVENTS, ProposalGate } from '../../src/driver/log/proposal-gate.ts'
 import type { EntryData } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
 import type { State } from '../../src/logic/state.ts'

@@ -1,7 +1,7 @@
 import type { Clock, PeerId } from '@mosaik/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Runner } from '../../src/driver/runner.ts'
+import { Runner } from '../../src/driver/log/runner.ts'
 import { sizeOf } from '../../src/logic/entry.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import type { Event } from '../../src/logic/events.ts'

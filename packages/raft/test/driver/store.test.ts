@@ -1,6 +1,6 @@
 import { canonical } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { encodeStoredState, restoreFrom } from '../../src/driver/store.ts'
+import { encodeStoredState, restoreFrom } from '../../src/driver/log/store.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import type { LogWrite, NewSnapshot } from '../../src/storage/types.ts'
 import { encodeEntryData } from '../../src/wire/entry-codec.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
-import { Ticker } from '../../src/driver/ticker.ts'
+import { Ticker } from '../../src/driver/node/ticker.ts'
 
 const MS = 250
 const heard = new Map<PeerId, number>()

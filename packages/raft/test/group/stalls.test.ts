@@ -1,9 +1,9 @@
 import { systemClock } from '@mosaik/core/system'
 import { expect, it } from 'vitest'
 import { CHECKS_LATENCY, TIME_FACTOR } from '../../../../tools/test/time.ts'
-import { chunkState } from '../../src/driver/snapshot/chunked-state.ts'
-import { SnapshotInstaller } from '../../src/driver/snapshot/installer.ts'
-import { BackgroundQueue } from '../../src/driver/background-queue.ts'
+import { chunkState } from '../../src/driver/state/chunked-state.ts'
+import { SnapshotInstaller } from '../../src/driver/state/installer.ts'
+import { BackgroundQueue } from '../../src/driver/node/background-queue.ts'
 import { Shelf } from './support/shelf.ts'
 
 const ITEMS = 200_000

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { simDisk, type SimDisk } from '@mosaik/core/testing'
 import { describe, expect, it } from 'vitest'
-import { restoreFrom } from '../../src/driver/store.ts'
+import { restoreFrom } from '../../src/driver/log/store.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import type { LogStore } from '../../src/storage/types.ts'
 import { makeEntry } from '../../src/testing/log-store/plain-log.ts'

@@ -22,7 +22,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'acknowledges-before-durable',
-    file: 'raft/src/driver/runner.ts',
+    file: 'raft/src/driver/log/runner.ts',
     find: 'effect.after > this.#durable || this.#held.some((held) => precedes(held, effect))',
     replacement: 'false',
     invariant: 'committed-by-a-majority',
@@ -136,7 +136,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'snapshot-without-sessions',
-    file: 'raft/src/driver/applier.ts',
+    file: 'raft/src/driver/apply/applier.ts',
     find: 'sessionSource(this.#sessions.store(), machine)',
     replacement: 'sessionSource([], machine)',
     invariant: 'same-order-same-state',
@@ -176,7 +176,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'pruned-before-snapshot-is-durable',
-    file: 'raft/src/driver/log-writer.ts',
+    file: 'raft/src/driver/log/log-writer.ts',
     find: 'Math.min(this.#released, this.#saved)',
     replacement: 'this.#released',
     invariant: 'pruned-behind-a-snapshot',
@@ -200,7 +200,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'incarnation-outlives-disk',
-    file: 'raft/src/driver/life.ts',
+    file: 'raft/src/driver/member/life.ts',
     find: 'stored?.incarnation ?? member.newIncarnationId()',
     replacement: "stored?.incarnation ?? '0'.repeat(16)",
     invariant: 'leaders-have-it-all',
@@ -224,7 +224,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'restored-state-without-position',
-    file: 'raft/src/driver/life.ts',
+    file: 'raft/src/driver/member/life.ts',
     find: 'member.view.position.set({ term, index })',
     replacement: '',
     invariant: 'reads-tell-a-state-that-was',
@@ -290,7 +290,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'time-follows-a-slow-clock',
-    file: 'raft/src/driver/log-time.ts',
+    file: 'raft/src/driver/apply/log-time.ts',
     find: 'isBehind ? last.now : now',
     replacement: 'now',
     invariant: 'time-is-agreed',
@@ -299,7 +299,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'uncommitted-verdict-is-followed',
-    file: 'raft/src/driver/rules-trial.ts',
+    file: 'raft/src/driver/apply/rules-trial.ts',
     find: 'found !== undefined && found.index <= state.commit',
     replacement: 'found !== undefined',
     invariant: 'committed-by-a-majority',
@@ -308,7 +308,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'rolled-back-leader-reports-success',
-    file: 'raft/src/driver/rules-trial.ts',
+    file: 'raft/src/driver/apply/rules-trial.ts',
     find: 'if (to > machine.rulesVersion) return',
     replacement: 'if (to < 0) return',
     invariant: 'machines-keep-their-contract',
@@ -317,7 +317,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'failed-migration-gets-the-new-rules',
-    file: 'raft/src/driver/rules-trial.ts',
+    file: 'raft/src/driver/apply/rules-trial.ts',
     find: 'if (error === undefined) return trial.settle(true)',
     replacement: 'if (trial.to > 0) return trial.settle(true)',
     invariant: 'machines-keep-their-contract',

@@ -5,7 +5,7 @@ import type { SourceEdit, Fault } from './mutation.ts'
  * commands, as plain groups do.
  */
 const REPLAY: SourceEdit = {
-  file: 'raft/src/driver/guarded-machine.ts',
+  file: 'raft/src/driver/machine/guarded-machine.ts',
   find: 'this.merging = mergingOf(machine)',
   replacement: 'this.merging = undefined',
 }
@@ -17,7 +17,7 @@ const REPLAY: SourceEdit = {
  * Without the check, they can choose only by ancestry, that is, by which earlier lineages the two descend from.
  */
 const NO_COVERAGE: SourceEdit = {
-  file: 'raft/src/driver/lineage/state-merger.ts',
+  file: 'raft/src/driver/apply/state-merger.ts',
   find: 'return this.coverage.has(session, number)',
   replacement: 'return false',
 }
@@ -42,7 +42,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'state-not-contributed',
-    file: 'raft/src/driver/lineage/state-merger.ts',
+    file: 'raft/src/driver/apply/state-merger.ts',
     find: '*isChangedBy(records: Records): Steps<boolean> {',
     replacement: '*isChangedBy(records: Records): Steps<boolean> {\n    if (records) return false',
     invariant: 'nothing-lost',
@@ -99,7 +99,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-gives-up-after-4-s',
-    file: 'raft/src/driver/shutdown.ts',
+    file: 'raft/src/driver/member/shutdown.ts',
     find: 'this.#limit(timeout ?? DEFAULT_TIMEOUT_MS)',
     replacement: 'this.#limit(4_000)',
     invariant: 'nothing-lost',
@@ -107,7 +107,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-abandons-merge',
-    file: 'raft/src/driver/shutdown.ts',
+    file: 'raft/src/driver/member/shutdown.ts',
     find: 'while (migration.unfinished() !== undefined)',
     replacement: 'while (false)',
     invariant: 'nothing-lost',
@@ -261,7 +261,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'fork-is-dropped-silently',
-    file: 'raft/src/driver/shutdown.ts',
+    file: 'raft/src/driver/member/shutdown.ts',
     find: 'if (leavesForkBehind(s))',
     replacement: 'if (false)',
     invariant: 'nothing-lost',
@@ -269,7 +269,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'node-without-ticket-is-awaited',
-    file: 'raft/src/driver/incarnation.ts',
+    file: 'raft/src/driver/member/incarnation.ts',
     find: 'this.membership.refuserOf(entry.peerId) === undefined',
     replacement: 'true',
     invariant: 'replicas-converge',

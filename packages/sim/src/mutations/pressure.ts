@@ -4,16 +4,16 @@ import type { Fault } from './mutation.ts'
 export const PRESSURE_FAULTS: readonly Fault[] = [
   {
     name: 'failed-snapshot-fails-the-member',
-    file: 'raft/src/driver/snapshot/saver.ts',
+    file: 'raft/src/driver/state/saver.ts',
     find: 'this.#onFailed(snapshot, error)',
     replacement: 'this.#context.fail(error as Error)',
-    also: [{ file: 'raft/src/driver/volume.ts', find: 'diskUseOf(space, this.#needed, this.use)', replacement: '0' }],
+    also: [{ file: 'raft/src/driver/node/volume.ts', find: 'diskUseOf(space, this.#needed, this.use)', replacement: '0' }],
     invariant: 'room-can-be-freed',
     seed: 1015,
   },
   {
     name: 'outdated-snapshots-are-saved',
-    file: 'raft/src/driver/snapshot/saver.ts',
+    file: 'raft/src/driver/state/saver.ts',
     find: 'if (!isQueued) this.#saves = this.#saves.then(() => this.#saveWaiting())',
     replacement: 'this.#saves = this.#saves.then(() => ((this.#waiting = snapshot), this.#saveWaiting()))',
     invariant: 'disks-are-bounded',
@@ -38,7 +38,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'unused-sessions-keep-outcomes',
-    file: 'raft/src/driver/snapshot/removed-data.ts',
+    file: 'raft/src/driver/state/removed-data.ts',
     find: 'if (entries.length > 0)',
     replacement: 'if (false)',
     invariant: 'disks-are-bounded',
@@ -62,7 +62,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'replica-with-hanging-disk-is-ready',
-    file: 'raft/src/driver/incarnation.ts',
+    file: 'raft/src/driver/member/incarnation.ts',
     find: 'explainStoreHang(this.core.state) ?? explainLag(this.#lag, this.core.state)',
     replacement: 'undefined',
     invariant: 'ready-means-working',
@@ -70,7 +70,7 @@ export const PRESSURE_FAULTS: readonly Fault[] = [
   },
   {
     name: 'failed-store-counts-as-blocked',
-    file: 'raft/src/driver/leadership.ts',
+    file: 'raft/src/driver/member/leadership.ts',
     find: 'hasDeparted: code === GroupCloseReasons.Departed.code',
     replacement: 'hasDeparted: false',
     invariant: 'jobs-move',

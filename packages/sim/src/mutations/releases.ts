@@ -4,7 +4,7 @@ import type { Fault } from './mutation.ts'
 export const RELEASES_FAULTS: readonly Fault[] = [
   {
     name: 'unopened-collection-blocks-readiness',
-    file: 'raft/src/driver/member.ts',
+    file: 'raft/src/driver/member/member.ts',
     find: 'return this.readiness.awaitsOutsiders &&',
     replacement: 'return false &&',
     invariant: 'rollouts-finish',
@@ -43,7 +43,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
   },
   {
     name: 'failed-store-stays-closed',
-    file: 'raft/src/driver/life.ts',
+    file: 'raft/src/driver/member/life.ts',
     find: '.then(() => this.#start())',
     replacement: '.then(() => {})',
     invariant: 'rollouts-finish',
@@ -76,7 +76,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
   },
   {
     name: 'existing-is-ignored',
-    file: 'raft/src/driver/incarnation.ts',
+    file: 'raft/src/driver/member/incarnation.ts',
     find: 'existing: settings.existing,',
     replacement: 'existing: false,',
     invariant: 'writes-stay',

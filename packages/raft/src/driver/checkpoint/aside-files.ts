@@ -4,7 +4,7 @@ import { storageError, thrownText } from '../../storage/errors.ts'
 import type { LogStore } from '../../storage/types.ts'
 import { packSection } from '../../wire/checkpoint.ts'
 import type { DriverContext } from '../context.ts'
-import type { AsideCause } from '../state-keeper.ts'
+import type { AsideCause } from '../state/state-keeper.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 import { type Files, writeWhole } from './whole-file.ts'
 

@@ -4,8 +4,8 @@ import { type CheckpointBackup, type CheckpointView, type DiskStateMachine, isOn
 import type { AgreedTime } from '../../machine.ts'
 import { thrownText } from '../../storage/errors.ts'
 import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
-import type { GuardedMachine } from '../guarded-machine.ts'
-import { synchronous } from '../synchronous.ts'
+import type { GuardedMachine } from '../machine/guarded-machine.ts'
+import { synchronous } from '../machine/synchronous.ts'
 
 const READING = 'reading its checkpoint'
 const INSTALLING = 'installing a checkpoint'

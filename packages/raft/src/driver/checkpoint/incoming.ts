@@ -3,8 +3,8 @@ import type { LineageId } from '../../logic/types.ts'
 import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
 import { decodeHead, decodeNote, type Note, NOTE_SECTION, openPart, type TransferHead } from '../../wire/checkpoint.ts'
 import { Unchunker } from '../../wire/chunks.ts'
-import type { FetchProgress, Verdict } from '../snapshot/fetcher.ts'
-import { ITEMS_PER_STEP } from '../snapshot/installer.ts'
+import type { FetchProgress, Verdict } from '../state/fetcher.ts'
+import { ITEMS_PER_STEP } from '../state/installer.ts'
 
 /** A checkpoint on its way into the machine. All parts come from the member that has sent the head, and an empty one is the last. */
 export class IncomingTransfer implements FetchProgress {

@@ -21,17 +21,17 @@ import {
   unpackSections,
 } from '../../wire/checkpoint.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { Applier } from '../applier.ts'
+import type { Applier } from '../apply/applier.ts'
 import type { CallLimits } from '../calls/call.ts'
 import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
-import type { InitialState } from '../snapshot/backup.ts'
-import { rootOf } from '../snapshot/chunked-state.ts'
-import { DiskRoom } from '../snapshot/disk-room.ts'
-import { RemovedData } from '../snapshot/removed-data.ts'
-import { SnapshotSaver, type UnsavedSnapshot } from '../snapshot/saver.ts'
-import { SnapshotSender } from '../snapshot/sender.ts'
-import { SnapshotSkips } from '../snapshot/skips.ts'
+import type { InitialState } from '../state/backup.ts'
+import { rootOf } from '../state/chunked-state.ts'
+import { DiskRoom } from '../state/disk-room.ts'
+import { RemovedData } from '../state/removed-data.ts'
+import { SnapshotSaver, type UnsavedSnapshot } from '../state/saver.ts'
+import { SnapshotSender } from '../state/sender.ts'
+import { SnapshotSkips } from '../state/skips.ts'
 import {
   type AsideCause,
   type BackupView,
@@ -43,9 +43,9 @@ import {
   stateHeadOf,
   type StateKeeper,
   type TakenSnapshot,
-} from '../state-keeper.ts'
+} from '../state/state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
-import { decodeStoredState, encodeStoredSnapshot, encodeStoredState } from '../store.ts'
+import { decodeStoredState, encodeStoredSnapshot, encodeStoredState } from '../log/store.ts'
 import { ApplyTrace } from './apply-trace.ts'
 import { AsideFiles } from './aside-files.ts'
 import { Damage, isDamage } from './damage.ts'

@@ -6,9 +6,9 @@ import { containmentTestOf } from '../../logic/lineage/unmerged.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { MAX_RECORD_BYTES } from '../../wire/entry-codec.ts'
-import type { Applier } from '../applier.ts'
+import type { Applier } from '../apply/applier.ts'
 import type { DriverContext } from '../context.ts'
-import type { StateMerger } from './state-merger.ts'
+import type { StateMerger } from '../apply/state-merger.ts'
 
 /**
  * Maximum number of bytes in flight while a member sends its state for a merge of two lineages.

@@ -3,7 +3,7 @@ import { type CommandsData, sizeOf } from '../../logic/entry.ts'
 import { CoverageSet, type StampRange } from '../../logic/lineage/coverage.ts'
 import { MAX_AWAITED, withoutLowWater } from '../../logic/lineage/unmerged.ts'
 import type { Proposal } from '../../logic/messages.ts'
-import type { Applier } from '../applier.ts'
+import type { Applier } from '../apply/applier.ts'
 import type { DriverContext } from '../context.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { type Codec, datumCodec, MosaikError } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../../types.ts'
 import { singleItem } from '../../wire/chunks.ts'
-import { type GuardedMachine, isKeyed } from '../guarded-machine.ts'
-import { synchronous } from '../synchronous.ts'
+import { type GuardedMachine, isKeyed } from '../machine/guarded-machine.ts'
+import { synchronous } from '../machine/synchronous.ts'
 
 const INSTALLING = 'installing a snapshot'
 const TAKING = 'taking a snapshot'

@@ -16,11 +16,11 @@ import {
 import { unpooledCopy } from '../../wire/bytes.ts'
 import { Chunker, readItemRecords, recordSize, sectionOf, singleItem, Unchunker } from '../../wire/chunks.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { Applier } from '../applier.ts'
+import type { Applier } from '../apply/applier.ts'
 import type { CallLimits } from '../calls/call.ts'
 import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
-import { AnnexFetcher, type AnnexRequest } from '../lineage/annex-fetcher.ts'
+import { AnnexFetcher, type AnnexRequest } from './annex-fetcher.ts'
 import type { Contributor } from '../lineage/contributor.ts'
 import {
   type BackupView,
@@ -35,19 +35,19 @@ import {
   type StateKeeper,
   type StoredContributions,
   type TakenSnapshot,
-} from '../state-keeper.ts'
+} from '../state/state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
-import { discardStore, encodeStoredSnapshot, restoreFrom, unreadable } from '../store.ts'
-import type { InitialState } from './backup.ts'
-import { type ChunkedState, chunkState } from './chunked-state.ts'
-import { DiskRoom } from './disk-room.ts'
-import { SnapshotFetcher } from './fetcher.ts'
+import { discardStore, encodeStoredSnapshot, restoreFrom, unreadable } from '../log/store.ts'
+import type { InitialState } from '../state/backup.ts'
+import { type ChunkedState, chunkState } from '../state/chunked-state.ts'
+import { DiskRoom } from '../state/disk-room.ts'
+import { SnapshotFetcher } from '../state/fetcher.ts'
 import { GuardedMemory } from './guarded-memory.ts'
-import { ITEMS_PER_STEP, SnapshotInstaller } from './installer.ts'
-import { RemovedData } from './removed-data.ts'
-import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from './saver.ts'
-import { SnapshotSender } from './sender.ts'
-import { SnapshotSkips } from './skips.ts'
+import { ITEMS_PER_STEP, SnapshotInstaller } from '../state/installer.ts'
+import { RemovedData } from '../state/removed-data.ts'
+import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from '../state/saver.ts'
+import { SnapshotSender } from '../state/sender.ts'
+import { SnapshotSkips } from '../state/skips.ts'
 
 /**
  * Maximum number of this member's own snapshots that wait to be hashed, and of those that wait for a majority to confirm

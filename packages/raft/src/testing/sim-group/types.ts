@@ -2,7 +2,7 @@ import type { Duration, Endpoint, PeerId } from '@mosaik/core'
 import type { SimDisk, SimEndpointOptions, SimWorld, SimWorldOptions, Trace } from '@mosaik/core/testing'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
 import type { DiskStateMachine } from '../../disk-machine.ts'
-import type { AnyMachine } from '../../driver/guarded-machine.ts'
+import type { AnyMachine } from '../../driver/machine/guarded-machine.ts'
 import type { LogStore } from '../../storage/types.ts'
 import type { Group, GroupEvent, Groups, JoinOptions, Machine } from '../../types.ts'
 

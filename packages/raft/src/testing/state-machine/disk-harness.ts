@@ -1,7 +1,7 @@
 import { type Codec, type Datum, datumCodec } from '@mosaik/core'
 import { simDisk } from '@mosaik/core/testing'
 import type { CheckpointView } from '../../disk-machine.ts'
-import { synchronous } from '../../driver/synchronous.ts'
+import { synchronous } from '../../driver/machine/synchronous.ts'
 import type { ApplyContext, SnapshotItem } from '../../types.ts'
 import type { SimDiskMachine, SimMachine } from '../sim-group/types.ts'
 import { History, type StateMachineBuilder, TestedMachine } from './harness.ts'

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { type Codec, datumCodec, type Prng, seededPrng, uniqueId } from '@mosaik/core'
-import { isKeyed } from '../../driver/guarded-machine.ts'
+import { isKeyed } from '../../driver/machine/guarded-machine.ts'
 import type { ApplyContext, Machine, SnapshotItem, SnapshotReceiver, StateMachine } from '../../types.ts'
 import { haveSameBytes, viewOf } from '../machine-state.ts'
 import type { AnySimMachine, SimMachine } from '../sim-group/types.ts'

@@ -1,4 +1,4 @@
-import { isKeyed } from '../../driver/guarded-machine.ts'
+import { isKeyed } from '../../driver/machine/guarded-machine.ts'
 import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { recordSize, writeRecord } from '../../wire/chunks.ts'
 import { differenceOf } from '../machine-state.ts'

@@ -1,0 +1,146 @@
+import type { Clock, Logger } from '@mosaik/core'
+import { areStoresTheCause, DISK, type DiskUse, diskUseOf, reserveOf } from '../../logic/disk-use.ts'
+import type { LogStore, StoreSpace } from '../../storage/types.ts'
+
+/** A volume is measured again after this many ms, or when the logs have grown by this share of its reserve. */
+const MEASURE = { ms: 1_000, share: 1 / 16 }
+/** Time for which a volume must have had room before a warning is repeated, ms. */
+const CALM_MS = 60_000
+const CONSEQUENCES = [
+  '',
+  'will soon reject writes that add data',
+  'now reject writes that add data',
+  'now reject writes that add or overwrite data',
+] as const
+const UNLESS = ', unless a majority of their voters has room'
+
+/** A member that has its store on a volume. */
+export interface VolumeUser {
+  /** Bytes that its log and its snapshot take. */
+  readonly held: number
+  /** Bytes that its next snapshot will take, less those that a running save has written. */
+  readonly needed: number
+  /** Bytes that a running save has yet to write. */
+  readonly unwritten: number
+  /** Bytes within its files that it can use again. */
+  readonly reusable: number
+  /** Whether its latest snapshot did not fit. */
+  readonly lacksRoom: boolean
+  onUseChanged(): void
+}
+
+/** A file system that holds stores of this node. It must have room for the next snapshots of all of them at once. */
+export class StoreVolume {
+  use: DiskUse = 0
+  /** Whether the volume is full, and this node's stores rather than other files are the cause. */
+  isFullOfStores = false
+  readonly users: Set<VolumeUser> = new Set()
+  readonly #clock: Clock
+  readonly #logger: Logger
+  /** Undefined if the disk cannot report its space. */
+  #space: StoreSpace | undefined
+  #needed = 0
+  #measuredAt = -Infinity
+  #isMeasuring = false
+  /** Bytes by which the logs have grown since the last measurement began. */
+  #grown = 0
+  #warned: DiskUse = 0
+  #shortAt = -Infinity
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  get reserve(): number | undefined {
+    return this.#space && reserveOf(this.#space)
+  }
+
+  /** Notes that a log has grown by `bytes`, and measures the volume through `store` if that is due. */
+  watch(store: LogStore, bytes: number): void {
+    this.#grown += bytes
+    const hasGrown = this.#space !== undefined && this.#grown >= MEASURE.share * reserveOf(this.#space)
+    if (this.#isMeasuring || (!hasGrown && this.#clock.monotonic() - this.#measuredAt < MEASURE.ms)) return
+    this.#isMeasuring = true
+    void this.measure(store).finally(() => (this.#isMeasuring = false))
+  }
+
+  /** Updates `use`. Returns the free bytes that no running save needs, or undefined if they are unknown. Never rejects. */
+  async measure(store: LogStore): Promise<number | undefined> {
+    this.#measuredAt = this.#clock.monotonic()
+    this.#grown = 0
+    // A save that ends during the measurement would count twice, as used and as needed.
+    const before = this.#sum('needed')
+    this.#space = await spaceOf(store)
+    this.#needed = Math.min(before, this.#sum('needed'))
+    this.#review()
+    return this.#space && this.#space.free - this.#sum('unwritten')
+  }
+
+  /** Describes the shortage and its remedy. */
+  describe(): string {
+    const space = this.#space
+    const fact =
+      space === undefined
+        ? "this node's disk has no room for the next snapshot"
+        : `the disk of ${space.directory} has ${mib(space.free)} free, and must keep ${mib(this.#needed)} for the next snapshots, plus a reserve`
+    return `${fact}; remove data, or enlarge the volume`
+  }
+
+  #sum(part: 'held' | 'needed' | 'unwritten' | 'reusable'): number {
+    let sum = 0
+    for (const user of this.users) sum += user[part]
+    return sum
+  }
+
+  #review(): void {
+    // Room within a file is of no use to the logs, so it counts for at most half of the reserve.
+    const reusable = Math.min(this.#sum('reusable'), (this.reserve ?? 0) / 2)
+    const space = this.#space && { ...this.#space, free: this.#space.free + reusable }
+    const measured = space === undefined ? 0 : diskUseOf(space, this.#needed, this.use)
+    const use = this.users.values().some(({ lacksRoom }) => lacksRoom) ? DISK.exhausted : measured
+    const now = this.#clock.monotonic()
+    if (use > 0 || this.use > 0) this.#shortAt = now
+    else if (now - this.#shortAt >= CALM_MS) this.#warned = 0
+    const isOwn = this.#space !== undefined && areStoresTheCause(this.#space, this.#sum('held'))
+    if (use > this.#warned) {
+      this.#warned = use
+      this.#logger.warn('SQLite and collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
+    }
+    const isFullOfStores = isOwn && use >= DISK.full
+    if (use === this.use && isFullOfStores === this.isFullOfStores) return
+    this.isFullOfStores = isFullOfStores
+    this.use = use
+    for (const user of this.users) user.onUseChanged()
+  }
+}
+
+/** Finds the volumes of a node's stores. All stores that cannot report their space count as being on one volume. */
+export class Volumes {
+  readonly #byDevice = new Map<string | undefined, StoreVolume>()
+  readonly #clock: Clock
+  readonly #logger: Logger
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  /** Never rejects. */
+  async of(store: LogStore): Promise<StoreVolume> {
+    const device = (await spaceOf(store))?.device
+    const volume = this.#byDevice.get(device) ?? new StoreVolume(this.#clock, this.#logger)
+    this.#byDevice.set(device, volume)
+    return volume
+  }
+}
+
+async function spaceOf(store: LogStore): Promise<StoreSpace | undefined> {
+  // Some file systems, such as those of FUSE, report a size of 0.
+  const space = await Promise.try(() => store.space?.()).catch(() => undefined)
+  return space?.size === 0 ? undefined : space
+}
+
+function mib(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
+}
