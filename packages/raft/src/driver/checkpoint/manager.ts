@@ -55,7 +55,7 @@ import { GuardedDisk } from './guarded-disk.ts'
 import type { IncomingTransfer } from './incoming.ts'
 import { type Checkpoint, OutgoingTransfers } from './outgoing.ts'
 import { recoverMember } from './recovery.ts'
-import { StuckEntries } from './stuck-entries.ts'
+import { Repairs } from './repairs.ts'
 
 /** Time after which the leader appends a mark for a change that no checkpoint covers, ms. */
 const MARK_MS = 1_500
@@ -76,7 +76,7 @@ export class CheckpointManager implements StateKeeper {
   readonly room: DiskRoom
   readonly saver: SnapshotSaver
   readonly skips: SnapshotSkips
-  readonly watch: StuckEntries
+  readonly repairs: Repairs
   /** A checkpoint costs the same at any size. */
   readonly size: undefined
   readonly hasFetched = false
@@ -99,7 +99,6 @@ export class CheckpointManager implements StateKeeper {
   #root = ''
   /** Whether the group is known to have more than the initial state. */
   #expectsData = false
-  #repairAt = 0
   #markAt: number | undefined
 
   constructor(context: Context) {
@@ -114,7 +113,14 @@ export class CheckpointManager implements StateKeeper {
     this.#aside = new AsideFiles(context, this.#disk)
     this.#incoming = new CheckpointFetcher(context, { disk: this.#disk, damage: this.#damage, room: this.room, counts: this.counts })
     this.saver = new SnapshotSaver(context, this.room)
-    this.watch = new StuckEntries(context)
+    this.repairs = new Repairs(context, {
+      damage: this.#damage,
+      incoming: this.#incoming,
+      adopt: (transfer, meta) => {
+        this.#install(transfer)
+        this.#write(meta)
+      },
+    })
     this.skips = new SnapshotSkips(context)
   }
 
@@ -132,19 +138,6 @@ export class CheckpointManager implements StateKeeper {
 
   get pageUse(): GuardedDisk['pageUse'] {
     return this.#disk.pageUse
-  }
-
-  get whyDamaged(): string | undefined {
-    const { error } = this.#damage
-    return error === undefined ? this.watch.whyHeld : `its state is damaged, and no other member has sent a whole one yet: ${error.message}`
-  }
-
-  get isRepairing(): boolean {
-    return this.isStateLost || (this.#damage.error !== undefined && this.#incoming.progress !== undefined)
-  }
-
-  get isStateLost(): boolean {
-    return this.#damage.isStateLost || this.watch.isHeld
   }
 
   describe(): ReturnType<StateKeeper['describe']> {
@@ -165,7 +158,7 @@ export class CheckpointManager implements StateKeeper {
     this.#root = this.newest?.meta.root ?? ''
     const { store, logger } = this.#context.env
     const trace = (this.#trace = new ApplyTrace(store.location as NonNullable<LogStore['location']>, logger))
-    await this.watch.open(trace, recovered.restored.log?.lastIndex ?? 0)
+    await this.repairs.watch.open(trace, recovered.restored.log?.lastIndex ?? 0)
     return { ...recovered, restored: trace.withApplied(recovered.restored) }
   }
 
@@ -182,7 +175,7 @@ export class CheckpointManager implements StateKeeper {
   read<Result>(query: () => Result): Result {
     const { life, view } = this.#context
     const isEmpty = view.position.value.index === 0 && (this.#expectsData || view.leader.value === undefined)
-    if (this.isStateLost) throw new MosaikError('ERR_OFFLINE', `this member cannot answer: ${this.whyDamaged}`)
+    if (this.repairs.isStateLost) throw new MosaikError('ERR_OFFLINE', `this member cannot answer: ${this.repairs.whyDamaged}`)
     if (!life.isRunning || !this.#disk.isOpen || isEmpty)
       throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await network.ready(), or make a strong query')
     try {
@@ -197,11 +190,6 @@ export class CheckpointManager implements StateKeeper {
     }
   }
 
-  survives(error: Error): boolean {
-    const { state } = this.#context
-    return state !== undefined && this.#damage.loseState(error, state.log.configuration)
-  }
-
   changeRules(from: number, to: number, timeOf: (version: number) => AgreedTime): void {
     for (let version = from + 1; version <= to; version++) this.#disk.applyRules(version, timeOf(version))
   }
@@ -214,8 +202,7 @@ export class CheckpointManager implements StateKeeper {
   clear(): void {
     this.#disk.receiver().commit()
     this.#context.applier.startAt(0)
-    this.#damage.onStateReplaced()
-    this.watch.release()
+    this.repairs.onStateReplaced()
     this.#root = ''
     this.#expectsData = true
   }
@@ -259,10 +246,10 @@ export class CheckpointManager implements StateKeeper {
 
   /** Writes a checkpoint. It throws rather than rejects, so that no further command is applied after a failure. */
   take(meta: SnapshotMeta): Promise<TakenSnapshot | undefined> {
-    if (this.isStateLost) return Promise.resolve(undefined)
+    if (this.repairs.isStateLost) return Promise.resolve(undefined)
     const root = this.#nextRoot()
     this.#write({ ...meta, root })
-    this.watch.onCheckpoint(meta.index)
+    this.repairs.watch.onCheckpoint(meta.index)
     this.counts.taken++
     this.#shortenLog()
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
@@ -319,7 +306,7 @@ export class CheckpointManager implements StateKeeper {
     if (frame.type !== 'ask') this.#incoming.answer(peer, frame)
     else if (frame.part === DAMAGED_PART) this.#damage.suspect(this.signal)
     else if (Object.values<number>(POLL_PARTS).includes(frame.part))
-      this.watch.receive(peer, frame.index, frame.part, this.newest?.meta.index ?? 0)
+      this.repairs.watch.receive(peer, frame.index, frame.part, this.newest?.meta.index ?? 0)
     else this.#sender.ask(peer, frame.index, frame.part)
   }
 
@@ -328,12 +315,11 @@ export class CheckpointManager implements StateKeeper {
     this.room.tick(now)
     this.#removedData.tick(now)
     this.#aside.tick(now)
-    this.watch.tick(this.signal)
-    if (this.#damage.error !== undefined || this.watch.fetchFrom !== undefined) this.#repair(now)
+    this.repairs.tick(now, this.signal)
     this.#shortenLog()
     this.#differences.tick(now, this.newest?.meta)
     env.metrics.onDisk(this.describe(), state !== undefined && isDisputed(state))
-    if (state?.leading === undefined || this.watch.isHeld) return
+    if (state?.leading === undefined || this.repairs.watch.isHeld) return
     if (!this.hasUnsavedChanges || now < (this.#markAt ??= now + MARK_MS)) return
     this.#markAt = undefined
     incarnation?.runner.submit({ type: 'snapshot-due' })
@@ -407,33 +393,10 @@ export class CheckpointManager implements StateKeeper {
     receiver.commit()
   }
 
-  /** Fetches a state in place of a damaged or held one. The core takes no part: the member starts again from that state and its own log. */
-  #repair(now: number): void {
-    const { env, incarnation, state, life } = this.#context
-    const { fetchFrom } = this.watch
-    const offered = fetchFrom === undefined ? state?.snapshot : state && metaOf(state, fetchFrom, '')
-    if (state === undefined || offered === undefined || now < this.#repairAt) return
-    this.#repairAt = now + 2 * env.settings.timing.electionTimeout
-    if (state.leading !== undefined && this.isRepairing) incarnation?.runner.submit({ type: 'transfer' })
-    const lineage = state.lineage?.id
-    const peers = (): PeerId[] => snapshotSources(state)
-    if (this.#incoming.purpose !== undefined || peers().length === 0) return
-    const onFetched = async (transfer: IncomingTransfer): Promise<void> => {
-      const { meta, term } = transfer.head as TransferHead
-      if (state !== this.#context.state || state.lineage?.id !== lineage || state.term < term) return
-      this.#install(transfer)
-      this.#write(meta)
-      life.reload('a whole state has arrived')
-    }
-    const onError = (error: Error): void => this.#context.fail(error)
-    this.#incoming.begin({ purpose: 'repair', offered, lineage, peers, onFetched, onGivenUp: () => {}, onError }, this.signal)
-  }
-
   #install(transfer: IncomingTransfer): void {
     this.#outgoing.close()
     this.#load(transfer.commit())
-    this.#damage.onStateReplaced()
-    this.watch.release()
+    this.repairs.onStateReplaced()
     this.#differences.onFetched()
     this.counts.installed++
   }

@@ -219,10 +219,10 @@ export class EffectExecutor {
 
   #apply(entries: readonly Span[]): Steps<void> | void {
     const last = entries.at(-1)
-    if (last === undefined || this.#context.snapshots.isStateLost === true) return
+    const { repairs } = this.#context.snapshots
+    if (last === undefined || repairs?.isStateLost === true) return
     if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
-    const { watch } = this.#context.snapshots
-    if (watch?.covers(entries[0] as Span, last) === true) return this.#applyWatched(entries, watch)
+    if (repairs?.watch.covers(entries[0] as Span, last) === true) return this.#applyWatched(entries, repairs.watch)
     const slice = this.#applySlice(entries, 0)
     if (slice !== entries.length) return this.#applyRest(entries, slice)
   }

@@ -162,7 +162,7 @@ class RunningIncarnation implements Incarnation {
       },
       onFailed: (error) => context.fail(error),
     })
-    const proposals = new ProposalGate(this.core.state, context.leadership, () => context.snapshots.isStateLost === true)
+    const proposals = new ProposalGate(this.core.state, context.leadership, () => context.snapshots.repairs?.isStateLost === true)
     this.runner = new Runner({
       core: this.core,
       clock,
@@ -316,8 +316,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   whyStuck(): string | undefined {
-    const { snapshots } = this.#context
-    if (snapshots.isRepairing === true) return snapshots.whyDamaged
+    const { repairs } = this.#context.snapshots
+    if (repairs?.isRepairing === true) return repairs.whyDamaged
     return explainStoreHang(this.core.state) ?? explainLag(this.#lag, this.core.state)
   }
 

@@ -180,7 +180,7 @@ export class GroupMember implements DriverContext {
 
   /** Like `whyNotReady`, but a damaged state counts too. The node's readiness follows this. */
   whyNotServing(): string | undefined {
-    return this.snapshots.whyDamaged ?? this.whyNotReady()
+    return this.snapshots.repairs?.whyDamaged ?? this.whyNotReady()
   }
 
   logReadiness(): void {
@@ -273,7 +273,7 @@ export class GroupMember implements DriverContext {
   fail(error: Error): void {
     // During a move to another lineage, memory holds work that a second start would repeat or lose.
     const mayReopen = this.incarnation !== undefined && !this.isHandingOver
-    if (mayReopen && !this.shutdown.hasBegun && this.ended === undefined && this.snapshots.survives?.(error) === true)
+    if (mayReopen && !this.shutdown.hasBegun && this.ended === undefined && this.snapshots.repairs?.survives(error) === true)
       return this.life.reload('its state is damaged')
     // A voter in memory counts its entries before they are stored, so it must never return without them.
     this.life.fail(error, mayReopen && this.env.store.durable && !this.shutdown.hasBegun)
@@ -413,7 +413,7 @@ export class GroupMember implements DriverContext {
     this.logReadiness()
     if (incarnation === undefined) return false
     if (!incarnation.runner.takeActivity()) {
-      if (this.snapshots.hasUnsavedChanges || this.snapshots.whyDamaged !== undefined) return false
+      if (this.snapshots.hasUnsavedChanges || this.snapshots.repairs?.whyDamaged !== undefined) return false
       const isSettled = this.readiness.phase === 'ready' && this.readiness.awaited.size === 0 && !this.isHandingOver
       return isSettled && this.calls.size + this.calls.parked + this.reads.size === 0 && incarnation.canQuiesce(heard)
     }

@@ -35,13 +35,8 @@ export interface StateKeeper {
   readonly hasUnsavedChanges: boolean
   /** Size of the machine's own files, in bytes. */
   readonly diskBytes: number
-  /** Set while the machine's files are known to be damaged, or its state awaits the rejection of an entry. */
-  readonly whyDamaged?: string | undefined
-  /** Whether a damaged state is out of use, or about to be. */
-  readonly isRepairing?: boolean
-  /** Whether no entry may be applied until the state has been fetched. */
-  readonly isStateLost?: boolean
-  readonly watch?: EntryWatch
+  /** Absent for a machine in memory, which starts again from its store. */
+  readonly repairs?: StateRepairs
   /** Absent for a machine on disk, which cannot merge. */
   readonly contributions?: StoredContributions
   describe(): Pick<GroupDescription, 'stateBytes' | 'engine' | 'transfer' | 'setAside'>
@@ -52,8 +47,6 @@ export interface StateKeeper {
   installStored(meta: SnapshotMeta): Promise<Contribution[]>
   /** Runs a query. Throws `ERR_OFFLINE` while the machine holds no state of the group. */
   read<Result>(query: () => Result): Result
-  /** Returns true if `error` has cost only the machine's state, which the member can fetch once it has started again. */
-  survives?(error: Error): boolean
   /** Called with the last entry of each applied batch, before its position is published. */
   onApplied?(term: number, index: number): void
   /** Returns the error with which a diverged member stops, if another fetch would not help. */
@@ -94,6 +87,19 @@ export interface StoredContributions {
   encode(): Promise<StoredChunks>
   /** Throws `ERR_STORAGE`. */
   read(): Promise<Contribution[]>
+}
+
+/** Brings back a state on disk that is damaged, or that is stuck at an entry. */
+export interface StateRepairs {
+  /** Set while the machine's files are known to be damaged, or its state awaits the rejection of an entry. */
+  readonly whyDamaged: string | undefined
+  /** Whether a damaged state is out of use, or about to be. */
+  readonly isRepairing: boolean
+  /** Whether no entry may be applied until the state has been fetched. */
+  readonly isStateLost: boolean
+  readonly watch: EntryWatch
+  /** Returns true if `error` has cost only the machine's state, which the member can fetch once it has started again. */
+  survives(error: Error): boolean
 }
 
 /** Applies the entries at which a member may get stuck, or which an operator rejects. */
