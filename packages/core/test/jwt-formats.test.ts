@@ -29,6 +29,24 @@ it.each(Object.entries({ ES256: 'P-256', ES384: 'P-384', ES512: 'P-521', ES256K:
   },
 )
 
+it.each(['#', '# ', '//', '; ', '  # ', '> ', 'REM '])('ignores a PEM key that is commented out with %j', (mark) => {
+  const [old, current] = [0, 1].map(() => generateKeyPairSync('ed25519'))
+  const [oldPublic, oldPrivate, pem] = [old.publicKey, old.privateKey, current.publicKey].map((key) => formats(key)[1])
+  const comments = [oldPublic, oldPrivate].flatMap((text) => [
+    text.replaceAll(/^(?=.)/gm, mark),
+    ...(/[#/;]/.test(mark) ? [mark + text, `${mark}KEY="${text.replaceAll('\n', '\\n')}"\n`] : []),
+  ])
+  const expected = signatureOf({ alg: 'EdDSA', key: pem })
+  for (const comment of comments) {
+    expect(() => signatureOf({ alg: 'EdDSA', key: comment }), comment).toThrow('not a readable key')
+    for (const text of [comment + pem, pem + comment, `${comment}# the new key\nKEY="${pem}"`]) {
+      const ends = ['\r\n', '\r', '\\n'].map((end) => text.replaceAll('\n', end))
+      for (const key of [text, ...ends, text.replaceAll(/^/gm, '\t'), `\ufeff${text}`, Buffer.from(`\ufeff${text}`, 'utf16le')])
+        expect(signatureOf({ alg: 'EdDSA', key }), String(key)).toBe(expected)
+    }
+  }
+})
+
 it('a secret may be a JWK or a KeyObject', () => {
   const secret = createSecretKey(Buffer.alloc(32, 7))
   for (const key of [secret, secret.export({ format: 'jwk' })])
@@ -63,6 +81,9 @@ it('takes the usable keys of a key set', () => {
   const others = [
     { kty: 'RSA', alg: 'RS256', n: 'AQAB', e: 'AQAB' },
     { ...key, use: 'enc' },
+    { ...generateKeyPairSync('ed448').publicKey.export({ format: 'jwk' }), alg: 'EdDSA' },
+    { kty: 'EC', crv: 'brainpoolP256r1', alg: 'ES256', x: 'AQAB', y: 'AQAB' },
+    { kty: 'AKP', alg: 'EdDSA', pub: 'AQAB' },
   ]
   expect(jwtValidator({ keys: [...others, key] }).signature).toBe(signatureOf({ alg: 'EdDSA', key }))
   expect(() => jwtValidator({ keys: others })).toThrow('unsupported algorithms')

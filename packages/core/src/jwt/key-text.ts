@@ -9,11 +9,11 @@ export function keyFileText(bytes: Uint8Array): string {
   return new TextDecoder(bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8').decode(bytes)
 }
 
-/** Returns the JWK in a text, or its PEM without indentation and escapes, or undefined if it has neither. */
+/** Returns the JWK in a text, or its PEM without comments, indentation and escapes, or undefined if it has neither. */
 export function parseKeyText(text: string): Readonly<Record<string, unknown>> | string | undefined {
-  const blocks = [...text.matchAll(PEM_BLOCK)].map(
-    ([, begin, body = '', end]) => `${begin}\n${body.replaceAll(/\\+[nr]|\s/g, '')}\n${end}\n`,
-  )
+  const blocks = [...text.matchAll(PEM_BLOCK)]
+    .filter((block) => !isCommentedOut(block))
+    .map(([, begin, body = '', end]) => `${begin}\n${body.replaceAll(/\\+[nr]|\s/g, '')}\n${end}\n`)
   if (blocks.length > 0) return blocks.join('')
   try {
     const value: unknown = JSON.parse(text.trim())
@@ -21,6 +21,16 @@ export function parseKeyText(text: string): Readonly<Record<string, unknown>> | 
   } catch {
     return undefined
   }
+}
+
+/** Whether a block's first line starts with a usual comment mark, or its first and last lines have the same prefix. */
+function isCommentedOut({ input, index, 2: body = '' }: RegExpExecArray): boolean {
+  const prefix = lastLine(input.slice(0, index))
+  return /^(?:#|\/\/|;)/.test(prefix) || (prefix !== '' && prefix === lastLine(body))
+}
+
+function lastLine(text: string): string {
+  return (text.split(/\\[nr]|[\n\r]/).at(-1) ?? '').trim()
 }
 
 /** Whether a text holds a certificate, a public key or a set of them, even a damaged PEM. */
