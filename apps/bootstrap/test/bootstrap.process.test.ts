@@ -8,7 +8,7 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { createNetwork, peerIdOf, randomId, secretKey, uniqueId } from '@mosaik/node'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 
 // A process loads all sources before it prints anything.
@@ -38,6 +38,18 @@ async function bootstrap(flags: readonly string[], env: Record<string, string> =
 }
 
 describe('mosaik-bootstrap', () => {
+  // These two start first, so that the 10 s before the warning pass during the other tests.
+  const lonely: typeof running = []
+  beforeAll(async () => {
+    for (const flags of [[], ['--peers', '127.0.0.1:1']]) {
+      await bootstrap(['--listen', '/ip4/127.0.0.1/tcp/0', ...flags])
+      lonely.push(...running.splice(0))
+    }
+  }, 60_000 * TIME_FACTOR)
+  afterAll(() => {
+    for (const child of lonely) child.kill('SIGKILL')
+  })
+
   it.each(['/ip4/127.0.0.1/udp/0/quic-v1', '/ip4/127.0.0.1/tcp/0'])(
     'prints who it is and where, introduces peers on %s, and leaves on SIGTERM',
     async (listen) => {
@@ -145,5 +157,13 @@ describe('mosaik-bootstrap', () => {
     expect(await once(child, 'exit')).toEqual([0, null])
     latencyBound(performance.now() - begun, 5_000)
     endless.destroy()
+  })
+
+  it('warns that it is alone only if it was given peers', async () => {
+    const [first, joining] = lonely
+    const lines = createInterface({ input: joining.stderr })[Symbol.asyncIterator]()
+    while (!(await lines.next()).value.includes('no other node of this network has been found'));
+    first.kill('SIGTERM')
+    expect(await text(first.stderr)).toBe('')
   })
 })

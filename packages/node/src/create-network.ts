@@ -146,7 +146,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
         await data?.close()
       },
     })
-    if (zeroConfig !== false && zeroConfig !== 'off') warnIfNoPeers(network)
+    if (zeroConfig !== false && zeroConfig !== 'off') warnIfNoPeers(network, discovery)
     closer?.watch(network)
     return network
   } catch (error) {
