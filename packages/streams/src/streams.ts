@@ -48,7 +48,7 @@ class NodeStreams implements Streams, PeerFollower {
   constructor(discovery: Discovery, options: StreamsOptions) {
     resolveBackoff('backoff', check.options('options', options).backoff)
     this.#backoff = { ...options.backoff }
-    this.#context = new StreamsContext(discovery)
+    this.#context = new StreamsContext(discovery, (stream) => this.#describeLocalWait(stream))
     this.#awaited = new AwaitedPeers(this.#context)
     this.#warnUnknown(STREAMS_OPTIONS, options)
     this.#acceptor = new SubscriptionAcceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
@@ -207,6 +207,17 @@ class NodeStreams implements Streams, PeerFollower {
 
   onConnected(peerId: PeerId): void {
     for (const consumer of this.#consumers) consumer.onConnected(peerId)
+  }
+
+  #describeLocalWait(stream: StreamId): string | undefined {
+    const producer = this.#producers.get(stream)
+    if (producer?.awaitsFirstConsumer !== true) return undefined
+    const local = [...this.#consumers].filter(({ id }) => id === stream)
+    if (local.length === 0 || local.some(({ settings }) => settings.includeLocal)) return undefined
+    // If a peer has either end of the stream, the wait may have another cause, such as a refusal.
+    const peers = [...this.#context.discovery.catalog.value]
+    if (peers.some(({ streams, consumed }) => streams.has(stream) || consumed?.has(stream) === true)) return undefined
+    return `a send to ${producer.name} waits, because its only consumer is on this node; set includeLocal on that consumer, or start one on another node`
   }
 
   #onInvited(peerId: PeerId): void {

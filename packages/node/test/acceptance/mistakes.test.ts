@@ -333,3 +333,20 @@ it('close() ends every call that is pending', async () => {
     expect([...pending]).toEqual([])
   })
 })
+
+it.each([0, 1])('a send whose only consumer is on the same node warns once, and names includeLocal: %d peers', async (peers) => {
+  await stage('local consumer', async ({ node, pass }) => {
+    const { logger, warnings } = listener()
+    const one = await node({ logger })
+    if (peers > 0) await node()
+    const Ticks = defineStream('ticks')
+    one.streams.consume(Ticks)
+    const producer = one.streams.produce(Ticks)
+    await pass(1_000)
+    const sends = Promise.all([producer.send(1), producer.send(2)])
+    await pass(60_000)
+    expect(warnings).toEqual([expect.stringMatching(/^a send to ticks waits, because its only consumer is on this node; set includeLocal/)])
+    one.streams.consume(Ticks, { includeLocal: true })
+    await sends
+  })
+})

@@ -1,4 +1,4 @@
-import { type CloseReason, CloseReasons, createLink, type PeerId, shortId } from '@mosaik/core'
+import { type CloseReason, CloseReasons, createLink, type PeerId, shortId, type StreamId } from '@mosaik/core'
 import { warnWhenLate } from '@mosaik/core/internal'
 import { type Discovery, PeerContext, type PeerEntry } from '@mosaik/discovery'
 import type { PeerRequirements } from '@mosaik/discovery/internal'
@@ -31,8 +31,12 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   /** Monotonic time at which the node's streams were created. */
   readonly createdAt: number = this.clock.monotonic()
 
-  constructor(discovery: Discovery) {
+  /** Returns the warning for a stream whose send waits while its only consumer is on this node, or else undefined. */
+  readonly #describeLocalWait: (stream: StreamId) => string | undefined
+
+  constructor(discovery: Discovery, describeLocalWait: (stream: StreamId) => string | undefined) {
     super(discovery, 'mosaik:streams', SYNC_MS)
+    this.#describeLocalWait = describeLocalWait
     this.metrics = new StreamMetrics(this.endpoint.metrics, shortId(this.endpoint.networkId))
     this.ticketRefusals = new TicketRefusals(this.logger, this.metrics)
     this.redialer = new Redialer(this.endpoint)
@@ -78,12 +82,15 @@ export class StreamsContext extends PeerContext implements ChannelContext {
 
   /**
    * Schedules a warning in case a wait takes too long. `what` returns the text of the warning, or undefined to suppress
-   * it. Returns a function that cancels the warning.
+   * it. Returns a function that cancels the warning. If only `includeLocal` is missing, both ends of the stream have the
+   * same text, which is logged once, also on a node without peers.
    */
-  warnIfLate(what: () => string | undefined): () => void {
+  warnIfLate(stream: StreamId, what: () => string | undefined): () => void {
     const { clock, logger } = this.endpoint
     const { catalog, bootstrapAddresses: bootstrap } = this.discovery
-    return warnWhenLate({ clock, logger, bootstrap, isAlone: () => catalog.value.size === 0, what })
+    const local = (): string | undefined => this.#describeLocalWait(stream)
+    const isAlone = (): boolean => catalog.value.size === 0 && local() === undefined
+    return warnWhenLate({ clock, logger, bootstrap, isAlone, what: () => local() ?? what() })
   }
 }
 

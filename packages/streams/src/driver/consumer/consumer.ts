@@ -108,6 +108,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     })
     this.when = this.#connectedPeers.when
     this.#cancelLateWarning = context.warnIfLate(
+      this.id,
       () =>
         `the consumer of ${this.#name} has found no producer for 10 s${this.#refusal}; a producer needs the same name and version in defineStream, and must run on another node unless the consumer sets includeLocal`,
     )

@@ -127,6 +127,11 @@ export class StreamProducer implements Producer<unknown> {
     return this.#name
   }
 
+  /** Whether a send waits while no consumer is subscribed. */
+  get awaitsFirstConsumer(): boolean {
+    return this.#fanout.isWaiting && this.#fanout.downstreams.length === 0
+  }
+
   /** Returns the peers that consume this stream and may subscribe, but have not yet. */
   missingPeers(): PeerId[] {
     const { downstreams } = this.#fanout
@@ -171,7 +176,7 @@ export class StreamProducer implements Producer<unknown> {
     const { signal } = options ?? {}
     const sent = this.#fanout.send(datum, signal)
     if (sent === TAKEN) return sent
-    if (!this.isOnline && this.#fanout.isWaiting) this.#cancelLateWarning ??= this.#context.warnIfLate(() => this.#describeStall())
+    if (!this.isOnline && this.#fanout.isWaiting) this.#cancelLateWarning ??= this.#context.warnIfLate(this.id, () => this.#describeStall())
     const wait = signal === undefined ? sent : explained(sent, signal, () => `waited to send; ${this.#fanout.describeBlocker()}`)
     return traced(wait, this.send, this.#context.clock)
   }
