@@ -29,14 +29,14 @@ export const COMMANDS: readonly Command[] = [
   },
   ...[
     'git clone <URL of this repository> ../mosaik',
-    'npx -y pnpm@12 --dir ../mosaik install',
-    'npx -y pnpm@12 --dir ../mosaik --filter=@mosaik/streams... build',
-    'npx -y pnpm@12 --dir ../mosaik --filter=@mosaik/streams... pack --pack-destination="$PWD/vendor"',
-    'npm install ./vendor/*.tgz',
+    'node ../mosaik/tools/install.ts streams',
+    'for archive in ./release/*.tgz; do npm publish "$archive" --registry=<URL of your registry>; done',
+    'npm install @mosaik/streams @mosaik/discovery @mosaik/libp2p',
     'npx esbuild main.ts --bundle --platform=node --outfile=main.cjs',
     'deno run --allow-net --allow-env --allow-read --allow-write --allow-sys --allow-ffi main.ts',
     'NODE_OPTIONS=--experimental-vm-modules npx jest',
   ].map((command) => ({ command, elsewhere: 'tools/test/install.process.test.ts' })),
+  { command: 'npx -y pnpm@12 release', elsewhere: 'it is the last step of pnpm verify' },
   { command: 'npx -y pnpm@12 demo', elsewhere: 'apps/orderbook/test/demo.smoke.test.ts' },
   ...[3001, 3002, 3003].map((port) => ({
     command: `MOSAIK_REPLICAS=3 PORT=${port} npx -y pnpm@12 start examples/express/server.ts`,

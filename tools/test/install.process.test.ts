@@ -1,11 +1,25 @@
 import { execFile } from 'node:child_process'
-import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  appendFileSync,
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
+import type { Project } from '../projects.ts'
 import { blocks } from './markdown.ts'
+import { startRegistry } from './registry.ts'
 import { describeToolchains } from './toolchains.ts'
 import { manifest, root } from './workspace.ts'
 
@@ -41,17 +55,89 @@ it('the repository installs from git and from a packed archive, and runs example
   await Promise.all([fromGit.runFirst(), fromArchive.runFirst()])
 })
 
-it('the commands of docs/installing.md install @mosaik/streams without Raft, and the program of its README runs', async () => {
-  const project = projects.create('streams-alone')
-  const commands = blocks.find(({ page, code }) => page === 'docs/installing.md' && code.includes('--filter=@mosaik/streams'))
-  await project.run('sh', '-ec', commands.code.replace('<URL of this repository>', repository.replace('git+', '')))
-  rmSync(join(project.path, '../mosaik'), { recursive: true })
+describe('one layer alone', () => {
+  const STREAMS = ['core', 'discovery', 'libp2p', 'streams']
+  const clone = join(projects.path, 'my projects/mosaik')
+  const [project, older] = ['new', 'older'].map((name) => projects.create(`my projects/${name}`))
+  const commandsWith = (text: string): string => blocks.find(({ page, code }) => page === 'docs/installing.md' && code.includes(text)).code
+  const expectStreams = async (each: Project, layers = STREAMS): Promise<void> => {
+    expect(readdirSync(join(each.path, 'node_modules/@mosaik')).toSorted()).toEqual(layers)
+    writeFileSync(join(each.path, 'main.ts'), blocks.find(({ page }) => page === 'packages/streams/README.md').code)
+    expect(await each.run('node', 'main.ts')).toBe('attic 34\n')
+  }
 
-  expect(readdirSync(join(project.path, 'node_modules/@mosaik')).toSorted()).toEqual(['core', 'discovery', 'libp2p', 'streams'])
-  writeFileSync(join(project.path, 'main.ts'), blocks.find(({ page }) => page === 'packages/streams/README.md').code)
-  expect(await project.run('node', 'main.ts')).toBe('attic 34\n')
-  const kibOf = async (each) => parseInt(await each.run('du', '-sk', 'node_modules'))
-  expect(await kibOf(project)).toBeLessThan(await kibOf(fromArchive))
+  beforeAll(async () => {
+    rmSync(join(project.path, 'package.json'))
+    await project.run('sh', '-ec', commandsWith('install.ts').replace('<URL of this repository>', repository.replace('git+', '')))
+  })
+
+  it('the commands of docs/installing.md install @mosaik/streams without Raft, and the program of its README runs', async () => {
+    await expectStreams(project)
+    const kibOf = async (each) => parseInt(await each.run('du', '-sk', 'node_modules'))
+    expect(await kibOf(project)).toBeLessThan(await kibOf(fromArchive))
+  })
+
+  it('the steps of release 0.10.0 work, a later run adds and updates layers, and npm ci needs no clone', async () => {
+    const steps = `npx -y pnpm@12 --dir ../mosaik install
+      npx -y pnpm@12 --dir ../mosaik --filter=@mosaik/streams... build
+      npx -y pnpm@12 --dir ../mosaik --filter=@mosaik/streams... pack --pack-destination="$PWD/vendor"
+      npm install ./vendor/*.tgz`
+    await older.run('sh', '-ec', steps)
+    await expectStreams(older)
+
+    appendFileSync(join(clone, 'packages/streams/src/index.ts'), 'export const isUpdated: boolean = true\n')
+    await older.run('node', '../mosaik/tools/install.ts', '@mosaik/functions')
+    expect(readdirSync(join(older.path, 'vendor'))).toHaveLength(5)
+
+    rmSync(clone, { recursive: true })
+    const colleague = projects.create('colleague')
+    for (const name of ['package.json', 'package-lock.json', 'vendor']) renameSync(join(older.path, name), join(colleague.path, name))
+    await colleague.run('npm', 'ci')
+    await expectStreams(colleague, [...STREAMS, 'functions'].toSorted())
+    expect(await colleague.run('node', '--print', "require('@mosaik/streams').isUpdated + ''")).toBe('true\n')
+  })
+
+  it('npm publishes an archive only to a registry that is named, from which the layers install', async () => {
+    await using registry = await startRegistry()
+    const publisher = projects.create('publisher')
+    cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
+    const archive = `mosaik-${manifest('.').version}.tgz`
+    cpSync(join(fromGit.path, archive), join(publisher.path, 'release', archive))
+    // The registry is also npm's default, so that a missing guard publishes nowhere else.
+    const shell = (line: string) => run('sh', ['-ec', line], { cwd: publisher.path, env: registry.environment(publisher.path) })
+
+    for (const name of [archive, 'mosaik-core-*.tgz'])
+      await expect(shell(`npm publish ./release/${name}`)).rejects.toThrow('none://name-your-registry-with--registry')
+    expect(registry.published()).toEqual([])
+
+    await shell(commandsWith('npm publish').split('\n')[1].replace('<URL of your registry>', registry.url))
+    expect(registry.published().toSorted()).toEqual([...STREAMS.map((name) => `@mosaik/${name}`), 'mosaik'])
+
+    const user = projects.create('from-registry')
+    writeFileSync(join(user.path, '.npmrc'), `@mosaik:registry=${registry.url}`)
+    await user.run('sh', '-ec', commandsWith('npm install @mosaik/streams'))
+    await expectStreams(user)
+  })
+
+  it.each([
+    ['a mistyped layer', ['stream'], {}, /^mosaik: "stream" is not a layer; choose from adapters, .* streams, /],
+    ['no layer', [], {}, /no layer is named, and .* has none to update; choose from /],
+    ['files without a package.json', ['streams'], { 'app/main.ts': '' }, /app has no package.json; .*npm init/],
+    ['a damaged package.json', ['streams'], { 'app/package.json': '{' }, /package.json is not valid JSON/],
+    ['a workspace of pnpm', ['streams'], { 'pnpm-lock.yaml': '' }, /pnpm-lock.yaml shows that this project uses pnpm, .*own registry/],
+    ['Yarn', ['streams'], { 'app/package.json': '{ "packageManager": "yarn@4.0.0" }' }, /uses yarn/],
+    ['the clone', ['streams'], { 'app/package.json': '{ "name": "mosaik" }', 'app/tools/install.ts': '' }, /is the clone/],
+  ])('the installer refuses %s, and changes nothing', async (name, words, files, message) => {
+    const directory = join(projects.path, name)
+    for (const path of ['app/.keep', ...Object.keys(files)]) {
+      mkdirSync(dirname(join(directory, path)), { recursive: true })
+      writeFileSync(join(directory, path), files[path] ?? '')
+    }
+    const before = readdirSync(directory, { recursive: true })
+    const installed = run(process.execPath, [join(root, 'tools/install.ts'), ...words], { cwd: join(directory, 'app') })
+    await expect(installed).rejects.toMatchObject({ code: 1, stdout: '', stderr: expect.stringMatching(message) })
+    expect(readdirSync(directory, { recursive: true })).toEqual(before)
+  })
 })
 
 it('a stack trace leads to code with its names, below the name of its source file', async () => {

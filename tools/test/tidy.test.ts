@@ -151,6 +151,14 @@ describe('the whole repository', () => {
     expect(hits).toEqual([])
   })
 
+  it('has no package that npm would publish to its default registry', () => {
+    const open = files('package.json', '{packages,apps}/*/package.json', '{bench,site,tools}/package.json').filter((path) => {
+      const about = manifest(dirname(path))
+      return about.private !== true && about.publishConfig?.registry !== 'none://name-your-registry-with--registry'
+    })
+    expect(open).toEqual([])
+  })
+
   it('has exact versions, in one place', () => {
     const loose = files('package.json', '{packages,apps}/*/package.json', '{bench,site,tools}/package.json').flatMap((path) => {
       const { dependencies = {}, devDependencies = {} } = manifest(dirname(path))

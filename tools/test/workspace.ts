@@ -17,6 +17,7 @@ export function read(path: string): string {
 export interface Manifest {
   readonly name: string
   readonly private?: boolean
+  readonly publishConfig?: { readonly registry?: string }
   readonly version?: string
   readonly license?: string
   readonly type?: string
