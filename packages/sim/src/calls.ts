@@ -46,7 +46,7 @@ export function isRejectedForFlaw({ flaw, signal }: CallConditions, error: unkno
  */
 export function checkEnd(
   call: Promise<unknown>,
-  limits: CallConditions & { readonly mayEndEarly?: (error: Error) => boolean },
+  limits: CallConditions & { readonly mayEndEarly?: () => boolean },
   clock: Pick<Clock, 'monotonic'>,
   fail: (problem: string) => void,
 ): void {
@@ -59,7 +59,7 @@ export function checkEnd(
     const isTimedOut = MosaikError.is(error, 'ERR_OFFLINE') || (MosaikError.is(error, 'ERR_UNKNOWN') && error.message.includes('deadline'))
     const reason: unknown = signal?.reason
     if (flaw !== undefined && (hasSucceeded || now > began)) fail(`was ${flaw} from the start, but was not rejected at once`)
-    else if (isTimedOut && now < began + timeout - 1 && limits.mayEndEarly?.(error) !== true)
+    else if (isTimedOut && now < began + timeout - 1 && limits.mayEndEarly?.() !== true)
       fail(`timed out after ${Math.round(now - began)} ms, although its timeout is ${timeout} ms`)
     else if (reason instanceof GivenUp && now > Math.max(began, reason.at)) fail(`ended ${now - reason.at} ms after its signal aborted`)
   }

@@ -30,7 +30,7 @@ interface RelatedRun {
   readonly world: { readonly clock: Pick<Clock, 'after'> }
   violate(rule: keyof typeof RELATED_RULES, what: string): void
   count(what: (typeof RELATED_COUNTS)[number]): void
-  readonly interruptions?: { waitBehind(write: Promise<unknown>): void }
+  readonly interruptions?: { waitBehind(write: Promise<unknown>, writer: string): void }
 }
 
 interface Participant {
@@ -173,7 +173,7 @@ export class RelatedCalls {
     this.#loadsCatalog = false
     const { db } = program
     const write = db.writer(Catalog, { copy: false }).extend(Array.from({ length: 40 }, (_, i) => [i, new Uint8Array(100_000)] as const))
-    this.#run.interruptions?.waitBehind(write)
+    this.#run.interruptions?.waitBehind(write, program.name)
     await write
     program.catalog = { handle: db.writer(Catalog), after: this.#ids }
     await Promise.all([place(), place(), program.catalog.handle.clear()])

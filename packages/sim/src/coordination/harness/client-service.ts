@@ -16,7 +16,7 @@ export class ClientServiceOracle {
   /** The reachable leader's lineage and term with the client's lineage, and the virtual time since which they are unchanged. */
   #offer: { readonly key: string; readonly since: number } | undefined
   #offlineSince = Infinity
-  /** Virtual time of the last broken connection during a large write. Such a write starts over, and later calls wait behind it. */
+  /** Virtual time of the last broken connection during this client's own large write. Such a write starts over, and later calls wait behind it. */
   #resentAt = 0
 
   constructor(run: CoordinationRun, client: CoordinationMember) {
@@ -28,7 +28,7 @@ export class ClientServiceOracle {
     const { now, faults, interruptions } = this.#run
     const client = this.#client
     this.#offlineSince = client.handle.isOnline ? Infinity : Math.min(this.#offlineSince, now)
-    if (interruptions.hadLargeWriteAt(faults.brokenAt(client))) this.#resentAt = faults.brokenAt(client)
+    if (interruptions.hadLargeWriteAt(faults.brokenAt(client), client.name)) this.#resentAt = faults.brokenAt(client)
     const leader = this.#reachableLeader(running)
     if (leader === undefined) return void (this.#offer = undefined)
     const key = `${leader.lineage} ${leader.handle.group.term} ${client.lineage}`
@@ -47,9 +47,8 @@ export class ClientServiceOracle {
     const client = this.#client
     if (client.hasStoodStill || faults.hasSlowPath) return undefined
     const near = running.filter((each) => !each.isClient && !each.hasStoodStill && each.handle.isOnline && !faults.separates(client, each))
-    // A lineage that has ended takes no calls. If its successor has lost its leader, no replica can serve the client.
-    if (near.every(({ handle: { group } }) => !group.isLeader || group.status().missing?.includes('has ended in a merge') === true))
-      return undefined
+    // A lineage that has ended takes no calls. If the faults have taken its successor's leader, no replica can serve the client.
+    if (near.every(({ handle, yields, lineage }) => !handle.group.isLeader || yields.hasEnded(lineage))) return undefined
     return near.find(({ handle: { group } }) => {
       const voters = group.isLeader ? group.members.value.filter(({ standing }) => standing === 'voter') : []
       return 2 * voters.filter(({ peerId }) => near.some(({ endpoint }) => endpoint.id === peerId)).length > voters.length

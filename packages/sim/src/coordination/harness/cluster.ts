@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import type { Logger } from '@mosaik/core'
-import { type Collection, fileLog, MosaikError, networkOn } from '@mosaik/node'
+import { type Collection, fileLog, memoryLog, MosaikError, networkOn } from '@mosaik/node'
 import { CopyOracle } from '../../copies.ts'
 import { type Opener, openerOf } from '../../form.ts'
 import { RelatedCalls } from '../../related-calls.ts'
@@ -10,6 +10,7 @@ import { CHECK_MS, type MachineClock } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
 import { CLOCK_DRIFT, CLOCK_SKEW_MS, LONG_CLOSE_MS } from './plan.ts'
 import type { CoordinationRun } from './run.ts'
+import { YieldWatch } from './yield-watch.ts'
 
 /** Time within which the members notice a kill, in ms. */
 const NOTICED_MS = 2_500
@@ -92,11 +93,14 @@ export class CoordinationCluster {
     checkDerivedState(run, name, network)
     const wantsCopy = plan.clients[place - plan.voters - plan.observers]
     const [isClient, hasCopy] = [wantsCopy !== undefined, wantsCopy !== false || this.#workload.needsCopy === true]
+    const yields = new YieldWatch()
     const open = openerOf(network, run.isInDatabase && 'shop', {
       leaseTimeout: plan.leaseMs,
       retention: { entries: plan.logEntries },
       ...(plan.storage === 'disk' &&
-        !isClient && { storage: fileLog('/log', { disk: world.disk(`n${place}`).mount({ clock: endpoint.clock }) }) }),
+        !isClient && { storage: yields.watch(fileLog('/log', { disk: world.disk(`n${place}`).mount({ clock: endpoint.clock }) })) }),
+      // The watch decodes every entry, and only the oracle for clients needs it.
+      ...(plan.storage === 'memory' && !isClient && plan.clients.length > 0 && { storage: yields.watch(memoryLog()) }),
       ...(plan.quorum !== undefined && { quorum: plan.quorum }),
       ...(isClient ? { client: true } : place >= plan.voters && { preference: 'observer' as const }),
     })
@@ -108,7 +112,7 @@ export class CoordinationCluster {
       return opened
     }, hasCopy)
     isOpening = false
-    const member = Object.assign(new CoordinationMember(run, name, network, handle), { isClient, hasCopy })
+    const member = Object.assign(new CoordinationMember(run, name, network, handle), { isClient, hasCopy, yields })
     this.members[place] = member
     member.spawn(() => this.#followEvents(member))
     this.related?.watch(network.database('shop'))

@@ -42,7 +42,7 @@ export class Interruptions {
   readonly #run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
   /** The periods in which renewals have waited in the log behind a write of megabytes. */
-  readonly #largeWrites: Pick<Interruption, 'from' | 'to' | 'hasForked'>[] = []
+  readonly #largeWrites: (Pick<Interruption, 'from' | 'to' | 'hasForked'> & { readonly writer: string })[] = []
   #faultsEndAt = 0
   /** The period in which all processes were stopped, after a steady one. */
   #downtime = { from: 0, to: 0 }
@@ -133,15 +133,15 @@ export class Interruptions {
   }
 
   /** Records that the log carries a large write. That excuses the loss of a lease only if it takes as long as an interruption must. */
-  waitBehind(write: Promise<unknown>): void {
-    const period = { from: this.#run.now, to: this.#run.now + WRITE_MS, hasForked: false }
+  waitBehind(write: Promise<unknown>, writer: string): void {
+    const period = { from: this.#run.now, to: this.#run.now + WRITE_MS, hasForked: false, writer }
     this.#largeWrites.push(period)
     const end = (): void => void (period.to = this.#run.now)
     write.then(end, end)
   }
 
-  hadLargeWriteAt(time: number): boolean {
-    return this.#largeWrites.some(({ from, to }) => from <= time && time <= to)
+  hadLargeWriteAt(time: number, name: string): boolean {
+    return this.#largeWrites.some(({ from, to, writer }) => writer === name && from <= time && time <= to)
   }
 
   /** Records a fault that begins now and lasts for `ms`. */

@@ -4,6 +4,7 @@ import type { Draw } from '../../draw.ts'
 import type { FaultTarget } from '../../node-faults.ts'
 import { CHECK_MS } from './interruptions.ts'
 import type { CoordinationRun } from './run.ts'
+import type { YieldWatch } from './yield-watch.ts'
 
 /** How a call has ended. A `refused` call has no effect, and one whose outcome is `unknown` may have. */
 export type CallEnd<T> = { readonly type: 'returned'; readonly value: T } | { readonly type: 'refused' | 'unknown' }
@@ -20,6 +21,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   readonly network: Network
   readonly handle: Handle
   readonly draw: Draw
+  declare readonly yields: YieldWatch
   /** Whether the process is a client of the database. */
   isClient = false
   /** False for a client that opens its collections with `copy: false`, if their kind allows that. */

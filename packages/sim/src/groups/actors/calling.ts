@@ -47,12 +47,14 @@ export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
  * Checks that `call` does not fail because of another call's deadline, abort signal or command. Returns the same
  * promise.
  */
-export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise<T>, what: string, limits: CallConditions): Promise<T> {
-  // A client does not repeat a query whose replica has gone silent and then away. Only the faults can cause that.
-  const isUnderFaults = sim.phase === 'safety'
-  const mayEndEarly = (error: Error): boolean =>
-    isUnderFaults && error.message.startsWith('this query or another call may have blocked its member')
-  checkEnd(call, { ...limits, mayEndEarly }, run.proc.endpoint.clock, (problem) =>
+export function checkIsolation<T>(
+  sim: MembersSim,
+  run: MemberRun,
+  call: Promise<T>,
+  what: string,
+  limits: Parameters<typeof checkEnd>[1],
+): Promise<T> {
+  checkEnd(call, limits, run.proc.endpoint.clock, (problem) =>
     sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} ${problem}`),
   )
   return call

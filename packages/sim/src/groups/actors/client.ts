@@ -127,7 +127,13 @@ export async function read(
   // A member refuses weak queries at once while its machine on disk is empty, or is opening. In the latter case it knows no lineage.
   const isEmpty = run.isOnDisk && !run.isClient && (run.applied.index === 0 || run.group.lineage === undefined)
   const mayRefuse = (!isStrong && isEmpty) || run.mayLackState
-  const work = (mayRefuse ? query : checkIsolation(sim, run, query, what, limits)).then(
+  const began = sim.now
+  // A client does not repeat a query whose replica has gone silent and then away.
+  const mayEndEarly = (): boolean => {
+    const dead = sim.machines.flatMap(({ proc }) => (proc?.state === 'crashed' ? proc.peerId : []))
+    return run.isClient && sim.lostReplicas.hasLost(run.proc.endpoint, began, dead)
+  }
+  const work = (mayRefuse ? query : checkIsolation(sim, run, query, what, { ...limits, mayEndEarly })).then(
     ({ result: seen, index }) => {
       const member = run.isClient ? `client of ${seen.lineage}` : run.memberId
       const reading = { run, key, isStrong, calledAt, endedAt: sim.moment(), index, seen, lineage: seen.lineage, member }

@@ -13,6 +13,7 @@ import type { GroupPlan, GroupsPlan } from '../plan/types.ts'
 import { consensusOf } from './consensus.ts'
 import { DiskFaults } from './disk-faults.ts'
 import { diskLog, diskOf, followGroup, groupEventText } from './lifecycle.ts'
+import { LostReplicas } from './lost-replicas.ts'
 import { type MemberCall, type MemberMachine, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
 /** The callbacks through which an invariant observes members that run the simulation's register state machine. */
@@ -138,6 +139,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   readonly readings: RegisterReading[] = []
   /** Set before the first process starts, if the plan has bad days. */
   badDays: BadDayHooks | undefined
+  readonly lostReplicas: LostReplicas = new LostReplicas(this.world)
   readonly #files = new Map<string, ModelFile>()
 
   constructor(plan: GroupsPlan, onLine?: (line: string) => void) {
@@ -152,6 +154,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   }
 
   enter(proc: MemberProcess): Groups {
+    if (proc.machine.plan.client !== undefined) this.lostReplicas.watch(proc.endpoint)
     const reject = this.badDays?.stuckEntry?.reject
     const groups = createGroups(proc.discovery, reject === undefined ? {} : { reject })
     for (const plan of this.plan.groups) this.#join(groups, proc, plan)
