@@ -1,6 +1,7 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { cbor } from '@mosaik/core'
+import { simWorld } from '@mosaik/node/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { statementMachine } from '../../src/sql/driver/machine.ts'
 import { contents, manyRows, saved, temporary } from '../support.ts'
@@ -9,8 +10,8 @@ const A = ['a', 1]
 const B = ['b', 1]
 const statements = (script) => script.split('; ').map((sql) => [sql, [], 1_000, sql.slice(0, 99)])
 
-function member(schema) {
-  const machine = statementMachine(undefined)
+function member(schema, clock) {
+  const machine = statementMachine(clock)
   const directory = temporary()
   let index = 0
   const apply = (command, context = {}) => machine.apply(command, { index: ++index, ...context })
@@ -127,6 +128,27 @@ it('continues a trial only after the write that the caller names', () => {
   expect(next('SELECT v FROM t', 'another')).toBe('resend')
   expect(next(insert, insert).failure[0]).toBe(2067)
   expect(next('SELECT v FROM t', insert)).toBe('resend')
+})
+
+const LONG_TRIAL = Array.from({ length: 40 }, (_, i) => `INSERT INTO t VALUES (${i})`).join('; ')
+const COUNT = ['read', statements('SELECT count(*) FROM t')]
+
+it.each([[['leave', A]], [['evict', A, 0]]])('lets no read wait for a trial after %j', (command) => {
+  const { machine, apply, attempt } = member('CREATE TABLE t (v)')
+  apply(['begin', A])
+  attempt(LONG_TRIAL)
+  apply(command)
+  expect(machine.query(COUNT)).toMatchObject({ results: [[['count(*)'], [''], [[0]], 0, null]] })
+})
+
+it('sends back a waiting read if the file is replaced meanwhile', async () => {
+  await using world = simWorld({ seed: 1 })
+  const { machine, apply, attempt } = member('CREATE TABLE t (v)', world.clock)
+  apply(['begin', A])
+  attempt(LONG_TRIAL)
+  const read = machine.query(COUNT)
+  machine.receiver().commit()
+  expect(await world.run(() => read)).toBe('resend')
 })
 
 it('keeps the queue through a restart, limits it, and evicts only a writer that has not moved', async () => {

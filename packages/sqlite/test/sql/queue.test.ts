@@ -1,3 +1,4 @@
+import { MosaikError } from '@mosaik/core'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { GuardedConnection } from '../../src/driver/connection.ts'
 import { codeOf, column, withPods } from './pods.ts'
@@ -108,6 +109,39 @@ it('does not commit after a ROLLBACK TO that got no answer', () =>
     await expect(tx.execute('ROLLBACK TO a')).rejects.toThrow('offline')
     await expect(tx.commit()).rejects.toThrow('offline')
     expect(await column(a.sql, 'SELECT v FROM t')).toEqual([])
+  }))
+
+it('ends a transaction whose earlier writes fail when a member repeats them', () =>
+  whileHeld(async ({ a, x, tx, timed }) => {
+    vi.spyOn(x.sql.group, 'query').mockResolvedValueOnce({ result: { results: [], failure: [13, 'no room', null] }, index: 0 })
+    expect([await codeOf(tx.execute(INSERT)), await codeOf(tx.commit())]).toEqual(['SQLITE_FULL', 'SQLITE_FULL'])
+    expect(await timed(a.sql.execute(INSERT))).toBeLessThan(100)
+    expect(await column(a.sql, 'SELECT v FROM t')).toEqual([1])
+  }))
+
+it('asks the leader before a member without a state reports an eviction', () =>
+  whileHeld(async ({ a, tx }) => {
+    await tx.commit()
+    const own = await a.sql.transaction()
+    vi.spyOn(a.sql.group, 'query').mockRejectedValueOnce(new MosaikError('ERR_OFFLINE', 'no state'))
+    expect(await column(own, 'SELECT v FROM t')).toEqual([0])
+  }))
+
+it('keeps a transaction that no longer beats, if its client connects again', () =>
+  whileHeld(async ({ a, x, tx, world, wait }) => {
+    await wait(35_000)
+    world.breakConnection(a.network, x.network)
+    await wait(3_000)
+    expect(await codeOf(tx.commit())).toBe('ok')
+  }))
+
+it('commits the bytes that a statement was given, although the caller reuses its buffers', () =>
+  whileHeld(async ({ a, tx }) => {
+    const bytes = Uint8Array.of(1, 2)
+    await tx.execute('INSERT INTO t VALUES (?), (?)', [bytes.subarray(1), bytes.buffer])
+    bytes.fill(9)
+    await tx.commit()
+    expect(await column(a.sql, 'SELECT hex(v) FROM t WHERE rowid > 1')).toEqual(['02', '0102'])
   }))
 
 it('replays a long transaction only for readers, which gather', () =>
