@@ -3,27 +3,39 @@ import type { Progress, SqlAnswers, Writer } from '../wire/messages.ts'
 export const MAX_PLACES = 16_384
 const KEPT_MIGRATIONS = 64
 
-type Place = [writer: Writer, beats: number, worked: number, isTransaction: boolean]
+interface Place {
+  readonly writer: Writer
+  /** Number of the writer's beats. */
+  beats: number
+  /** Number of those beats that followed a statement. */
+  worked: number
+  readonly isTransaction: boolean
+}
+
+type StoredPlace = readonly [writer: Writer, beats: number, worked: number, isTransaction: boolean]
 type PastMigration = readonly [index: number, fingerprint: string]
 
 export const writerKey = ([client, number]: Writer): string => `${number} ${client}`
+const progressOf = ({ writer, beats, worked }: Place): Progress => [writer, beats, worked]
+const storedPlace = ({ writer, beats, worked, isTransaction }: Place): StoredPlace => [writer, beats, worked, isTransaction]
 
 /**
  * The replicated state beside the tables: the writers' queue, and the latest migrations. While a transaction heads the queue,
  * nothing else changes the database. So its statements give the same results at any member, and again at its commit.
  */
 export class Writers {
-  readonly #places: Map<string, Place>
+  readonly #places = new Map<string, Place>()
   #migrations: readonly PastMigration[]
 
   constructor(stored = '[[],[]]') {
-    const [places, migrations] = JSON.parse(stored) as [Place[], PastMigration[]]
-    this.#places = new Map(places.map((place) => [writerKey(place[0]), place]))
+    const [places, migrations] = JSON.parse(stored) as [StoredPlace[], PastMigration[]]
+    for (const [writer, beats, worked, isTransaction] of places)
+      this.#places.set(writerKey(writer), { writer, beats, worked, isTransaction })
     this.#migrations = migrations
   }
 
   get stored(): string {
-    return JSON.stringify([[...this.#places.values()], this.#migrations])
+    return JSON.stringify([Array.from(this.#places.values(), storedPlace), this.#migrations])
   }
 
   get #head(): Place | undefined {
@@ -32,7 +44,7 @@ export class Writers {
 
   /** Whether a transaction heads the queue. */
   get isLocked(): boolean {
-    return this.#head?.[3] === true
+    return this.#head?.isTransaction === true
   }
 
   isLockedBy(writer: Writer): boolean {
@@ -44,7 +56,7 @@ export class Writers {
     const key = writerKey(writer)
     if (!this.#places.has(key)) {
       if (this.#places.size >= MAX_PLACES) return 'crowded'
-      this.#places.set(key, [writer, 0, 0, isTransaction])
+      this.#places.set(key, { writer, beats: 0, worked: 0, isTransaction })
     }
     return isTransaction && this.isLockedBy(writer) ? 'done' : 'queued'
   }
@@ -52,8 +64,8 @@ export class Writers {
   beat(writer: Writer, hasWorked: boolean): void {
     const place = this.#places.get(writerKey(writer))
     if (place === undefined) return
-    place[1]++
-    if (hasWorked) place[2]++
+    place.beats++
+    if (hasWorked) place.worked++
   }
 
   leave(writer: Writer): void {
@@ -62,8 +74,9 @@ export class Writers {
 
   /** Removes all places of the writer's client, unless the writer has sent another beat or left. */
   evict(writer: Writer, beats: number): void {
-    if (this.#places.get(writerKey(writer))?.[1] !== beats) return
-    for (const [key, [[client]]] of this.#places) if (client === writer[0]) this.#places.delete(key)
+    if (this.#places.get(writerKey(writer))?.beats !== beats) return
+    const [client] = writer
+    for (const [key, place] of this.#places) if (place.writer[0] === client) this.#places.delete(key)
   }
 
   /** It is the turn of a transaction at the head, or of all writes before the first transaction. */
@@ -71,18 +84,21 @@ export class Writers {
     const head = this.#head
     if (head === undefined || !this.#places.has(writerKey(writer))) return 'lost'
     const ready = this.isLockedBy(writer) ? [writer[1]] : []
-    for (const [[client, number], , , isTransaction] of this.#places.values()) {
-      if (isTransaction) break
+    for (const place of this.#places.values()) {
+      if (place.isTransaction) break
+      const [client, number] = place.writer
       if (client === writer[0]) ready.push(number)
     }
-    return { ready, head: [head[0], head[1], head[2]] }
+    return { ready, head: progressOf(head) }
   }
 
   /** Returns the first place of each client on a node. */
   placesOf(peer: string): Progress[] {
     const first = new Map<string, Progress>()
-    for (const [writer, beats, worked] of this.#places.values())
-      if (writer[0].startsWith(`${peer} `) && !first.has(writer[0])) first.set(writer[0], [writer, beats, worked])
+    for (const place of this.#places.values()) {
+      const [client] = place.writer
+      if (client.startsWith(`${peer} `) && !first.has(client)) first.set(client, progressOf(place))
+    }
     return [...first.values()]
   }
 
