@@ -4,11 +4,11 @@ import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import { withLazySeed } from '@mosaik/raft/internal'
-import type { CommandTerms } from './driver/connection.ts'
 import { type DatabaseWork, MachineRunner } from './driver/machine-runner.ts'
 import { checkFile } from './driver/page-check.ts'
 import { ENGINE } from './driver/runtime.ts'
 import { exceedsBytes } from './logic/sizes.ts'
+import { type CommandTerms, traitsOf } from './logic/traits.ts'
 import type { SqliteMachineOptions } from './types.ts'
 
 /** Every member holds several copies of a reply while it writes a checkpoint. */
@@ -85,8 +85,8 @@ function userContext(given: ApplyContext): ApplyContext & { rulesVersion: number
   return withLazySeed({ index, offset, term, groupId, networkId, rulesVersion, now }, () => hash('sha256', `${given.seed}`))
 }
 
-function checkedReply<Reply>(reply: Reply, { isBelowLevel }: CommandTerms): Reply {
-  if (isBelowLevel === true || !exceedsBytes(reply, MAX_REPLY_BYTES)) return reply
+function checkedReply<Reply>(reply: Reply, terms: CommandTerms): Reply {
+  if (!traitsOf(terms).checksReplies || !exceedsBytes(reply, MAX_REPLY_BYTES)) return reply
   const message = `the command is undone, because its reply has over ${MAX_REPLY_BYTES} bytes; return less, and read the rest with queries`
   throw new MosaikError('ERR_TOO_LARGE', message)
 }

@@ -3,7 +3,7 @@ import { readText } from '@mosaik/cli/files'
 import { abortable } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { SqlClient, SqlError, SqlResultSet } from '@mosaik/sqlite'
-import { scriptStepOf, statementKind } from '@mosaik/sqlite/internal'
+import { QUERY, scriptStepOf, statementKind } from '@mosaik/sqlite/internal'
 import { connectToNetwork } from '../connect.ts'
 import { withTicketAdvice } from '../data/collections/tickets.ts'
 import { safeJson } from '../data/files/cells.ts'
@@ -81,7 +81,7 @@ async function execute(
     )
   if (!texts.some(isControl)) return await database.batch(texts)
   await database.executeMultiple(texts.join(';\n'))
-  if (texts.some((text) => /\bRETURNING\b|^PRAGMA\s+\w+_check/i.test(text) || (!isControl(text) && statementKind(text, false) === 'read')))
+  if (texts.some((text) => /\bRETURNING\b|^PRAGMA\s+\w+_check/i.test(text) || (!isControl(text) && statementKind(text, QUERY) === 'read')))
     logger.warn('the script has run, but one that controls transactions or foreign keys prints no rows; read them with another command')
   return undefined
 }

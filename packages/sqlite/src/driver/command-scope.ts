@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import type { KeyNeed } from '../logic/key-clauses.ts'
 import { quotedName, type ScriptStep } from '../logic/sql-text.ts'
+import type { Traits } from '../logic/traits.ts'
 import { hideKeys, reloadSchema, showKeys } from './foreign-keys.ts'
 import type { AgreedValues } from './functions.ts'
 import { refused } from './refusals.ts'
@@ -22,6 +23,9 @@ export interface ScopeHost {
 
 /** The state that lasts for one command, as it would last for one connection in plain SQLite. */
 export class CommandScope {
+  readonly traits: Traits
+  /** Whether it runs on this member alone, and will be undone. */
+  isTrial = false
   /** The time and the seed of the following statements. */
   agreed: AgreedValues
   /** Whether an undo may change the schema, or the triggers of the digest. */
@@ -42,8 +46,9 @@ export class CommandScope {
   /** `PRAGMA foreign_keys` does nothing within a transaction, so the keys are hidden in the schema's text instead. */
   #keys: 'shown' | 'hidden' | 'mixed' = 'shown'
 
-  constructor(host: ScopeHost, agreed: AgreedValues, hasChangedSchema: boolean) {
+  constructor(host: ScopeHost, traits: Traits, agreed: AgreedValues, hasChangedSchema: boolean) {
     this.#host = host
+    this.traits = traits
     this.agreed = agreed
     this.hasChangedSchema = hasChangedSchema
   }

@@ -1,14 +1,12 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import type { KeyNeed } from '../logic/key-clauses.ts'
 import type { StatementKind } from '../logic/sql-text.ts'
+import { QUERY, type Traits } from '../logic/traits.ts'
 import { actionRefusal, refused, untilUpgrade } from './refusals.ts'
 import { finalize, sqlite } from './runtime.ts'
 
 const MAX_CACHED_STATEMENTS = 256
 const MAX_CACHED_LENGTH = 16_384
-
-/** The rules by which a statement runs. Below the level, a command has the outcome that it has in release 0.9. */
-export type Mode = 'query' | 'command' | 'below level'
 
 /** What the authorizer has seen of a statement, with its triggers and the actions of its keys. */
 export interface Footprint {
@@ -34,12 +32,13 @@ export interface CompiledStatement {
 
 /** Compiles the user's statements under SQLite's authorizer, and keeps the idle ones. */
 export class StatementCompiler {
-  mode: Mode = 'command'
+  /** The rules of the current call. */
+  traits: Traits = QUERY
   /** The reason for the authorizer's first denial, until the caller clears it. */
   refusal: Error | undefined
   readonly #db: DatabaseSync
-  /** Least recently used first. The authorizer runs only when a statement is compiled, so each mode has its own. */
-  readonly #caches: Record<Mode, Map<string, CompiledStatement>> = { query: new Map(), command: new Map(), 'below level': new Map() }
+  /** Least recently used first. The authorizer runs only when a statement is compiled, so each set of rules has its own. */
+  readonly #caches = new Map<Traits, Map<string, CompiledStatement>>()
   #isGuarding = false
   #footprint: Footprint | undefined
 
@@ -73,9 +72,15 @@ export class StatementCompiler {
     }
   }
 
+  get #cache(): Map<string, CompiledStatement> {
+    const cache = this.#caches.get(this.traits) ?? new Map<string, CompiledStatement>()
+    if (cache.size === 0) this.#caches.set(this.traits, cache)
+    return cache
+  }
+
   /** Removes an idle statement from the cache, for as long as it runs. */
   take(sql: string): CompiledStatement | undefined {
-    const cache = this.#caches[this.mode]
+    const cache = this.#cache
     const cached = cache.get(sql)
     cache.delete(sql)
     return cached
@@ -84,11 +89,11 @@ export class StatementCompiler {
   putBack(sql: string, compiled: CompiledStatement): void {
     const { kind, changesStatistics = false } = compiled
     if (kind === 'schema' || kind === 'pragma' || changesStatistics || sql.length > MAX_CACHED_LENGTH) return finalize(compiled.statement)
-    shrink(this.#caches[this.mode].set(sql, compiled), MAX_CACHED_STATEMENTS)
+    shrink(this.#cache.set(sql, compiled), MAX_CACHED_STATEMENTS)
   }
 
   clear(): void {
-    for (const cache of Object.values(this.#caches)) shrink(cache, 0)
+    for (const cache of this.#caches.values()) shrink(cache, 0)
   }
 
   #judge(action: number, names: (string | null)[]): Error | undefined {
@@ -101,11 +106,12 @@ export class StatementCompiler {
       if (schema === 'temp') footprint?.writtenTemp.add(name)
       else footprint?.written.set(name, trigger === null || footprint.written.get(name) === true)
     }
-    const refusal = actionRefusal(action, names, this.mode === 'query')
-    if (action === SQLITE_PRAGMA && /^defer_foreign_keys$/i.test(name) && this.mode !== 'query') {
-      return this.mode === 'command' ? undefined : untilUpgrade(refusal as Error)
+    const { isQuery, actsAsConnection } = this.traits
+    const refusal = actionRefusal(action, names, isQuery)
+    if (action === SQLITE_PRAGMA && /^defer_foreign_keys$/i.test(name) && !isQuery) {
+      return actsAsConnection ? undefined : untilUpgrade(refusal as Error)
     }
-    if (action !== SQLITE_INSERT || schema !== 'temp' || this.mode === 'command') return refusal
+    if (action !== SQLITE_INSERT || schema !== 'temp' || actsAsConnection) return refusal
     return untilUpgrade(refused('TEMP', 'a restart would lose the object; create an ordinary one'))
   }
 }

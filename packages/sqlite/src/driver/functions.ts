@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite'
 import { cutIsoTime } from '../logic/iso-dates.ts'
 import { withoutLayout } from '../logic/sql-text.ts'
+import { QUERY, type Traits } from '../logic/traits.ts'
 import { differing, refused, untilUpgrade } from './refusals.ts'
 import { finalize, scratchDatabase } from './runtime.ts'
 
@@ -16,13 +17,13 @@ const MAX_BLOB_BYTES = 1e9
 export interface AgreedValues {
   readonly now?: number | undefined
   readonly seed: () => string | undefined
-  readonly isBelowLevel?: boolean | undefined
   /** Number of statements that have drawn random values. */
   streams: number
 }
 
 /** One run of a statement. */
 export interface StatementRun {
+  readonly traits: Traits
   /** Undefined in a query. */
   readonly agreed: AgreedValues | undefined
   /** The functions that the statement calls for an index, a CHECK or a generated column. They get no time. */
@@ -87,7 +88,7 @@ function clockFunctionsIn(sql: string): string[] {
  */
 export class ReplacedFunctions {
   /** The statement that is running. */
-  run: StatementRun = { agreed: undefined, pure: undefined }
+  run: StatementRun = { traits: QUERY, agreed: undefined, pure: undefined }
   readonly #db: DatabaseSync
   readonly #native = new Set(CLOCK_FUNCTIONS)
   /** Whether an index, a CHECK or a generated column may call a clock function. */
@@ -142,13 +143,13 @@ export class ReplacedFunctions {
     const { run } = this
     const { agreed } = run
     const name = CURRENT[called] ?? called
-    const isBelowLevel = agreed?.isBelowLevel === true
-    const values = isBelowLevel ? given : given.map(asText)
-    const readsSecond = !isBelowLevel && name === 'timediff' && readsClock(name, values.slice(1))
+    const { findsEveryNow } = run.traits
+    const values = findsEveryNow ? given.map(asText) : given
+    const readsSecond = findsEveryNow && name === 'timediff' && readsClock(name, values.slice(1))
     if (name === called && !readsSecond && !readsClock(name, values)) return callBuiltIn(name, values)
     const what = name === called ? `${name}() with the current time or the time zone` : `${called}()`
     if (agreed !== undefined && readsClock(name, withTime(name, values, 0))) throw differing(what)
-    if (agreed !== undefined && agreed.now === undefined) throw lacking(what, agreed)
+    if (agreed !== undefined && agreed.now === undefined) throw lacking(what, run.traits)
     if (run.pure?.has(called) === true)
       throw refused(what, 'this statement also calls it for an index, a CHECK or a generated column; take the time from another function')
     run.now ??= callBuiltIn('strftime', ['%Y-%m-%d %H:%M:%fZ', ...(agreed?.now === undefined ? [] : [agreed.now / 1_000, 'unixepoch'])])
@@ -161,7 +162,7 @@ export class ReplacedFunctions {
     if (agreed === undefined) return callBuiltIn(name, values)
     if (!name.startsWith('random')) throw differing(`${name}()`)
     const seed = run.stream?.seed ?? agreed.seed()
-    if (seed === undefined) throw lacking(`${name}()`, agreed)
+    if (seed === undefined) throw lacking(`${name}()`, run.traits)
     const outputLength = name === 'random' ? 8 : Math.max(1, Math.trunc(Number(values[0])) || 1)
     if (outputLength > MAX_BLOB_BYTES) throw new RangeError('string or blob too big')
     const stream = (run.stream ??= { seed, number: agreed.streams++, draws: 0 })
@@ -172,7 +173,7 @@ export class ReplacedFunctions {
   }
 }
 
-function lacking(what: string, { isBelowLevel }: AgreedValues): Error {
-  if (isBelowLevel === true) return untilUpgrade(differing(what))
+function lacking(what: string, { hasTime }: Traits): Error {
+  if (!hasTime) return untilUpgrade(differing(what))
   return refused(what, 'the context lacks now or seed; give them, or put the value into the command')
 }

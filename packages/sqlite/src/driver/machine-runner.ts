@@ -3,8 +3,9 @@ import { isPromise } from 'node:util/types'
 import { MosaikError } from '@mosaik/core'
 import { closedError } from '@mosaik/core/internal'
 import type { CheckpointBackup, SnapshotReceiver } from '@mosaik/raft'
+import { type CommandTerms, traitsOf } from '../logic/traits.ts'
 import type { SqliteDatabase } from '../types.ts'
-import type { CommandTerms, GuardedConnection } from './connection.ts'
+import type { GuardedConnection } from './connection.ts'
 import type { DatabaseFile } from './database-file.ts'
 import { fileBytes } from './files.ts'
 import { refused } from './refusals.ts'
@@ -26,7 +27,7 @@ export class MachineRunner {
   #files: StateDirectory | undefined
   #isLent = false
   readonly #db = userDatabase(() => {
-    if (this.#isLent && this.#files !== undefined) return this.#files.current.connection
+    if (this.#isLent && this.#files !== undefined) return this.#files.current.connection.statements
     throw refused('using db outside setup, a migration, apply or query', 'read all rows before the function returns or awaits')
   })
 
@@ -44,7 +45,7 @@ export class MachineRunner {
   }
 
   get queryFailure(): Error | undefined {
-    return this.#files?.current.connection.queryFailure
+    return this.#files?.current.connection.failures.queryFailure
   }
 
   /** Runs `work` on the open files, and gives SQLite's failures the codes that the group understands. */
@@ -116,7 +117,7 @@ export class MachineRunner {
         reply.catch(() => {}) // the refusal below reports the mistake
         throw refused('an async function', 'setup, migrations and apply must be synchronous; remove async and await')
       }
-      if (terms.isBelowLevel === true || typeof (reply as Partial<PromiseLike<unknown>> | undefined)?.then !== 'function') return reply
+      if (!traitsOf(terms).checksReplies || typeof (reply as Partial<PromiseLike<unknown>> | undefined)?.then !== 'function') return reply
       throw refused(
         'returning a thenable',
         "setup, migrations and apply must be synchronous; end an ORM's query with run(), get() or all()",

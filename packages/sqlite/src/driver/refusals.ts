@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
 import { quotedName } from '../logic/sql-text.ts'
+import type { Traits } from '../logic/traits.ts'
 import { sqlite } from './runtime.ts'
 
 export const refused = (what: string, advice: string): MosaikError => new MosaikError('ERR_UNSUPPORTED', `${what} is refused: ${advice}`)
@@ -66,7 +67,7 @@ const CHILD_TABLES = `SELECT child.name FROM sqlite_schema AS child, pragma_fore
   WHERE child.type = 'table' AND child.name != :table AND reference."table" = :table COLLATE NOCASE AND on_delete NOT IN ('NO ACTION', 'RESTRICT')`
 
 /** The usual way to rebuild a table drops it while foreign keys are off. While they are on, that would delete its children's rows. */
-export function checkDrop(db: DatabaseSync, table: string, isBelowLevel: boolean): void {
+export function checkDrop(db: DatabaseSync, table: string, traits: Traits): void {
   const hasRows = (name: unknown): boolean => db.prepare(`SELECT 1 FROM main.${quotedName(name)} LIMIT 1`).get() !== undefined
   const child = db
     .prepare(CHILD_TABLES)
@@ -76,7 +77,7 @@ export function checkDrop(db: DatabaseSync, table: string, isBelowLevel: boolean
   const refusal = (advice: string): Error =>
     refused(`DROP TABLE ${table}`, `ON DELETE would change the rows of ${String(child['name'])}; ${advice}`)
   const keysOff = 'run PRAGMA foreign_keys = OFF first, outside BEGIN'
-  if (isBelowLevel) throw untilUpgrade(refusal('rebuild that table too, and drop the old one first'), `. Then ${keysOff}`)
+  if (!traits.actsAsConnection) throw untilUpgrade(refusal('rebuild that table too, and drop the old one first'), `. Then ${keysOff}`)
   throw refusal(`${keysOff}, or drop that table first`)
 }
 

@@ -1,16 +1,15 @@
 import { getHeapStatistics } from 'node:v8'
 import { MosaikError } from '@mosaik/core'
 import { rowHeapBytes } from '../logic/sizes.ts'
-import type { Mode } from './compiler.ts'
+import type { Traits } from '../logic/traits.ts'
 
 const MIB = 2 ** 20
 // oxlint-disable-next-line no-restricted-globals -- Bun's heap has no limit, and Bun reports a multiple of the memory in use
 const HEAP_BYTES = 'bun' in process.versions ? Infinity : getHeapStatistics().heap_size_limit
 /** Heap that the rows of one statement may take. In a command, the limit must be the same on every member. */
-const MAX_BYTES: Readonly<Record<Mode, number>> = {
-  query: Math.min(1_024 * MIB, HEAP_BYTES / 4),
-  command: 128 * MIB,
-  'below level': Infinity,
+function maxBytes({ isQuery, limitsRows }: Traits): number {
+  if (isQuery) return Math.min(1_024 * MIB, HEAP_BYTES / 4)
+  return limitsRows ? 128 * MIB : Infinity
 }
 
 /** Heap that the rows of a call's statements have taken. */
@@ -19,13 +18,14 @@ export interface RowTally {
 }
 
 /** Reads all rows. Throws `ERR_TOO_LARGE` before they fill the heap. */
-export function collectRows(rows: Iterable<unknown>, mode: Mode, tally: RowTally = { bytes: 0 }): unknown[] {
+export function collectRows(rows: Iterable<unknown>, traits: Traits, tally: RowTally = { bytes: 0 }): unknown[] {
+  const limit = maxBytes(traits)
   const all: unknown[] = []
   for (const row of rows) {
     tally.bytes += rowHeapBytes(row as object)
     all.push(row)
-    if (tally.bytes <= MAX_BYTES[mode]) continue
-    const message = `the first ${all.length} rows of a statement take over ${Math.round(MAX_BYTES[mode] / MIB)} MiB; add a LIMIT, or read them with iterate() in a sqliteMachine`
+    if (tally.bytes <= limit) continue
+    const message = `the first ${all.length} rows of a statement take over ${Math.round(limit / MIB)} MiB; add a LIMIT, or read them with iterate() in a sqliteMachine`
     throw new MosaikError('ERR_TOO_LARGE', message)
   }
   return all
@@ -51,7 +51,7 @@ export class OpenRows implements Iterator<unknown> {
   }
 
   /** Reads the remaining rows at once, so that the statement no longer runs. */
-  readAhead(): void {
-    if (this.hasStarted) this.#rows = collectRows(this.#rows, 'command').values()
+  readAhead(traits: Traits): void {
+    if (this.hasStarted) this.#rows = collectRows(this.#rows, traits).values()
   }
 }

@@ -2,9 +2,9 @@ import type { StatementResultingChanges, StatementSync } from 'node:sqlite'
 import { checkedParameters, portableParameters } from '../logic/parameters.ts'
 import { splitStatements, type StatementKind } from '../logic/sql-text.ts'
 import type { SqliteDatabase, SqliteStatement } from '../types.ts'
-import type { GuardedConnection } from './connection.ts'
 import { everyRow } from './row-errors.ts'
 import { collectRows } from './rows.ts'
+import type { StatementRunner } from './statement-runner.ts'
 
 /** Returns a rowid beyond 2⁵³ as a bigint, where Node would throw after the write or round it, depending on its version. */
 function runStatement(statement: StatementSync, values: never[], readBigInts: boolean): StatementResultingChanges {
@@ -16,18 +16,18 @@ function runStatement(statement: StatementSync, values: never[], readBigInts: bo
 }
 
 /**
- * Returns the `db` of the user's functions. It asks for the connection at each use, so a statement that the user keeps
- * still works after a transfer has replaced the file. `connection` throws outside those functions.
+ * Returns the `db` of the user's functions. It asks for the file's runner at each use, so a statement that the user keeps
+ * still works after a transfer has replaced the file. `runner` throws outside those functions.
  */
-export function userDatabase(connection: () => GuardedConnection): SqliteDatabase {
+export function userDatabase(runner: () => StatementRunner): SqliteDatabase {
   const runToEnd = (statement: StatementSync, kind: StatementKind): unknown => {
-    if (connection().mode === 'below level' || (kind !== 'read' && kind !== 'pragma')) return runStatement(statement, [], true)
+    if (!runner().traits.execReadsRows || (kind !== 'read' && kind !== 'pragma')) return runStatement(statement, [], true)
     statement.setReadBigInts(true)
     return everyRow(statement, []).forEach(() => {})
   }
   return {
     exec(sql) {
-      for (const text of splitStatements(sql)) connection().execute(text, [], runToEnd)
+      for (const text of splitStatements(sql)) runner().execute(text, [], runToEnd)
     },
     prepare(sql, { readBigInts = false, returnArrays = false } = {}) {
       const configured = (statement: StatementSync): StatementSync => {
@@ -36,29 +36,29 @@ export function userDatabase(connection: () => GuardedConnection): SqliteDatabas
         return statement
       }
       const bound = (given: unknown[]): never[] =>
-        (connection().mode === 'below level' ? portableParameters(given) : checkedParameters(sql, given)) as never[]
+        (runner().traits.checksParameters ? checkedParameters(sql, given) : portableParameters(given)) as never[]
       const method =
         (use: (statement: StatementSync, values: never[]) => unknown) =>
         (...given: unknown[]) => {
           const values = bound(given)
-          return connection().execute(sql, values, (one) => use(one, values))
+          return runner().execute(sql, values, (one) => use(one, values))
         }
       return {
         run: method((one, values) => runStatement(one, values, readBigInts)),
         get: method((one, values) => configured(one).get(...values)),
-        all: method((one, values) => collectRows(everyRow(configured(one), values), connection().mode)),
+        all: method((one, values) => collectRows(everyRow(configured(one), values), runner().traits)),
         iterate(...given: unknown[]) {
           const values = bound(given)
-          const rows = connection().iterate(sql, values, (one) => configured(one).iterate(...values))
+          const rows = runner().iterate(sql, values, (one) => configured(one).iterate(...values))
           return Iterator.from({
             next() {
-              connection()
+              runner()
               return rows.next()
             },
             return: () => rows.return?.() ?? { done: true, value: undefined },
           })
         },
-        columns: () => connection().execute(sql, [], (one) => one.columns()),
+        columns: () => runner().execute(sql, [], (one) => one.columns()),
         setReadBigInts: (isOn) => void (readBigInts = isOn),
         setReturnArrays: (isOn) => void (returnArrays = isOn),
       } as SqliteStatement

@@ -4,3 +4,4 @@
  * @module
  */
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
+export { QUERY } from '../logic/traits.ts'

@@ -1,3 +1,5 @@
+import type { Traits } from './traits.ts'
+
 const COMMENT_OR_QUOTED = /--[^\n]*|\/\*[^]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]/g
 const ROLLBACK_CLAUSE = /\b((?:INSERT|UPDATE)\s+OR\s+|ON\s+CONFLICT\s+|RAISE\s*\(\s*)ROLLBACK\b/gi
 
@@ -27,8 +29,8 @@ export function splitStatements(sql: string): string[] {
 export type StatementKind = 'read' | 'pragma' | 'write' | 'savepoint' | 'schema'
 
 /** The authorizer cannot classify a statement, because it also sees those that a virtual table compiles for itself. */
-export function statementKind(statement: string, isBelowLevel: boolean): StatementKind {
-  const text = isBelowLevel ? masked(statement) : masked(statement).replace(/[:@$]\w+/g, '?')
+export function statementKind(statement: string, traits: Traits): StatementKind {
+  const text = traits.skipsParameterNames ? masked(statement).replace(/[:@$]\w+/g, '?') : masked(statement)
   if (/^(?:INSERT|UPDATE|DELETE|REPLACE|WITH\b[^]*\b(?:INSERT|UPDATE|DELETE|INTO))\b/i.test(text)) return 'write'
   if (/^(?:CREATE|ALTER|DROP|ANALYZE|REINDEX|VACUUM)\b/i.test(text)) return 'schema'
   if (/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(text)) return 'savepoint'

@@ -3,6 +3,7 @@ import type { Clock } from '@mosaik/core'
 import { timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import { MachineRunner } from '../../driver/machine-runner.ts'
+import { traitsOf } from '../../logic/traits.ts'
 import { machineOn } from '../../machine.ts'
 import { isRead } from './statements.ts'
 import { writerKey, Writers } from '../logic/writers.ts'
@@ -66,7 +67,7 @@ class SqlMember {
   }
 
   apply(command: SqlCommand, context: ApplyContext): SqlReply {
-    if (context.isBelowLevel === true) return 'early'
+    if (!traitsOf(context).actsAsConnection) return 'early'
     this.#shortage = context.shortage
     const reply = this.use((state) => applyCommand(state, command, context))
     if (reply !== 'queued') this.#wake()

@@ -22,7 +22,9 @@ function rowsOf(statement: StatementSync, values: unknown[]): IteratorObject<SQL
 }
 
 export function selectRows<Row>(connection: GuardedConnection, sql: string, ...values: unknown[]): Row[] {
-  return connection.execute(sql, values, (statement) => collectRows(rowsOf(statement, values), connection.mode)) as Row[]
+  return connection.statements.execute(sql, values, (statement) =>
+    collectRows(rowsOf(statement, values), connection.statements.traits),
+  ) as Row[]
 }
 
 /** Runs a statement to its end. Without a `tally`, it discards the rows. */
@@ -30,7 +32,7 @@ export function runOne(connection: GuardedConnection, [sql, args, now, seed]: St
   if (sql === NO_STATEMENT) return emptyResult()
   const values = portableParameters(Array.isArray(args) ? args : [args])
   connection.setTime({ now, seed })
-  const { kind, columns, rows, counts } = connection.execute(sql, values, (statement, kind) => {
+  const { kind, columns, rows, counts } = connection.statements.execute(sql, values, (statement, kind) => {
     const columns = kind === 'schema' ? [] : statement.columns()
     if (kind === 'write' && columns.length === 0) return { kind, columns, rows: [], counts: statement.run(...(values as never[])) }
     const found = rowsOf(statement, values).filter(() => tally !== undefined)
@@ -39,7 +41,7 @@ export function runOne(connection: GuardedConnection, [sql, args, now, seed]: St
       columns,
       rows: collectRows(
         found.map((row) => row.map(cellOf)),
-        connection.mode,
+        connection.statements.traits,
         tally,
       ) as ResultCell[][],
     }

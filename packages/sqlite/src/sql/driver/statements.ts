@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { isArrayBuffer, isDate } from 'node:util/types'
 import { isNamed } from '../../logic/parameters.ts'
 import { masked, scriptStepOf, splitStatements, statementKind, withoutLayout } from '../../logic/sql-text.ts'
+import { QUERY } from '../../logic/traits.ts'
 import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 
@@ -19,7 +20,7 @@ const mistake = (message: string): SqlError => new SqlError(RESULT_CODES.ERROR, 
 export function isRead([sql]: Statement): boolean {
   if (/^(?:SELECT|INSERT|UPDATE|DELETE)\b/i.test(sql)) return /^S/i.test(sql)
   if (/^(?:BEGIN|COMMIT|END)\b/i.test(sql)) return false
-  const kind = statementKind(sql, false)
+  const kind = statementKind(sql, QUERY)
   return kind === 'read' || (kind === 'pragma' && !WRITING_PRAGMA.test(withoutLayout(sql)))
 }
 

@@ -1,0 +1,148 @@
+import type { DatabaseSync } from 'node:sqlite'
+import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
+import { fillsNewObject, scriptStepOf, splitStatements, statementKind, type StatementKind, withoutRollbacks } from '../logic/sql-text.ts'
+import type { ChangeDigest } from './change-digest.ts'
+import type { CommandScope } from './command-scope.ts'
+import type { CompiledStatement, Footprint, StatementCompiler } from './compiler.ts'
+import type { Failures } from './failures.ts'
+import { countsViolations } from './foreign-keys.ts'
+import type { ReplacedFunctions } from './functions.ts'
+import { lastIdQueries } from './last-id.ts'
+import { checkDrop, refused, untilUpgrade, writeInQuery } from './refusals.ts'
+import { finalize } from './runtime.ts'
+
+export interface ConnectionParts {
+  readonly db: DatabaseSync
+  readonly compiler: StatementCompiler
+  readonly functions: ReplacedFunctions
+  readonly changes: ChangeDigest
+  readonly failures: Failures
+}
+
+/** Turns a text into a statement that may run, and sets up the keys, functions and triggers that it needs. */
+export class StatementPreparer {
+  readonly #db: DatabaseSync
+  readonly #compiler: StatementCompiler
+  readonly #functions: ReplacedFunctions
+  readonly #changes: ChangeDigest
+  readonly #failures: Failures
+  #hasDeferredKeys = false
+
+  constructor({ db, compiler, functions, changes, failures }: ConnectionParts) {
+    this.#db = db
+    this.#compiler = compiler
+    this.#functions = functions
+    this.#changes = changes
+    this.#failures = failures
+  }
+
+  /** Whether the schema has had a deferred key since the file was opened. */
+  get hasDeferredKeys(): boolean {
+    return this.#hasDeferredKeys
+  }
+
+  /** Returns the compiled form of `sql`. No function can be replaced while another statement `isRunning`. */
+  take(sql: string, scope: CommandScope | undefined, isRunning: () => boolean): CompiledStatement {
+    const { traits } = this.#compiler
+    const cached = this.#compiler.take(sql)
+    if (cached !== undefined && scope?.prepareKeys(cached.keyNeed ?? 'either') !== true) return cached
+    const [text, ...others] = splitStatements(withoutRollbacks(sql))
+    if (text === undefined || others.length > 0)
+      throw refused(`prepare(${JSON.stringify(sql)})`, 'it takes exactly one statement; use exec')
+    const kind = statementKind(text, traits)
+    if (scope === undefined) return this.#compileQuery(text, kind, isRunning())
+    return traits.actsAsConnection ? this.#compileCommand(scope, text, kind) : this.#compilePlain(scope, text, kind)
+  }
+
+  #compileQuery(text: string, kind: StatementKind, isRunning: boolean): CompiledStatement {
+    if (kind !== 'read' && kind !== 'pragma') throw writeInQuery()
+    if (!isRunning) this.#replacing(() => this.#functions.expectQuery(text))
+    return { statement: this.#compiler.compile(text).statement, kind }
+  }
+
+  /** Compiles for a command that is not like a connection of its own. */
+  #compilePlain(scope: CommandScope, text: string, kind: StatementKind): CompiledStatement {
+    if (hasDeferredKey(text)) throw untilUpgrade(refused('INITIALLY DEFERRED', 'one transaction spans many commands; remove the clause'))
+    try {
+      return this.#compileWatched(scope, text, kind)
+    } catch (error) {
+      const { refusal } = this.#compiler
+      if (refusal !== undefined && scriptStepOf(text) !== undefined) this.#compiler.refusal = untilUpgrade(refusal)
+      throw error
+    }
+  }
+
+  #compileCommand(scope: CommandScope, given: string, kind: StatementKind): CompiledStatement {
+    const step = scriptStepOf(given)
+    if (step !== undefined) return { statement: this.#db.prepare(scope.carryOut(step)), kind: 'pragma' }
+    if (kind === 'schema' && given.includes(HIDDEN_MARK)) throw refused(HIDDEN_MARK, 'such comments belong to Mosaik; remove it')
+    const keyNeed = keyNeedOf(given, kind)
+    scope.prepareKeys(keyNeed)
+    const text = scope.areKeysOff && keyNeed === 'adds' ? withHiddenKeys(given) : given
+    // This pragma takes effect while it is compiled, even under EXPLAIN or before a syntax error.
+    const defersKeys = /^(?:EXPLAIN|PRAGMA)\b[^]*defer_foreign_keys/i.test(text)
+    scope.defersKeys ||= defersKeys
+    // SQLite would not check a hidden key.
+    if (text !== given) finalize(this.#compileWatched(scope, given, kind).statement)
+    const { statement, writesVirtualTable, written, writtenTemp, virtual } = this.#compileWatched(scope, text, kind)
+    this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(given)
+    scope.usesTemp ||= writtenTemp.size > 0
+    if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
+    const unguarded =
+      kind === 'write'
+        ? [...virtual.map((table) => ['main', table] as const), ...writtenTemp.values().map((table) => ['temp', table] as const)]
+        : []
+    return {
+      statement,
+      kind: defersKeys ? 'pragma' : kind,
+      keyNeed,
+      writesVirtualTable,
+      grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(text),
+      changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
+      pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
+      lastIds: unguarded.flatMap(([schema, table]) =>
+        lastIdQueries(this.#db, schema, table).map((sql) => ({ table, query: this.#db.prepare(sql) })),
+      ),
+    }
+  }
+
+  /** Compiles a statement of a command, and lets the digest watch the tables that it writes. */
+  #compileWatched(
+    scope: CommandScope,
+    text: string,
+    kind: StatementKind,
+  ): CompiledStatement & Footprint & { writesVirtualTable: boolean; virtual: string[] } {
+    if (kind === 'schema') this.forgetSchema(scope)
+    this.#replacing(() => this.#functions.expect(text, kind === 'schema'))
+    const compiled = this.#compiler.compile(text)
+    for (const table of compiled.dropped) checkDrop(this.#db, table, this.#compiler.traits)
+    const virtual = kind === 'schema' ? [] : [...compiled.written.keys()].filter((table) => this.#changes.watch(table))
+    return { ...compiled, kind, virtual, writesVirtualTable: kind === 'write' && virtual.some((table) => compiled.written.get(table)) }
+  }
+
+  /** A cached query that calls a newly replaced function must replace its others too. */
+  #replacing(work: () => void): void {
+    const { replaced } = this.#functions
+    work()
+    if (this.#functions.replaced > replaced) this.#compiler.clear()
+  }
+
+  readSchema(): void {
+    const texts = this.#db.prepare('SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL').all() as { sql: string }[]
+    for (const { sql } of texts) this.#functions.expect(sql, true)
+    this.#hasDeferredKeys = texts.some(({ sql }) => hasDeferredKey(sql))
+    if (this.#hasDeferredKeys) this.#needViolations()
+  }
+
+  /** Stops a member that could give a command with deferred keys another outcome than the others. */
+  #needViolations(): void {
+    if (!countsViolations()) this.#failures.fail(refused('a deferred foreign key', 'this runtime cannot check it; use Node 24.12 or newer'))
+  }
+
+  /** Drops all that was derived from the schema. */
+  forgetSchema(scope: CommandScope | undefined): void {
+    if (scope !== undefined) scope.hasChangedSchema = true
+    this.#compiler.clear()
+    this.#changes.unwatch()
+  }
+}

@@ -1,0 +1,144 @@
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { splitStatements, statementKind, type StatementKind } from '../logic/sql-text.ts'
+import type { Traits } from '../logic/traits.ts'
+import { type ChangeDigest, parametersChecksum } from './change-digest.ts'
+import type { CommandScope } from './command-scope.ts'
+import type { CompiledStatement, StatementCompiler } from './compiler.ts'
+import type { Failures } from './failures.ts'
+import { reloadSchema } from './foreign-keys.ts'
+import type { ReplacedFunctions, StatementRun } from './functions.ts'
+import { lastIdRefusal } from './last-id.ts'
+import { checkTemporaryTables, noGrowth } from './refusals.ts'
+import { collectRows, OpenRows } from './rows.ts'
+import { finalize } from './runtime.ts'
+import type { ConnectionParts, StatementPreparer } from './statement-preparer.ts'
+
+/** Runs the statements of the current command or query. */
+export class StatementRunner {
+  /** Undefined outside a command. */
+  scope: CommandScope | undefined
+  readonly #db: DatabaseSync
+  readonly #compiler: StatementCompiler
+  readonly #functions: ReplacedFunctions
+  readonly #changes: ChangeDigest
+  readonly #failures: Failures
+  readonly #preparer: StatementPreparer
+  readonly #iterators = new Set<OpenRows>()
+  readonly #isIterating = (): boolean => this.#iterators.values().some(({ hasStarted }) => hasStarted)
+
+  constructor({ db, compiler, functions, changes, failures }: ConnectionParts, preparer: StatementPreparer) {
+    this.#db = db
+    this.#compiler = compiler
+    this.#functions = functions
+    this.#changes = changes
+    this.#failures = failures
+    this.#preparer = preparer
+  }
+
+  get traits(): Traits {
+    return this.#compiler.traits
+  }
+
+  /** Passes the compiled form of `sql` to `use`, which runs it to its end with `parameters`. */
+  execute<Result>(sql: string, parameters: unknown[], use: (statement: StatementSync, kind: StatementKind) => Result): Result {
+    return this.attempt(() => {
+      const scope = this.scope
+      const compiled = this.#take(sql)
+      const undoes = compiled.kind === 'savepoint' && /ROLLBACK/i.test(sql)
+      let hasRun = false
+      try {
+        if (compiled.grows === true && scope?.maxGrowth !== undefined) throw (scope.doom ??= noGrowth())
+        if (undoes || compiled.changesStatistics === true) this.readAhead()
+        const result = this.#step({ traits: this.traits, agreed: scope?.agreed, pure: compiled.pure }, () =>
+          use(compiled.statement, compiled.kind),
+        )
+        if (scope !== undefined && compiled.writesVirtualTable === true)
+          scope.checksum = (scope.checksum + parametersChecksum(parameters)) | 0
+        if (undoes) scope?.onUndone()
+        hasRun = true
+        return result
+      } finally {
+        // After a failed `iterate()`, Node throws the same error at the statement's next run, on the members that still cache it.
+        if (hasRun) this.#compiler.putBack(sql, compiled)
+        else finalize(compiled.statement)
+        if (scope !== undefined && this.traits.actsAsConnection && this.#db.isTransaction) this.#afterStatement(scope, compiled)
+      }
+    })
+  }
+
+  /** Like `execute`, but reads rows on demand until the call ends. A write runs at once, because it would block savepoints. */
+  iterate(sql: string, parameters: unknown[], use: (statement: StatementSync) => IterableIterator<unknown>): Iterator<unknown> {
+    if (statementKind(splitStatements(sql)[0] ?? '', this.traits) !== 'read')
+      return this.execute(sql, parameters, (one) => collectRows(use(one), this.traits)).values()
+    const rows: OpenRows = new OpenRows(this.#rows(sql, use, () => rows))
+    this.#iterators.add(rows)
+    return rows
+  }
+
+  *#rows(sql: string, use: (statement: StatementSync) => Iterator<unknown>, self: () => OpenRows): Generator {
+    const compiled = this.attempt(() => {
+      if (!this.traits.isQuery) this.#functions.replace()
+      return this.#take(sql)
+    })
+    const run = { traits: this.traits, agreed: this.scope?.agreed, pure: undefined }
+    let rows: Iterator<unknown> | undefined
+    const next = (): IteratorResult<unknown> => this.attempt(() => this.#step(run, () => (rows ??= use(compiled.statement)).next()))
+    try {
+      // A trigger that is created while this statement runs could affect it, and members need not create theirs at the same time.
+      if (!this.traits.isQuery) this.attempt(() => this.#changes.watchAll())
+      self().hasStarted = true
+      for (let row = next(); row.done !== true; row = next()) yield row.value
+    } finally {
+      this.#iterators.delete(self())
+      rows?.return?.()
+      this.#compiler.putBack(sql, compiled)
+    }
+  }
+
+  /** Runs a command, a query or a step of a trial, and ends the iterators that it leaves open. */
+  call<Result>(traits: Traits, work: () => Result): Result {
+    this.#compiler.traits = traits
+    try {
+      return work()
+    } finally {
+      for (const iterator of this.#iterators) iterator.return()
+      this.#iterators.clear()
+    }
+  }
+
+  #step<Result>(run: StatementRun, work: () => Result): Result {
+    this.#functions.run = run
+    this.#changes.onStatement()
+    return this.#compiler.guarded(work)
+  }
+
+  #afterStatement(scope: CommandScope, { kind, changesStatistics, lastIds }: CompiledStatement): void {
+    // SQLite reads the statistics only with the schema, so a member that has restarted would choose other plans.
+    if (changesStatistics === true) {
+      scope.hasEditedSchema = true
+      reloadSchema(this.#db)
+    }
+    if (kind === 'schema' && scope.usesTemp) scope.orDoom(checkTemporaryTables)
+    for (const { table, query } of lastIds ?? []) if (query.get() !== undefined) throw (scope.doom ??= lastIdRefusal(table))
+  }
+
+  /** Whether a ROLLBACK TO ends the running statements depends on all that a member has undone since its last checkpoint. */
+  readAhead(): void {
+    if (this.traits.actsAsConnection) for (const iterator of this.#iterators) this.scope?.orDoom(() => iterator.readAhead(this.traits))
+  }
+
+  #take(sql: string): CompiledStatement {
+    return this.#preparer.take(sql, this.scope, this.#isIterating)
+  }
+
+  /** Runs SQL of the current call, and throws the failure or the refusal that its error stands for. */
+  attempt<Result>(work: () => Result): Result {
+    this.#failures.throwIfFailed()
+    this.#compiler.refusal = undefined
+    try {
+      return work()
+    } catch (error) {
+      throw this.#failures.classify(error, this.traits.isQuery || this.scope?.isTrial === true) ?? this.#compiler.refusal ?? error
+    }
+  }
+}

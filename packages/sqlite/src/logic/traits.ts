@@ -1,0 +1,65 @@
+/** The one place that tells queries and the levels of commands apart. All other code asks for a trait. */
+import type { ApplyContext } from '@mosaik/raft'
+
+/** What the log says about a command. */
+export interface CommandTerms {
+  readonly now?: number | undefined
+  readonly seed?: string | undefined
+  readonly isBelowLevel?: boolean | undefined
+  readonly shortage?: ApplyContext['shortage']
+}
+
+/** The rules by which a statement runs. Those of a level never change, because the outcomes of stored commands depend on them. */
+export interface Traits {
+  /** Whether it runs on this member alone, and may only read. */
+  readonly isQuery: boolean
+  /** Whether a command is like a connection of its own, with BEGIN, temporary objects, and keys that are deferred or off. */
+  readonly actsAsConnection: boolean
+  /** Whether the log has a time and a seed for it. */
+  readonly hasTime: boolean
+  /** Whether all arguments of a date function that would read the clock are recognized, also in blobs and in `timediff`. */
+  readonly findsEveryNow: boolean
+  /** Whether a row id that SQLite has chosen at random is refused. */
+  readonly refusesRandomIds: boolean
+  /** Whether the scanner skips the names of parameters, which may look like keywords. */
+  readonly skipsParameterNames: boolean
+  /** Whether parameters that are missing or of a wrong type are refused. */
+  readonly checksParameters: boolean
+  /** Whether `exec` reads all rows of a query. */
+  readonly execReadsRows: boolean
+  /** Whether a reply is refused if it is too large or a thenable. */
+  readonly checksReplies: boolean
+  readonly limitsRows: boolean
+}
+
+/** Commands as in release 0.9. */
+const BELOW_LEVEL_3: Traits = {
+  isQuery: false,
+  actsAsConnection: false,
+  hasTime: false,
+  findsEveryNow: false,
+  refusesRandomIds: false,
+  skipsParameterNames: false,
+  checksParameters: false,
+  execReadsRows: false,
+  checksReplies: false,
+  limitsRows: false,
+}
+
+const LEVEL_3: Traits = {
+  isQuery: false,
+  actsAsConnection: true,
+  hasTime: true,
+  findsEveryNow: true,
+  refusesRandomIds: true,
+  skipsParameterNames: true,
+  checksParameters: true,
+  execReadsRows: true,
+  checksReplies: true,
+  limitsRows: true,
+}
+
+/** No outcome of a query is stored, so it has the newest rules. */
+export const QUERY: Traits = { ...LEVEL_3, isQuery: true, actsAsConnection: false }
+
+export const traitsOf = ({ isBelowLevel }: CommandTerms): Traits => (isBelowLevel === true ? BELOW_LEVEL_3 : LEVEL_3)
