@@ -74,6 +74,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
 export interface LevelHooks {
   /** Called at a log's first `time` entry. */
   begin(time: AgreedTime): void
+  /** Called when a checkpoint has become the state, with what the log had set by then. */
+  resume?(terms: Pick<ApplyContext, 'level' | 'shortage'>): void
   /** Takes the place of `applyRules`. It runs all migrations after `from`, or returns an error and changes nothing. */
   migrate(from: number, to: number, time: AgreedTime): Error | undefined
 }

@@ -24,6 +24,8 @@ export interface ApplyContext {
   readonly seed?: string
   /** @internal Set for a machine with {@link LevelHooks}, for an entry that must have the outcome that it has in release 0.9. */
   readonly isBelowLevel?: boolean
+  /** @internal The group's level. It is set for such a machine with `now`. */
+  readonly level?: number
   /** @internal Set for such a machine while the volumes are short of room. */
   readonly shortage?: Shortage
 }

@@ -351,7 +351,7 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    *
    * The switch cannot be undone: a member with an earlier `rulesVersion` stops at it with `ERR_GROUP_FAILED`. If a migration of
    * SQLite throws, the call rejects with `ERR_HANDLER_FAILED`, and the group keeps its rules. For a machine that `usesTime`, the
-   * call also ends the way back to release 0.9, unless a member needs that release or a voter is absent.
+   * call also ends the way back to earlier releases of Mosaik, unless a member needs one or a voter is absent.
    */
   upgrade(options?: WaitOptions): Promise<void>
   /**
@@ -507,8 +507,9 @@ export interface ReplicaOptions {
 
 export interface GroupsOptions extends ReplicaOptions {
   /**
-   * Keeps this node's collections usable by that release, for a late rollback or for older nodes that join later. Calls
-   * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Release 0.5 has no databases, so
+   * Keeps this node's groups usable by that release, for a late rollback or for older nodes that join later. SQLite then
+   * keeps the outcomes of that release, and a collection's calls that need a newer one reject with `ERR_UNSUPPORTED` at their
+   * timeout. Release 0.5 has no databases, so
    * `'0.5'` keeps those usable by 0.6. Default: no such limit.
    */
   compatibleWith?: keyof typeof LEVEL_OF_RELEASE

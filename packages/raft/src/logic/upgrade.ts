@@ -31,15 +31,21 @@ export function onUpgradeRequest(s: State, peer: Peer, { cause, level }: Upgrade
   if (refusal !== undefined) s.out.send(peer.id.peerId, { type: 'upgrade-refusal', ...refusal, level }, 'nothing')
 }
 
-/** Raises a group that this leader has just founded to its machine's preferred level, unless it has an older member. */
-export function beginAtPreferredLevel(s: State): void {
-  const level = s.options.preferredLevel ?? 0
-  if (level > 0 && isNewGroup(s)) appendUpgrade(s, { cause: 'preference', level })
+/** Returns the highest of the machine's preferred levels for which this member knows no older member. */
+export function reachableLevel(s: Readonly<State>): number | undefined {
+  return s.options.preferredLevels?.findLast((level) => !knowsOlderMember(s, level))
 }
 
-/** Raises the group to `TIME_LEVEL` before new rules, which end the way back to an earlier release anyway. */
+/** Raises a group that this leader has just founded to the highest preferred level that its members have. */
+export function beginAtPreferredLevel(s: State): void {
+  const lowest = s.options.preferredLevels?.[0]
+  if (lowest !== undefined && isNewGroup(s)) appendUpgrade(s, { cause: 'preference', level: reachableLevel(s) ?? lowest })
+}
+
+/** Raises a group that uses the time before new rules, which end the way back to an earlier release anyway. */
 export function raiseBeforeRules(s: State): void {
-  if (s.options.preferredLevel === TIME_LEVEL && !knowsOlderMember(s, TIME_LEVEL)) appendUpgrade(s, { cause: 'write', level: TIME_LEVEL })
+  const level = reachableLevel(s) ?? 0
+  if (level >= TIME_LEVEL) appendUpgrade(s, { cause: 'write', level })
 }
 
 function isNewGroup({ leading, bootstrap }: State): boolean {

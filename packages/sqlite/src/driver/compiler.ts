@@ -109,10 +109,10 @@ export class StatementCompiler {
     const { isQuery, actsAsConnection } = this.traits
     const refusal = actionRefusal(action, names, isQuery)
     if (action === SQLITE_PRAGMA && /^defer_foreign_keys$/i.test(name) && !isQuery) {
-      return actsAsConnection ? undefined : untilUpgrade(refusal as Error)
+      return actsAsConnection ? undefined : untilUpgrade('0.10', refusal as Error)
     }
     if (action !== SQLITE_INSERT || schema !== 'temp' || actsAsConnection) return refusal
-    return untilUpgrade(refused('TEMP', 'a restart would lose the object; create an ordinary one'))
+    return untilUpgrade('0.10', refused('TEMP', 'a restart would lose the object; create an ordinary one'))
   }
 }
 

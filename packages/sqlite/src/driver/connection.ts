@@ -78,7 +78,7 @@ export class GuardedConnection {
     this.statements.scope = undefined
     this.failures.throwIfFailed()
     if (Error.isError(reply)) {
-      addAdvice(reply)
+      addAdvice(scope.doom ?? reply)
       this.#undo(scope)
     }
     this.#release.get()

@@ -174,6 +174,6 @@ export class ReplacedFunctions {
 }
 
 function lacking(what: string, { hasTime }: Traits): Error {
-  if (!hasTime) return untilUpgrade(differing(what))
+  if (!hasTime) return untilUpgrade('0.10', differing(what))
   return refused(what, 'the context lacks now or seed; give them, or put the value into the command')
 }

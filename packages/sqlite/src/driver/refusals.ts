@@ -9,14 +9,14 @@ export const writeInQuery = (): MosaikError => refused('a write in query', 'it w
 export const differing = (what: string): MosaikError =>
   refused(what, 'its value would differ between members; put the value into the command')
 
-/** Below the level, the user's function must see the text of release 0.9, because it may store that. So the advice comes later. */
+/** The user's function must see the text of the level's own release, because it may store that. So the advice comes later. */
 const laterAdvice = new WeakMap<Error, string>()
 
-/** Marks a refusal of release 0.9 that the level lifts. */
-export function untilUpgrade(refusal: Error, then = ''): Error {
+/** Marks a refusal that the level of `release` lifts. The call then says how to get there, followed by `then`. */
+export function untilUpgrade(release: '0.10' | '0.11', refusal: Error, then = ''): Error {
   laterAdvice.set(
     refusal,
-    `. To allow it, run Mosaik 0.10 or later on all members, without compatibleWith, and call group.upgrade()${then}`,
+    `. To allow it, run Mosaik ${release} or later on all members, without compatibleWith, and call group.upgrade()${then}`,
   )
   return refusal
 }
@@ -77,7 +77,8 @@ export function checkDrop(db: DatabaseSync, table: string, traits: Traits): void
   const refusal = (advice: string): Error =>
     refused(`DROP TABLE ${table}`, `ON DELETE would change the rows of ${String(child['name'])}; ${advice}`)
   const keysOff = 'run PRAGMA foreign_keys = OFF first, outside BEGIN'
-  if (!traits.actsAsConnection) throw untilUpgrade(refusal('rebuild that table too, and drop the old one first'), `. Then ${keysOff}`)
+  if (!traits.actsAsConnection)
+    throw untilUpgrade('0.10', refusal('rebuild that table too, and drop the old one first'), `. Then ${keysOff}`)
   throw refusal(`${keysOff}, or drop that table first`)
 }
 

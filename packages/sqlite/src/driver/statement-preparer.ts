@@ -62,12 +62,13 @@ export class StatementPreparer {
 
   /** Compiles for a command that is not like a connection of its own. */
   #compilePlain(scope: CommandScope, text: string, kind: StatementKind): CompiledStatement {
-    if (hasDeferredKey(text)) throw untilUpgrade(refused('INITIALLY DEFERRED', 'one transaction spans many commands; remove the clause'))
+    if (hasDeferredKey(text))
+      throw untilUpgrade('0.10', refused('INITIALLY DEFERRED', 'one transaction spans many commands; remove the clause'))
     try {
       return this.#compileWatched(scope, text, kind)
     } catch (error) {
       const { refusal } = this.#compiler
-      if (refusal !== undefined && scriptStepOf(text) !== undefined) this.#compiler.refusal = untilUpgrade(refusal)
+      if (refusal !== undefined && scriptStepOf(text) !== undefined) this.#compiler.refusal = untilUpgrade('0.10', refusal)
       throw error
     }
   }

@@ -1,11 +1,14 @@
 /** The one place that tells queries and the levels of commands apart. All other code asks for a trait. */
 import type { ApplyContext } from '@mosaik/raft'
+import { SQLITE_LEVEL } from '@mosaik/raft/internal'
 
 /** What the log says about a command. */
 export interface CommandTerms {
   readonly now?: number | undefined
   readonly seed?: string | undefined
   readonly isBelowLevel?: boolean | undefined
+  /** A test that calls a machine gives no level, and gets the newest rules. */
+  readonly level?: number | undefined
   readonly shortage?: ApplyContext['shortage']
 }
 
@@ -46,8 +49,9 @@ const BELOW_LEVEL_3: Traits = {
   limitsRows: false,
 }
 
+/** Commands as in release 0.10. */
 const LEVEL_3: Traits = {
-  isQuery: false,
+  ...BELOW_LEVEL_3,
   actsAsConnection: true,
   hasTime: true,
   findsEveryNow: true,
@@ -59,7 +63,12 @@ const LEVEL_3: Traits = {
   limitsRows: true,
 }
 
-/** No outcome of a query is stored, so it has the newest rules. */
-export const QUERY: Traits = { ...LEVEL_3, isQuery: true, actsAsConnection: false }
+const LEVEL_4: Traits = { ...LEVEL_3 }
 
-export const traitsOf = ({ isBelowLevel }: CommandTerms): Traits => (isBelowLevel === true ? BELOW_LEVEL_3 : LEVEL_3)
+/** No outcome of a query is stored, so it has the newest rules. */
+export const QUERY: Traits = { ...LEVEL_4, isQuery: true, actsAsConnection: false }
+
+export function traitsOf({ isBelowLevel, level = SQLITE_LEVEL }: CommandTerms): Traits {
+  if (isBelowLevel === true) return BELOW_LEVEL_3
+  return level < SQLITE_LEVEL ? LEVEL_3 : LEVEL_4
+}

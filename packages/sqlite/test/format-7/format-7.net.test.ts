@@ -29,7 +29,7 @@ it('the logs of 0.9.0 replay to the rows that it had, and the group rises only w
   await group.execute(NEEDS_LEVEL)
 })
 
-it('a group starts from a backup of 0.9.0, with its rules and at level 3', async () => {
+it('a group starts from a backup of 0.9.0, with its rules and at the newest level', async () => {
   const { directory, backedUp } = unpack()
   await using members = await startMembers(current, temporary(), { from: join(directory, 'backup.db') })
   const [group] = members.groups

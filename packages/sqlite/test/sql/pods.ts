@@ -52,6 +52,6 @@ export async function withPods(
 ): Promise<void> {
   const pods = podsOf(seed, options)
   await using world = pods.world
-  await world.run(() => work(pods))
+  await world.run(() => work(pods), { within: '2h' })
   expect(pods.logged.filter((line) => /differ|diverge/.test(line))).toEqual([])
 }

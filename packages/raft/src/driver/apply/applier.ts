@@ -164,13 +164,17 @@ export class Applier {
     return { index, steps: listener.triesRules?.({ index, from, to, time: this.#timeAt(index, 0), settle }) }
   }
 
-  #timeAt(index: Index, offset: number): Pick<ApplyContext, 'now' | 'seed' | 'isBelowLevel' | 'shortage'> {
+  #timeAt(index: Index, offset: number): Pick<ApplyContext, 'now' | 'seed' | 'isBelowLevel' | 'level' | 'shortage'> {
     const { usesTime, levelHooks } = this.#env.machine
     if (this.#time === undefined) return levelHooks === undefined ? {} : { isBelowLevel: true }
     if (!usesTime) return {}
-    const { shortage } = this.#time
     const time = agreedAt(this.#time, index, offset)
-    return shortage === undefined || levelHooks === undefined ? time : Object.assign(time, { shortage })
+    return levelHooks === undefined ? time : Object.assign(time, this.#terms)
+  }
+
+  get #terms(): Pick<ApplyContext, 'level' | 'shortage'> {
+    const shortage = this.#time?.shortage
+    return shortage === undefined ? { level: this.#level } : { level: this.#level, shortage }
   }
 
   /** Passes over an entry without giving it to the machine. Each of its commands fails with `error`, also when it is resent. */
@@ -286,6 +290,7 @@ export class Applier {
         into?.commit()
         this.#level = level
         this.#time = time
+        machine.levelHooks?.resume?.(this.#terms)
         this.#setRules(rulesVersion)
         this.merger.restore(annex)
         this.#restore(sessions.sessions, annex?.evictedUpTo ?? index, this.#listener)

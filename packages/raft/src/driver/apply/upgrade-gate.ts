@@ -5,7 +5,7 @@ import { missingVoters } from '../../logic/membership/reachability.ts'
 import type { UpgradeCause } from '../../logic/messages.ts'
 import { hasPendingRules, rulesObstacle, rulesOf } from '../../logic/rules.ts'
 import type { Index } from '../../logic/types.ts'
-import { knowsOlderMember, olderMember } from '../../logic/upgrade.ts'
+import { knowsOlderMember, olderMember, reachableLevel } from '../../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from '../context.ts'
 
@@ -25,8 +25,7 @@ const REMIND_MS = 5_000
 const FAILURE_MS = 10_000
 /** Number of election timeouts for which `upgrade()` waits for a leader and the voters, if it only raises the level. */
 const RAISE_ELECTIONS = 2
-const NOT_RAISED =
-  'the group stays compatible with Mosaik 0.9, because a member needs that or a voter is absent; call upgrade() again later'
+const NOT_RAISED = 'the group stays compatible with Mosaik %s, because a member needs that or a voter is absent; call upgrade() again later'
 const NO_TIME = 'apply() gets no context.now and no context.seed, although the machine has usesTime, because %s'
 const AWAITS_ROLLBACK =
   'a running group waits for an hour before it uses them, which leaves time for the rollout and a rollback; call upgrade() once all members have usesTime'
@@ -45,8 +44,8 @@ export class UpgradeGate implements Gate {
   #askedFor: UpgradeCause | undefined
   /** For each level that a leader has refused, the incarnation of this member that received the refusal. */
   readonly #refusals = new Map<number, string | undefined>()
-  /** Monotonic time since which this member has had a lineage and known no older member. */
-  #withoutOlderSince: number | undefined
+  /** For each preferred level, the monotonic time since which this member has had a lineage and known no older member. */
+  readonly #withoutOlderSince = new Map<number, number>()
   /** The older voter that this member has last warned about. */
   #blamed: PeerId | undefined
   /** Number of pending calls of `upgradeRules`. */
@@ -81,7 +80,7 @@ export class UpgradeGate implements Gate {
   refused(level: number, older: PeerId | undefined): void {
     this.#refusals.set(level, this.#context.incarnation?.id)
     if (older === undefined) return
-    this.#withoutOlderSince = undefined
+    for (const each of this.#withoutOlderSince.keys()) if (each >= level) this.#withoutOlderSince.delete(each)
     this.#askAt.delete(`write ${level}`) // the next call asks at once, since later calls wait behind it
     if (this.#askedFor !== 'merge' || this.#blamed === older) return
     this.#blamed = older
@@ -132,14 +131,15 @@ export class UpgradeGate implements Gate {
     this.#failure = { error, until: env.clock.monotonic() + FAILURE_MS }
   }
 
-  /** Raises the group to its machine's preferred level, unless that would mean waiting for a member. */
+  /** Raises the group to the highest preferred level that its members have, unless that would mean waiting for a member. */
   async #raiseLevel(signal: AbortSignal): Promise<void> {
     const { clock, settings, machine, logger } = this.#context.env
-    const level = machine.preferredLevel
+    const highest = Math.max(...machine.preferredLevels)
     const until = clock.monotonic() + RAISE_ELECTIONS * settings.timing.electionTimeout
-    while (this.level < level) {
+    while (this.level < highest) {
       const { state } = this.#context
-      if (clock.monotonic() >= until || (state !== undefined && knowsOlderMember(state, level))) return logger.info(NOT_RAISED)
+      const level = state === undefined ? highest : (reachableLevel(state) ?? 0)
+      if (clock.monotonic() >= until || this.level >= level) return logger.info(NOT_RAISED, this.level < TIME_LEVEL ? '0.9' : '0.10')
       if (state?.leader !== undefined && missingVoters(state).length === 0) this.request('write', level)
       await sleep(clock, settings.timing.heartbeatInterval / 10, { signal })
     }
@@ -219,21 +219,31 @@ export class UpgradeGate implements Gate {
   }
 
   /**
-   * Repeats a request for later rules. Also raises the group to its machine's preferred level once this leader has known
-   * no older member for `ROLLBACK_MS`.
+   * Repeats a request for later rules. Also raises the group to each preferred level once this leader has known
+   * no member below it for `ROLLBACK_MS`.
    */
   tick(now: number): void {
     if (this.#failure !== undefined && now > this.#failure.until) this.#failure = undefined
     this.#requestRules()
     this.#remind(now)
     const { env, state } = this.#context
-    const { preferredLevel } = env.machine
-    if (this.level >= preferredLevel || state?.lineage === undefined || knowsOlderMember(state, preferredLevel)) {
-      this.#withoutOlderSince = undefined
-      return
+    let due: number | undefined
+    for (const level of env.machine.preferredLevels) {
+      if (this.level >= level || state?.lineage === undefined || knowsOlderMember(state, level)) {
+        this.#withoutOlderSince.delete(level)
+        continue
+      }
+      const since = this.#withoutOlderSince.get(level) ?? now
+      this.#withoutOlderSince.set(level, since)
+      if (now - since >= ROLLBACK_MS || this.#isUnused) due = level
     }
-    this.#withoutOlderSince ??= now
-    const isDue = now - this.#withoutOlderSince >= ROLLBACK_MS || env.machine.minLevel === TIME_LEVEL
-    if (state.leading !== undefined && isDue) this.request('write', preferredLevel)
+    if (due !== undefined && state?.leading !== undefined) this.request('write', due)
+  }
+
+  /** Whether the group is new, because its machine takes no command below `TIME_LEVEL`. A leader that is behind cannot tell yet. */
+  get #isUnused(): boolean {
+    const { env, state } = this.#context
+    if (env.machine.minLevel !== TIME_LEVEL || this.level >= TIME_LEVEL || state?.leading === undefined) return false
+    return state.leading.level === undefined && state.applied >= state.leading.start
   }
 }

@@ -1,7 +1,7 @@
 import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
 import { diskTroubleOf, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
 import { isOnDisk, type LevelHooks } from '../../disk-machine.ts'
-import { TIME_LEVEL } from '../../logic/level.ts'
+import { SQLITE_LEVEL, TIME_LEVEL } from '../../logic/level.ts'
 import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../../merging.ts'
 import type { ApplyContext, KeyedStateMachine, StateMachine } from '../../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../../wire/entry-codec.ts'
@@ -95,8 +95,8 @@ export class GuardedMachine {
   readonly profile: MachineProfile
   /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
   readonly merging: StateMerging<unknown, unknown> | undefined
-  /** See `MergingStateMachine.preferredLevel`. */
-  readonly preferredLevel: number
+  /** The levels to which the group rises by itself, in ascending order. See `MergingStateMachine.preferredLevel`. */
+  readonly preferredLevels: readonly number[]
   /** See `Machine.rulesVersion`. */
   readonly rulesVersion: number
   readonly usesTime: boolean
@@ -137,7 +137,8 @@ export class GuardedMachine {
     this.#levels = !this.profile.isOwn || levels.needsUpgrade !== undefined ? levels : {}
     this.usesTime = machine.usesTime === true
     this.levelHooks = (machine as { readonly levelHooks?: LevelHooks }).levelHooks
-    this.preferredLevel = this.usesTime ? TIME_LEVEL : (this.#levels.preferredLevel ?? 0)
+    if (this.usesTime) this.preferredLevels = this.levelHooks === undefined ? [TIME_LEVEL] : [TIME_LEVEL, SQLITE_LEVEL]
+    else this.preferredLevels = [this.#levels.preferredLevel ?? 0].filter((level) => level > 0)
     this.rulesVersion = machine.rulesVersion ?? 0
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)

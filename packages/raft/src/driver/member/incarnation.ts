@@ -142,7 +142,7 @@ class RunningIncarnation implements Incarnation {
         memoryLimit: context.env.memory().limit,
         isVisitor: context.env.isVisitor,
         maxLevel: settings.maxLevel,
-        preferredLevel: context.env.machine.preferredLevel,
+        preferredLevels: context.env.machine.preferredLevels,
         rulesVersion: context.env.machine.rulesVersion,
         startsAtNewestRules: context.env.machine.profile.startsAtNewestRules,
         engine: context.snapshots.describe().engine,

@@ -3,7 +3,7 @@ import type { Clock } from '@mosaik/core'
 import { timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import { MachineRunner } from '../../driver/machine-runner.ts'
-import { traitsOf } from '../../logic/traits.ts'
+import { type CommandTerms, traitsOf } from '../../logic/traits.ts'
 import { machineOn } from '../../machine.ts'
 import { isRead } from './statements.ts'
 import { writerKey, Writers } from '../logic/writers.ts'
@@ -11,6 +11,8 @@ import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, ty
 import type { Statement, TrialQuery, Writer } from '../wire/messages.ts'
 import { applyCommand, type SqlState } from './commands.ts'
 import { runEach, runOne } from './run.ts'
+
+type LevelHooks = NonNullable<DiskStateMachine<unknown, unknown, unknown>['levelHooks']>
 
 const MACHINE_NAME = 'mosaik.sql'
 /** Reads gather before they end a trial of more than `writes`, and the longer, the more it would have to repeat. */
@@ -20,9 +22,11 @@ const GATHER = { writes: 32, msPerWrite: 1 / 8, maxMs: 250 }
 export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, SqlQuery, unknown, SqlReply> {
   const runner = new MachineRunner(MACHINE_NAME, undefined)
   const member = new SqlMember(runner, clock)
-  return Object.assign(machineOn(runner, []), {
+  const machine = machineOn(runner, [])
+  return Object.assign(machine, {
     name: MACHINE_NAME,
     needsTimeLevel: true,
+    levelHooks: { ...(machine.levelHooks as LevelHooks), resume: (terms: CommandTerms) => member.follow(terms) },
     neverBlocks: (query: SqlQuery) => Array.isArray(query) && query[0] === 'wait',
     apply: (command: SqlCommand, context: ApplyContext) => (shapeError('command', command) ?? member.apply(command, context)) as SqlReply,
     query: (query: SqlQuery) => member.query(query),
@@ -43,8 +47,8 @@ class SqlMember {
   /** The transaction whose writes the connection's trial has, if that is still open. */
   #tried = { writer: '', after: '', writes: 0 }
   #gathering: Promise<void> | undefined
-  /** The shortage of the last command. It keeps a trial from filling the volume. */
-  #shortage: ApplyContext['shortage']
+  /** The level and the limit of the last command. A trial has them too, as its commit will. */
+  #terms: CommandTerms = {}
 
   constructor(runner: MachineRunner, clock: Clock) {
     this.#runner = runner
@@ -66,9 +70,13 @@ class SqlMember {
     this.#runner.close()
   }
 
+  follow({ level, shortage }: CommandTerms): void {
+    this.#terms = { level, shortage }
+  }
+
   apply(command: SqlCommand, context: ApplyContext): SqlReply {
     if (!traitsOf(context).actsAsConnection) return 'early'
-    this.#shortage = context.shortage
+    this.follow(context)
     const reply = this.use((state) => applyCommand(state, command, context))
     if (reply !== 'queued') this.#wake()
     return reply
@@ -89,7 +97,7 @@ class SqlMember {
     if (!writers.isLockedBy(writer)) return 'lost'
     if (!connection.hasTrial || this.#tried.writer !== writerKey(writer) || this.#tried.after !== after) {
       if (earlier === null) return 'resend'
-      connection.beginTrial({ shortage: this.#shortage })
+      connection.beginTrial(this.#terms)
       this.#tried = { writer: writerKey(writer), after, writes: earlier.length }
       const { failure } = runEach(earlier, (one) => connection.inTrial('command', () => runOne(connection, one)))
       if (failure !== undefined) return { results: [], failure: [failure[0], failure[1], null] }

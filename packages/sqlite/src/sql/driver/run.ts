@@ -1,6 +1,7 @@
 /** Runs a call's statements on a member. */
 import type { SQLOutputValue, StatementSync } from 'node:sqlite'
 import type { GuardedConnection } from '../../driver/connection.ts'
+import { addAdvice } from '../../driver/refusals.ts'
 import { everyRow } from '../../driver/row-errors.ts'
 import { collectRows, type RowTally } from '../../driver/rows.ts'
 import { portableParameters } from '../../logic/parameters.ts'
@@ -62,6 +63,7 @@ export function runEach(statements: readonly Statement[], run: (statement: State
     for (const statement of statements) results.push(run(statement, tally))
     return { results }
   } catch (error) {
+    addAdvice(error as Error)
     return { results, failure: failureOf(error, results.length) }
   }
 }

@@ -1,0 +1,72 @@
+import { expect, it, vi } from 'vitest'
+import { GuardedConnection } from '../../src/driver/connection.ts'
+import { sqlMachine } from '../support.ts'
+import { key, withPods } from './pods.ts'
+
+const held = (compatibleWith) => ({ replicas: 1, groups: { compatibleWith } })
+const FREE = { replicas: 1 }
+const joinOwn = ({ network }) => network.groups.join({ key, machine: sqlMachine('CREATE TABLE t (v)') })
+
+it.each([
+  [undefined, 4, 4],
+  ['0.11', 4, 4],
+  ['0.10', 3, 3],
+  ['0.9', 3, 0],
+])('with compatibleWith %s, new groups of openSql and sqliteMachine have the levels %d and %d', (release, ...levels) =>
+  withPods(async ({ add }) => {
+    const pod = await add('a', held(release))
+    const groups = [pod.sql.group, joinOwn(pod)]
+    await Promise.all([pod.sql.execute('CREATE TABLE t (v)'), groups[1].execute('DELETE FROM t')])
+    expect(groups.map(({ level }) => level)).toEqual(levels)
+    for (const group of groups) await group.upgrade()
+    expect(groups.map(({ level }) => level)).toEqual(levels)
+  }),
+)
+
+it('a group of 0.9 that is held at 0.10 rises to level 3, and no further', () =>
+  withPods(async ({ add }) => {
+    let pod = await add('a', held('0.9'))
+    await joinOwn(pod).execute('DELETE FROM t')
+    await pod.network.close()
+    pod = await add('a', held('0.10'))
+    const group = joinOwn(pod)
+    await group.execute('DELETE FROM t')
+    expect(group.level).toBe(0)
+    await group.upgrade()
+    expect(group.level).toBe(3)
+  }))
+
+it.each([
+  ['upgrade()', ({ sql }) => sql.group.upgrade()],
+  ['an hour', async ({ sql }, wait) => [await wait(3_590_000), expect(sql.group.level).toBe(3), await wait(20_000)]],
+])('a running group of openSql keeps level 3 until %s, also in its trials', (_, raise) =>
+  withPods(async ({ add, wait }) => {
+    let pod = await add('a', held('0.10'))
+    await pod.sql.execute('CREATE TABLE t (v)')
+    await pod.network.close()
+    pod = await add('a', FREE)
+    using trials = vi.spyOn(GuardedConnection.prototype, 'beginTrial')
+    async function levels() {
+      using tx = await pod.sql.transaction()
+      await tx.execute('DELETE FROM t')
+      return [pod.sql.group.level, trials.mock.lastCall[0].level]
+    }
+    expect(await levels()).toEqual([3, 3])
+    await raise(pod, wait)
+    expect(await levels()).toEqual([4, 4])
+    await pod.network.close()
+    pod = await add('a', FREE)
+    expect(await levels()).toEqual([4, 4])
+  }),
+)
+
+it('a member that has restarted tries a transaction at the level of its checkpoint', () =>
+  withPods(async ({ add }) => {
+    let pod = await add('a', held('0.10'))
+    const tx = await (await add('x')).sql.transaction()
+    await pod.network.close()
+    using trials = vi.spyOn(GuardedConnection.prototype, 'beginTrial')
+    pod = await add('a', FREE)
+    await tx.execute('CREATE TABLE t (v)')
+    expect(trials.mock.lastCall[0].level).toBe(3)
+  }))
