@@ -2,11 +2,13 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import type { KeyNeed } from '../logic/key-clauses.ts'
 import type { StatementKind } from '../logic/sql-text.ts'
 import { QUERY, type Traits } from '../logic/traits.ts'
-import { actionRefusal, refused, untilUpgrade } from './refusals.ts'
+import { actionRefusal, refused, untilUpgrade, writeInQuery } from './refusals.ts'
 import { finalize, sqlite } from './runtime.ts'
 
 const MAX_CACHED_STATEMENTS = 256
 const MAX_CACHED_LENGTH = 16_384
+/** The authorizer judges each pragma itself. */
+const READING_ACTIONS = new Set((['SELECT', 'READ', 'FUNCTION', 'RECURSIVE', 'PRAGMA'] as const).map((name) => sqlite.constants[`SQLITE_${name}`]))
 
 /** What the authorizer has seen of a statement, with its triggers and the actions of its keys. */
 export interface Footprint {
@@ -14,6 +16,8 @@ export interface Footprint {
   readonly written: Map<string, boolean>
   readonly writtenTemp: Set<string>
   readonly dropped: string[]
+  /** The codes of all actions. */
+  readonly actions: Set<number>
 }
 
 export interface CompiledStatement {
@@ -64,12 +68,27 @@ export class StatementCompiler {
   }
 
   compile(text: string): Footprint & { readonly statement: StatementSync } {
-    const footprint: Footprint = (this.#footprint = { written: new Map(), writtenTemp: new Set(), dropped: [] })
+    const footprint: Footprint = (this.#footprint = { written: new Map(), writtenTemp: new Set(), dropped: [], actions: new Set() })
     try {
       return { statement: this.guarded(() => this.#db.prepare(text)), ...footprint }
     } finally {
       this.#footprint = undefined
     }
+  }
+
+  /**
+   * Compiles a statement that may only read, and lets SQLite judge that. `PRAGMA query_only` would expire all compiled statements
+   * at each change. The authorizer also sees what a virtual table compiles for itself, so only the program proves a write.
+   */
+  compileQuery(text: string): StatementSync {
+    const { statement, actions } = this.compile(text)
+    if (actions.isSubsetOf(READING_ACTIONS) || /^EXPLAIN\b/i.test(text)) return statement
+    const explained = this.compile(`EXPLAIN ${text}`).statement
+    const writes = explained.all().some(({ opcode, p2 }) => opcode === 'Savepoint' || (opcode === 'Transaction' && Number(p2) !== 0))
+    finalize(explained)
+    if (!writes) return statement
+    finalize(statement)
+    throw writeInQuery()
   }
 
   get #cache(): Map<string, CompiledStatement> {
@@ -101,6 +120,7 @@ export class StatementCompiler {
     const [first, , schema, trigger] = names
     const name = `${first}`
     const footprint = this.#footprint
+    footprint?.actions.add(action)
     if (action === SQLITE_DROP_TABLE) footprint?.dropped.push(name)
     if (action === SQLITE_INSERT || action === SQLITE_UPDATE || action === SQLITE_DELETE) {
       if (schema === 'temp') footprint?.writtenTemp.add(name)

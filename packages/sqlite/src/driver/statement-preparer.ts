@@ -1,6 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
-import { fillsNewObject, scriptStepOf, splitStatements, statementKind, type StatementKind, withoutRollbacks } from '../logic/sql-text.ts'
+import { fillsNewObject, scriptStepOf, splitStatements, statementKind, type StatementKind, withoutParameters, withoutRollbacks } from '../logic/sql-text.ts'
 import type { ChangeDigest } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, Footprint, StatementCompiler } from './compiler.ts'
@@ -46,9 +46,11 @@ export class StatementPreparer {
     const { traits } = this.#compiler
     const cached = this.#compiler.take(sql)
     if (cached !== undefined && scope?.prepareKeys(cached.keyNeed ?? 'either') !== true) return cached
-    const [text, ...others] = splitStatements(withoutRollbacks(sql))
-    if (text === undefined || others.length > 0)
-      throw refused(`prepare(${JSON.stringify(sql)})`, 'it takes exactly one statement; use exec')
+    const [text, ...others] = splitStatements(withoutRollbacks(sql, traits), traits)
+    if (text === undefined || others.length > 0) {
+      const refusal = refused(`prepare(${JSON.stringify(sql)})`, 'it takes exactly one statement; use exec')
+      throw splitStatements(sql).length === 1 ? untilUpgrade('0.11', refusal) : refusal
+    }
     const kind = statementKind(text, traits)
     if (scope === undefined) return this.#compileQuery(text, kind, isRunning())
     return traits.actsAsConnection ? this.#compileCommand(scope, text, kind) : this.#compilePlain(scope, text, kind)
@@ -56,8 +58,8 @@ export class StatementPreparer {
 
   #compileQuery(text: string, kind: StatementKind, isRunning: boolean): CompiledStatement {
     if (kind !== 'read' && kind !== 'pragma') throw writeInQuery()
-    if (!isRunning) this.#replacing(() => this.#functions.expectQuery(text))
-    return { statement: this.#compiler.compile(text).statement, kind }
+    if (!isRunning) this.#replacing(() => this.#functions.expectQuery(withoutParameters(text)))
+    return { statement: this.#compiler.compileQuery(text), kind }
   }
 
   /** Compiles for a command that is not like a connection of its own. */
@@ -77,7 +79,8 @@ export class StatementPreparer {
     const step = scriptStepOf(given)
     if (step !== undefined) return { statement: this.#db.prepare(scope.carryOut(step)), kind: 'pragma' }
     if (kind === 'schema' && given.includes(HIDDEN_MARK)) throw refused(HIDDEN_MARK, 'such comments belong to Mosaik; remove it')
-    const keyNeed = keyNeedOf(given, kind)
+    const scanned = withoutParameters(given, scope.traits)
+    const keyNeed = keyNeedOf(scanned, kind)
     scope.prepareKeys(keyNeed)
     const text = scope.areKeysOff && keyNeed === 'adds' ? withHiddenKeys(given) : given
     // This pragma takes effect while it is compiled, even under EXPLAIN or before a syntax error.
@@ -86,7 +89,7 @@ export class StatementPreparer {
     // SQLite would not check a hidden key.
     if (text !== given) finalize(this.#compileWatched(scope, given, kind).statement)
     const { statement, writesVirtualTable, written, writtenTemp, virtual } = this.#compileWatched(scope, text, kind)
-    this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(given)
+    this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(scanned)
     scope.usesTemp ||= writtenTemp.size > 0
     if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
     const unguarded =
@@ -98,7 +101,7 @@ export class StatementPreparer {
       kind: defersKeys ? 'pragma' : kind,
       keyNeed,
       writesVirtualTable,
-      grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(text),
+      grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(scanned),
       changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
       pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
       lastIds: unguarded.flatMap(([schema, table]) =>
@@ -114,7 +117,7 @@ export class StatementPreparer {
     kind: StatementKind,
   ): CompiledStatement & Footprint & { writesVirtualTable: boolean; virtual: string[] } {
     if (kind === 'schema') this.forgetSchema(scope)
-    this.#replacing(() => this.#functions.expect(text, kind === 'schema'))
+    this.#replacing(() => this.#functions.expect(withoutParameters(text, scope.traits), kind === 'schema'))
     const compiled = this.#compiler.compile(text)
     for (const table of compiled.dropped) checkDrop(this.#db, table, this.#compiler.traits)
     const virtual = kind === 'schema' ? [] : [...compiled.written.keys()].filter((table) => this.#changes.watch(table))

@@ -68,7 +68,7 @@ export class StatementRunner {
 
   /** Like `execute`, but reads rows on demand until the call ends. A write runs at once, because it would block savepoints. */
   iterate(sql: string, parameters: unknown[], use: (statement: StatementSync) => IterableIterator<unknown>): Iterator<unknown> {
-    if (statementKind(splitStatements(sql)[0] ?? '', this.traits) !== 'read')
+    if (statementKind(splitStatements(sql, this.traits)[0] ?? '', this.traits) !== 'read')
       return this.execute(sql, parameters, (one) => collectRows(use(one), this.traits)).values()
     const rows: OpenRows = new OpenRows(this.#rows(sql, use, () => rows))
     this.#iterators.add(rows)

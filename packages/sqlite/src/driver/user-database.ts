@@ -27,7 +27,7 @@ export function userDatabase(runner: () => StatementRunner): SqliteDatabase {
   }
   return {
     exec(sql) {
-      for (const text of splitStatements(sql)) runner().execute(text, [], runToEnd)
+      for (const text of splitStatements(sql, runner().traits)) runner().execute(text, [], runToEnd)
     },
     prepare(sql, { readBigInts = false, returnArrays = false } = {}) {
       const configured = (statement: StatementSync): StatementSync => {

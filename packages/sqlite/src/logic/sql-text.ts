@@ -1,36 +1,54 @@
-import type { Traits } from './traits.ts'
+import { QUERY, type Traits } from './traits.ts'
 
 const COMMENT_OR_QUOTED = /--[^\n]*|\/\*[^]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]/g
+/** A named parameter, as `sqlite3GetToken` reads it. Within a name, `$` is a letter. */
+const PARAMETER = /(?:(?<![\w$\x80-\uffff])\$|[:@#])(?:::)*[\w$\x80-\uffff](?:[\w$\x80-\uffff]|::)*(?:\([^\t-\r )]*\))?/
+const PARAMETER_OR_SKIPPED = new RegExp(`(${PARAMETER.source})|${COMMENT_OR_QUOTED.source}`, 'g')
 const ROLLBACK_CLAUSE = /\b((?:INSERT|UPDATE)\s+OR\s+|ON\s+CONFLICT\s+|RAISE\s*\(\s*)ROLLBACK\b/gi
 
-/** Blanks out comments, strings and quoted names, so that patterns find only keywords. Every position stays the same. */
+/** Blanks out the named parameters, which may contain quotes, semicolons and keywords. Every position stays the same. */
+export function withoutParameters(sql: string, traits: Traits = QUERY): string {
+  if (!traits.scansParameters || !/[:@$#]/.test(sql)) return sql
+  return sql.replace(PARAMETER_OR_SKIPPED, (text, name?: string) => (name === undefined ? text : '?'.repeat(text.length)))
+}
+
+/** Returns the names of a statement's parameters, each once, with their prefixes. */
+export function parameterNames(sql: string): string[] {
+  return /[:@$#]/.test(sql) ? [...new Set(sql.matchAll(PARAMETER_OR_SKIPPED).flatMap(([, name]) => (name === undefined ? [] : [name])))] : []
+}
+
+/**
+ * Blanks out comments, strings and quoted names, so that patterns find only keywords. Every position stays the same. A text that may
+ * have parameters goes through `withoutParameters` first.
+ */
 export function masked(sql: string): string {
   return sql.replace(COMMENT_OR_QUOTED, (text) => (/^[-/]/.test(text) ? ' ' : '?').repeat(text.length))
 }
 
-export function replaceLastWord(sql: string, clause: RegExp, word: string): string {
-  return [...masked(sql).matchAll(clause)].reduceRight(
+export function replaceLastWord(sql: string, clause: RegExp, word: string, scanned: string = sql): string {
+  return [...masked(scanned).matchAll(clause)].reduceRight(
     (text, { 0: whole, 1: start = '', index }) => text.slice(0, index + start.length) + word + text.slice(index + whole.length),
     sql,
   )
 }
 
 /** A conflict that rolls back would undo every command since the last checkpoint, so it aborts its statement instead. */
-export const withoutRollbacks = (sql: string): string => replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT')
+export const withoutRollbacks = (sql: string, traits?: Traits): string => replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT', withoutParameters(sql, traits))
 
 export const hasAutoincrement = (sql: string): boolean => /\bAUTOINCREMENT\b/i.test(masked(sql))
 
 /** Splits a script at its semicolons, except those in a trigger's body. */
-export function splitStatements(sql: string): string[] {
-  const statements = masked(sql).matchAll(/CREATE\s+(?:TEMP\w*\s+)?TRIGGER\b[^]*?;\s*END\b|[^;\s][^;]*/gi)
+export function splitStatements(sql: string, traits: Traits = QUERY): string[] {
+  const statements = masked(withoutParameters(sql, traits)).matchAll(/CREATE\s+(?:TEMP\w*\s+)?TRIGGER\b[^]*?;\s*END\b|[^;\s][^;]*/gi)
   return Array.from(statements, ({ 0: text, index }) => sql.slice(index, index + text.trimEnd().length))
 }
 
 export type StatementKind = 'read' | 'pragma' | 'write' | 'savepoint' | 'schema'
 
-/** The authorizer cannot classify a statement, because it also sees those that a virtual table compiles for itself. */
+/** Sorts a statement by its text. It is not the guard of queries: see `StatementCompiler.compileQuery`. */
 export function statementKind(statement: string, traits: Traits): StatementKind {
-  const text = traits.skipsParameterNames ? masked(statement).replace(/[:@$]\w+/g, '?') : masked(statement)
+  const blanked = masked(withoutParameters(statement, traits))
+  const text = traits.skipsParameterNames ? blanked.replace(/[:@$]\w+/g, '?') : blanked
   if (/^(?:INSERT|UPDATE|DELETE|REPLACE|WITH\b[^]*\b(?:INSERT|UPDATE|DELETE|INTO))\b/i.test(text)) return 'write'
   if (/^(?:CREATE|ALTER|DROP|ANALYZE|REINDEX|VACUUM)\b/i.test(text)) return 'schema'
   if (/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(text)) return 'savepoint'

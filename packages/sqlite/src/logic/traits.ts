@@ -26,6 +26,8 @@ export interface Traits {
   readonly refusesRandomIds: boolean
   /** Whether the scanner skips the names of parameters, which may look like keywords. */
   readonly skipsParameterNames: boolean
+  /** Whether it reads all forms of parameters as SQLite does, such as `$x(')`. */
+  readonly scansParameters: boolean
   /** Whether parameters that are missing or of a wrong type are refused. */
   readonly checksParameters: boolean
   /** Whether `exec` reads all rows of a query. */
@@ -43,6 +45,7 @@ const BELOW_LEVEL_3: Traits = {
   findsEveryNow: false,
   refusesRandomIds: false,
   skipsParameterNames: false,
+  scansParameters: false,
   checksParameters: false,
   execReadsRows: false,
   checksReplies: false,
@@ -63,7 +66,7 @@ const LEVEL_3: Traits = {
   limitsRows: true,
 }
 
-const LEVEL_4: Traits = { ...LEVEL_3 }
+const LEVEL_4: Traits = { ...LEVEL_3, scansParameters: true }
 
 /** No outcome of a query is stored, so it has the newest rules. */
 export const QUERY: Traits = { ...LEVEL_4, isQuery: true, actsAsConnection: false }

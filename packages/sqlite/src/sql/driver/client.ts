@@ -3,7 +3,7 @@ import { MosaikError, sleep } from '@mosaik/core'
 import { deadline } from '@mosaik/core/internal'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { emptyResult, resultSetsOf } from '../logic/result-sets.ts'
-import { checkSelfContained, fingerprintOf, isRead } from './statements.ts'
+import { checkSelfContained, fingerprintOf, isRead, NO_STATEMENT } from './statements.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
 import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement } from '../wire/messages.ts'
@@ -53,7 +53,7 @@ export class SqlHandle implements SqlClient {
   async batch(inputs: readonly SqlStatement[], mode?: SqlMode): Promise<SqlResultSet[]> {
     const { intMode } = this.#calls
     const statements = this.#calls.statements(inputs, checkedMode(mode))
-    const reply = await this.#run('write', statements)
+    const reply = await this.#run('write', statements, mode)
     if (reply !== 'large') return resultSetsOf(reply as Outcome, intMode)
     using transaction = await this.#begin('write')
     const results = resultSetsOf(await transaction.run(statements), intMode)
@@ -115,14 +115,16 @@ export class SqlHandle implements SqlClient {
     await this.group.close()
   }
 
-  async #run(type: 'write' | 'script', statements: readonly Statement[]): Promise<SqlReply> {
+  async #run(type: 'write' | 'script', statements: readonly Statement[], mode?: SqlMode): Promise<SqlReply> {
     if (this.closed) throw clientClosed()
     const areReads = statements.every(isRead)
     checkSelfContained(statements, areReads)
     this.#calls.basis.onCall()
-    if (!areReads) return await this.#inTurn([type, this.#calls.newWriter(), statements])
-    const answer = await this.#calls.ask(['read', statements])
-    return answer === 'resend' ? this.#run(type, statements) : answer
+    if (!areReads && mode !== 'read') return await this.#inTurn([type, this.#calls.newWriter(), statements])
+    // Only in a query does SQLite refuse a write. The other statements of the mode 'read' are savepoints, which have nothing to undo.
+    const reads = areReads ? statements : statements.map((one): Statement => (isRead(one) ? one : [NO_STATEMENT, [], one[2], one[3]]))
+    const answer = await this.#calls.ask(['read', reads])
+    return answer === 'resend' ? this.#run(type, statements, mode) : answer
   }
 
   async #begin(mode: SqlMode): Promise<OpenTransaction> {

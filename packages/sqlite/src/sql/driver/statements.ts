@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { isArrayBuffer, isDate } from 'node:util/types'
 import { isNamed } from '../../logic/parameters.ts'
-import { masked, scriptStepOf, splitStatements, statementKind, withoutLayout } from '../../logic/sql-text.ts'
+import { masked, parameterNames, scriptStepOf, splitStatements, statementKind, withoutLayout } from '../../logic/sql-text.ts'
 import { QUERY } from '../../logic/traits.ts'
 import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
@@ -11,7 +11,6 @@ import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 export const NO_STATEMENT = ''
 const WRITING_PRAGMA = /=|defer_foreign_keys|(?:user_version|application_id|foreign_keys)\(/i
 const READ_SETTING = /(?:journal_mode|synchronous|auto_vacuum)$/i
-const PARAMETER_NAME = /(?<![\w$])[:@$][\w$\x80-\uffff]+/g
 
 export type GivenStatement = readonly [sql: string, args: Statement[1]]
 
@@ -59,7 +58,7 @@ export function checkSelfContained(statements: readonly Statement[], areReads: b
 function argumentsOf(sql: string, args: unknown): Statement[1] {
   const isList = Array.isArray(args)
   if (!isList && !isNamed(args)) throw new TypeError(`args is of the type ${typeof args}; give a list, or an object with named arguments`)
-  const names = /[:@$]/.test(sql) ? [...new Set(masked(sql).match(PARAMETER_NAME))] : []
+  const names = parameterNames(sql)
   const { length } = isList ? args : names
   if (length > MAX_PARAMETERS) throw mistake(`too many SQL variables: ${length}; give at most ${MAX_PARAMETERS} to one statement`)
   if (isList && (length === 0 || length !== names.length)) return Array.from(args, (value, i) => parameterOf(i + 1, value))
