@@ -41,6 +41,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   readonly needsTimeLevel?: boolean
   /** @internal Whether a query is certain not to block its member, so that it can move with its client. */
   neverBlocks?(query: Query): boolean
+  /** @internal Takes the place of `query` for a client, which gets at most `maxBytes`. */
+  queryWithin?(query: Query, maxBytes: number): Result
   /** Opens a view of the checkpoint that is the last one at this call. Only transfers and backups open views. */
   source(): CheckpointView | Promise<CheckpointView>
   /**

@@ -47,7 +47,7 @@ type OwnParts = 'name' | 'version' | 'codecs' | 'apply' | 'query'
 export function machineOn(
   runner: MachineRunner,
   migrations: readonly DatabaseWork[],
-): Omit<DiskStateMachine<unknown, unknown, unknown>, OwnParts | 'neverBlocks'> {
+): Omit<DiskStateMachine<unknown, unknown, unknown>, OwnParts | 'neverBlocks' | 'queryWithin'> {
   return {
     rulesVersion: migrations.length,
     usesTime: true,

@@ -8,7 +8,9 @@ import { finalize, sqlite } from './runtime.ts'
 const MAX_CACHED_STATEMENTS = 256
 const MAX_CACHED_LENGTH = 16_384
 /** The authorizer judges each pragma itself. */
-const READING_ACTIONS = new Set((['SELECT', 'READ', 'FUNCTION', 'RECURSIVE', 'PRAGMA'] as const).map((name) => sqlite.constants[`SQLITE_${name}`]))
+const READING_ACTIONS = new Set(
+  (['SELECT', 'READ', 'FUNCTION', 'RECURSIVE', 'PRAGMA'] as const).map((name) => sqlite.constants[`SQLITE_${name}`]),
+)
 
 /** What the authorizer has seen of a statement, with its triggers and the actions of its keys. */
 export interface Footprint {

@@ -1,34 +1,51 @@
 import { getHeapStatistics } from 'node:v8'
 import { MosaikError } from '@mosaik/core'
-import { rowHeapBytes } from '../logic/sizes.ts'
+import { rowHeapBytes, rowSentBytes } from '../logic/row-sizes.ts'
+import { commandRowBytes } from '../logic/sizes.ts'
 import type { Traits } from '../logic/traits.ts'
 
 const MIB = 2 ** 20
 // oxlint-disable-next-line no-restricted-globals -- Bun's heap has no limit, and Bun reports a multiple of the memory in use
 const HEAP_BYTES = 'bun' in process.versions ? Infinity : getHeapStatistics().heap_size_limit
-/** Heap that the rows of one statement may take. In a command, the limit must be the same on every member. */
-function maxBytes({ isQuery, limitsRows }: Traits): number {
-  if (isQuery) return Math.min(1_024 * MIB, HEAP_BYTES / 4)
-  return limitsRows ? 128 * MIB : Infinity
-}
+/** Memory that the rows of a call may take on this member alone. */
+const MAX_LOCAL_BYTES = Math.min(1_024 * MIB, HEAP_BYTES / 4)
+/** The limit in a command, which must be the same on every member. */
+const MAX_COMMAND_BYTES = 128 * MIB
 
-/** Heap that the rows of a call's statements have taken. */
-export interface RowTally {
-  bytes: number
-}
+/** Counts the `nth` row of a statement, and returns whether to keep it. Throws `ERR_TOO_LARGE` at a limit, which may span several statements. */
+export type RowTally = (row: object, nth: number) => boolean
 
-/** Reads all rows. Throws `ERR_TOO_LARGE` before they fill the heap. */
-export function collectRows(rows: Iterable<unknown>, traits: Traits, tally: RowTally = { bytes: 0 }): unknown[] {
-  const limit = maxBytes(traits)
-  const all: unknown[] = []
-  for (const row of rows) {
-    tally.bytes += rowHeapBytes(row as object)
-    all.push(row)
-    if (tally.bytes <= limit) continue
-    const message = `the first ${all.length} rows of a statement take over ${Math.round(limit / MIB)} MiB; add a LIMIT, or read them with iterate() in a sqliteMachine`
+function tallyUpTo(limit: number, sizeOf: (row: object) => number): RowTally {
+  let bytes = 0
+  return (row, nth) => {
+    bytes += sizeOf(row)
+    if (bytes <= limit) return true
+    const message = `the first ${nth} rows of a statement take over ${Math.round(limit / MIB)} MiB; add a LIMIT, or read them with iterate() in a sqliteMachine`
     throw new MosaikError('ERR_TOO_LARGE', message)
   }
-  return all
+}
+
+export const commandTally = (): RowTally => tallyUpTo(MAX_COMMAND_BYTES, commandRowBytes)
+
+/** Returns the tally of a query or a trial. Rows that go to a client must also fit into `maxSent` bytes. */
+export function localTally(maxSent?: number): RowTally {
+  const heap = tallyUpTo(MAX_LOCAL_BYTES, rowHeapBytes)
+  if (maxSent === undefined) return heap
+  const sent = tallyUpTo(maxSent, rowSentBytes)
+  return (row, nth) => sent(row, nth) && heap(row, nth)
+}
+
+export function tallyFor({ isQuery, limitsRows }: Traits): RowTally {
+  if (isQuery) return localTally()
+  return limitsRows ? commandTally() : () => true
+}
+
+/** Reads all rows, and returns those that `tally` keeps. */
+export function collectRows(rows: Iterable<unknown>, tally: RowTally): unknown[] {
+  const kept: unknown[] = []
+  let count = 0
+  for (const row of rows) if (tally(row as object, ++count)) kept.push(row)
+  return kept
 }
 
 /** The rows of a statement, which are read on demand. */
@@ -52,6 +69,6 @@ export class OpenRows implements Iterator<unknown> {
 
   /** Reads the remaining rows at once, so that the statement no longer runs. */
   readAhead(traits: Traits): void {
-    if (this.hasStarted) this.#rows = collectRows(this.#rows, traits).values()
+    if (this.hasStarted) this.#rows = collectRows(this.#rows, tallyFor(traits)).values()
   }
 }

@@ -1,6 +1,14 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
-import { fillsNewObject, scriptStepOf, splitStatements, statementKind, type StatementKind, withoutParameters, withoutRollbacks } from '../logic/sql-text.ts'
+import {
+  fillsNewObject,
+  scriptStepOf,
+  splitStatements,
+  statementKind,
+  type StatementKind,
+  withoutParameters,
+  withoutRollbacks,
+} from '../logic/sql-text.ts'
 import type { ChangeDigest } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, Footprint, StatementCompiler } from './compiler.ts'

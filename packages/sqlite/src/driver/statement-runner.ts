@@ -9,7 +9,7 @@ import { reloadSchema } from './foreign-keys.ts'
 import type { ReplacedFunctions, StatementRun } from './functions.ts'
 import { lastIdRefusal } from './last-id.ts'
 import { checkTemporaryTables, noGrowth } from './refusals.ts'
-import { collectRows, OpenRows } from './rows.ts'
+import { collectRows, OpenRows, tallyFor } from './rows.ts'
 import { finalize } from './runtime.ts'
 import type { ConnectionParts, StatementPreparer } from './statement-preparer.ts'
 
@@ -69,7 +69,7 @@ export class StatementRunner {
   /** Like `execute`, but reads rows on demand until the call ends. A write runs at once, because it would block savepoints. */
   iterate(sql: string, parameters: unknown[], use: (statement: StatementSync) => IterableIterator<unknown>): Iterator<unknown> {
     if (statementKind(splitStatements(sql, this.traits)[0] ?? '', this.traits) !== 'read')
-      return this.execute(sql, parameters, (one) => collectRows(use(one), this.traits)).values()
+      return this.execute(sql, parameters, (one) => collectRows(use(one), tallyFor(this.traits))).values()
     const rows: OpenRows = new OpenRows(this.#rows(sql, use, () => rows))
     this.#iterators.add(rows)
     return rows

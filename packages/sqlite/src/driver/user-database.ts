@@ -3,7 +3,7 @@ import { checkedParameters, portableParameters } from '../logic/parameters.ts'
 import { splitStatements, type StatementKind } from '../logic/sql-text.ts'
 import type { SqliteDatabase, SqliteStatement } from '../types.ts'
 import { everyRow } from './row-errors.ts'
-import { collectRows } from './rows.ts'
+import { collectRows, tallyFor } from './rows.ts'
 import type { StatementRunner } from './statement-runner.ts'
 
 /** Returns a rowid beyond 2⁵³ as a bigint, where Node would throw after the write or round it, depending on its version. */
@@ -46,7 +46,7 @@ export function userDatabase(runner: () => StatementRunner): SqliteDatabase {
       return {
         run: method((one, values) => runStatement(one, values, readBigInts)),
         get: method((one, values) => configured(one).get(...values)),
-        all: method((one, values) => collectRows(everyRow(configured(one), values), runner().traits)),
+        all: method((one, values) => collectRows(everyRow(configured(one), values), tallyFor(runner().traits))),
         iterate(...given: unknown[]) {
           const values = bound(given)
           const rows = runner().iterate(sql, values, (one) => configured(one).iterate(...values))

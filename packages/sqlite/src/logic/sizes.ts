@@ -9,8 +9,8 @@ export function valueBytes(value: unknown): number {
   return ArrayBuffer.isView(value) ? value.byteLength : 8
 }
 
-/** Estimates the heap that a row from `node:sqlite` takes. */
-export function rowHeapBytes(row: object): number {
+/** Returns what a row counts towards the limit of a command. It is less than the row takes. */
+export function commandRowBytes(row: object): number {
   const isArray = Array.isArray(row)
   let bytes = isArray ? 48 : 96
   for (const value of isArray ? row : Object.values(row)) bytes += valueBytes(value) + (isArray ? 8 : 24)

@@ -14,7 +14,9 @@ export function withoutParameters(sql: string, traits: Traits = QUERY): string {
 
 /** Returns the names of a statement's parameters, each once, with their prefixes. */
 export function parameterNames(sql: string): string[] {
-  return /[:@$#]/.test(sql) ? [...new Set(sql.matchAll(PARAMETER_OR_SKIPPED).flatMap(([, name]) => (name === undefined ? [] : [name])))] : []
+  return /[:@$#]/.test(sql)
+    ? [...new Set(sql.matchAll(PARAMETER_OR_SKIPPED).flatMap(([, name]) => (name === undefined ? [] : [name])))]
+    : []
 }
 
 /**
@@ -33,7 +35,8 @@ export function replaceLastWord(sql: string, clause: RegExp, word: string, scann
 }
 
 /** A conflict that rolls back would undo every command since the last checkpoint, so it aborts its statement instead. */
-export const withoutRollbacks = (sql: string, traits?: Traits): string => replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT', withoutParameters(sql, traits))
+export const withoutRollbacks = (sql: string, traits?: Traits): string =>
+  replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT', withoutParameters(sql, traits))
 
 export const hasAutoincrement = (sql: string): boolean => /\bAUTOINCREMENT\b/i.test(masked(sql))
 

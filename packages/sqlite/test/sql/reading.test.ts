@@ -38,8 +38,14 @@ it('refuses a write in a query that the scanner takes for a read', () => {
 
 it('finds the parameters that SQLite finds', () => {
   using db = new DatabaseSync(':memory:')
-  const suffix = fc.array(fc.constantFrom("'", '"', '--', '/*', ';', '[', '(', ':b'), { maxLength: 3 }).map((parts) => `(${parts.join('')})`)
-  const parameter = fc.tuple(fc.constantFrom(...'$:@#'), fc.constantFrom('a', 'é$', 'a::b', '::a'), fc.oneof(suffix, fc.constant('')))
+  const suffix = fc
+    .array(fc.constantFrom("'", '"', '--', '/*', ';', '[', '(', ':b'), { maxLength: 3 })
+    .map((parts) => `(${parts.join('')})`)
+  const parameter = fc.tuple(
+    fc.constantFrom('$', ':', '@', '#'),
+    fc.constantFrom('a', 'é$', 'a::b', '::a'),
+    fc.oneof(suffix, fc.constant('')),
+  )
   const value = fc.oneof(
     parameter.map((parts) => parts.join('')),
     fc.constantFrom("':c'", '1 AS a$b', "'a' LIKE@n", '/* $d */ 1'),
@@ -47,7 +53,7 @@ it('finds the parameters that SQLite finds', () => {
   fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), (values) => {
       const sql = `SELECT ${values.join(', ')}`
-      const statement = db.prepare(sql)
+      const statement = db.prepare(sql, { allowBareNamedParameters: false })
       statement.get(Object.fromEntries(parameterNames(sql).map((name) => [name, 1])))
       expect(statement.expandedSQL).not.toContain('NULL')
     }),

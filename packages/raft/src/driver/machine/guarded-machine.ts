@@ -1,4 +1,4 @@
-import { cbor, type Codec, datumCodec, type Logger, MosaikError, silentLogger } from '@mosaik/core'
+import { cbor, type Codec, datumCodec, type Logger, MAX_MESSAGE_BYTES, MosaikError, silentLogger } from '@mosaik/core'
 import { diskTroubleOf, Unfinished, validateDatum, withoutCopies } from '@mosaik/core/internal'
 import { isOnDisk, type LevelHooks } from '../../disk-machine.ts'
 import { SQLITE_LEVEL, TIME_LEVEL } from '../../logic/level.ts'
@@ -332,7 +332,11 @@ export class GuardedMachine {
 
   /** Like `query`, for the result of `encodeQuery`. */
   queryEncoded(query: Uint8Array): unknown {
-    return this.unguarded.query(this.#queries.decode(query))
+    const { unguarded } = this
+    const decoded = this.#queries.decode(query)
+    return isOnDisk(unguarded) && unguarded.queryWithin !== undefined
+      ? unguarded.queryWithin(decoded, MAX_MESSAGE_BYTES)
+      : unguarded.query(decoded)
   }
 
   /** Codec for the results that clients get. */

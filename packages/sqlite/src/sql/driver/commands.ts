@@ -2,16 +2,14 @@
 import { hash } from 'node:crypto'
 import type { ApplyContext } from '@mosaik/raft'
 import type { GuardedConnection } from '../../driver/connection.ts'
-import { valueBytes } from '../../logic/sizes.ts'
 import { failureOf, RESULT_CODES } from '../logic/errors.ts'
+import { isLarge } from '../logic/reply-size.ts'
 import { fingerprintOf } from './statements.ts'
 import type { Writers } from '../logic/writers.ts'
 import type { Outcome, SqlCommand, SqlReply, WriteCommand } from '../wire/messages.ts'
 import { runMigration } from './migration.ts'
 import { runEach, runOne } from './run.ts'
 
-/** Sessions keep replies, and every checkpoint stores them. */
-const MAX_RESULT_BYTES = 64 * 1024
 const UNDO = new Error('the command is undone')
 const OVERTAKEN = 'another migration has run since this client has read the database; run the migrator again'
 
@@ -63,16 +61,6 @@ function applyWrite({ connection, writers }: SqlState, command: WriteCommand, co
   if (outcome.failure !== undefined) return { ...outcome, results: [] }
   writers.addMigration([context.index, fingerprint])
   return { results: isLarge(outcome) ? [] : outcome.results, migratedAt: context.index }
-}
-
-/** Whether a write is undone depends on this, so it omits the columns' names, which versions of SQLite may choose differently. */
-function isLarge({ results }: Outcome): boolean {
-  let bytes = 0
-  for (const [columns, , rows] of results) {
-    bytes += 16 * (1 + columns.length)
-    for (const row of rows) for (const cell of row) bytes += 1 + valueBytes(cell)
-  }
-  return bytes > MAX_RESULT_BYTES
 }
 
 /** Undoes `work` if its reply is a failure or `large`, or if the end of the command fails. */

@@ -3,12 +3,13 @@ import type { Clock } from '@mosaik/core'
 import { timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import { MachineRunner } from '../../driver/machine-runner.ts'
+import { localTally, type RowTally } from '../../driver/rows.ts'
 import { type CommandTerms, traitsOf } from '../../logic/traits.ts'
 import { machineOn } from '../../machine.ts'
 import { isRead } from './statements.ts'
 import { writerKey, Writers } from '../logic/writers.ts'
 import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
-import type { Statement, TrialQuery, Writer } from '../wire/messages.ts'
+import type { Statement, StatementResult, TrialQuery, Writer } from '../wire/messages.ts'
 import { applyCommand, type SqlState } from './commands.ts'
 import { runEach, runOne } from './run.ts'
 
@@ -29,7 +30,8 @@ export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, Sql
     levelHooks: { ...(machine.levelHooks as LevelHooks), resume: (terms: CommandTerms) => member.follow(terms) },
     neverBlocks: (query: SqlQuery) => Array.isArray(query) && query[0] === 'wait',
     apply: (command: SqlCommand, context: ApplyContext) => (shapeError('command', command) ?? member.apply(command, context)) as SqlReply,
-    query: (query: SqlQuery) => member.query(query),
+    query: (query: SqlQuery) => member.query(query, localTally()),
+    queryWithin: (query: SqlQuery, maxBytes: number) => member.query(query, localTally(maxBytes)),
     digest: () => member.use(({ connection, writers }) => createHash('sha256').update(connection.digest()).update(writers.stored).digest()),
     checkpoint(note: Uint8Array) {
       member.use(({ writers }) => runner.use((files) => files.checkpoint(note, writers.stored)))
@@ -82,18 +84,20 @@ class SqlMember {
     return reply
   }
 
-  query(query: SqlQuery): unknown {
+  query(query: SqlQuery, tally: RowTally): unknown {
     const error = shapeError('query', query)
     if (error !== undefined) throw error
     return this.use((state) => {
-      if (query[0] === 'try') return this.#try(state, query)
+      if (query[0] === 'try') return this.#try(state, query, tally)
       if (query[0] === 'wait') return this.#wait(state, query[1])
       if (query[0] === 'places') return state.writers.placesOf(query[1])
-      return state.connection.hasTrial && this.#tried.writes > GATHER.writes ? this.#readLater(state, query[1]) : readNow(state, query[1])
+      return state.connection.hasTrial && this.#tried.writes > GATHER.writes
+        ? this.#readLater(state, query[1], tally)
+        : readNow(state, query[1], tally)
     })
   }
 
-  #try({ connection, writers }: SqlState, [, writer, statements, after, earlier]: TrialQuery): SqlAnswers['try'] {
+  #try({ connection, writers }: SqlState, [, writer, statements, after, earlier]: TrialQuery, tally: RowTally): SqlAnswers['try'] {
     if (!writers.isLockedBy(writer)) return 'lost'
     if (!connection.hasTrial || this.#tried.writer !== writerKey(writer) || this.#tried.after !== after) {
       if (earlier === null) return 'resend'
@@ -102,22 +106,23 @@ class SqlMember {
       const { failure } = runEach(earlier, (one) => connection.inTrial('command', () => runOne(connection, one)))
       if (failure !== undefined) return { results: [], failure: [failure[0], failure[1], null] }
     }
-    return runEach(statements, (one, tally) => {
+    const run = (one: Statement): StatementResult => {
       if (isRead(one)) return connection.inTrial('query', () => runOne(connection, one, tally))
       this.#tried.after = one[3]
       this.#tried.writes++
       return connection.inTrial('command', () => runOne(connection, one, tally))
-    })
+    }
+    return runEach(statements, run, tally)
   }
 
-  async #readLater(state: SqlState, statements: readonly Statement[]): Promise<SqlAnswers['read']> {
+  async #readLater(state: SqlState, statements: readonly Statement[], tally: RowTally): Promise<SqlAnswers['read']> {
     const { connection } = state
     const ms = Math.min(GATHER.maxMs, this.#tried.writes * GATHER.msPerWrite)
     await (this.#gathering ??= this.#until(() => !connection.hasTrial, ms).finally(() => (this.#gathering = undefined)))
     const slice = timeSlice(this.#clock)
     if (slice.isOver) await slice.next()
     // Only the group knows whether another file is current.
-    return this.#state === state && this.use((current) => current === state) ? readNow(state, statements) : 'resend'
+    return this.#state === state && this.use((current) => current === state) ? readNow(state, statements, tally) : 'resend'
   }
 
   async #wait({ writers }: SqlState, writer: Writer): Promise<SqlAnswers['wait']> {
@@ -146,6 +151,6 @@ class SqlMember {
   }
 }
 
-function readNow({ connection }: SqlState, statements: readonly Statement[]): Outcome {
-  return connection.read(() => runEach(statements, (one, tally) => runOne(connection, one, tally)))
+function readNow({ connection }: SqlState, statements: readonly Statement[], tally: RowTally): Outcome {
+  return connection.read(() => runEach(statements, (one) => runOne(connection, one, tally), tally))
 }

@@ -3,9 +3,10 @@ import type { SQLOutputValue, StatementSync } from 'node:sqlite'
 import type { GuardedConnection } from '../../driver/connection.ts'
 import { addAdvice } from '../../driver/refusals.ts'
 import { everyRow } from '../../driver/row-errors.ts'
-import { collectRows, type RowTally } from '../../driver/rows.ts'
+import { collectRows, commandTally, type RowTally, tallyFor } from '../../driver/rows.ts'
 import { portableParameters } from '../../logic/parameters.ts'
 import { failureOf } from '../logic/errors.ts'
+import { MAX_RESULT_BYTES, replyRowBytes } from '../logic/reply-size.ts'
 import { emptyResult } from '../logic/result-sets.ts'
 import { NO_STATEMENT } from './statements.ts'
 import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
@@ -24,7 +25,7 @@ function rowsOf(statement: StatementSync, values: unknown[]): IteratorObject<SQL
 
 export function selectRows<Row>(connection: GuardedConnection, sql: string, ...values: unknown[]): Row[] {
   return connection.statements.execute(sql, values, (statement) =>
-    collectRows(rowsOf(statement, values), connection.statements.traits),
+    collectRows(rowsOf(statement, values), tallyFor(connection.statements.traits)),
   ) as Row[]
 }
 
@@ -36,16 +37,8 @@ export function runOne(connection: GuardedConnection, [sql, args, now, seed]: St
   const { kind, columns, rows, counts } = connection.statements.execute(sql, values, (statement, kind) => {
     const columns = kind === 'schema' ? [] : statement.columns()
     if (kind === 'write' && columns.length === 0) return { kind, columns, rows: [], counts: statement.run(...(values as never[])) }
-    const found = rowsOf(statement, values).filter(() => tally !== undefined)
-    return {
-      kind,
-      columns,
-      rows: collectRows(
-        found.map((row) => row.map(cellOf)),
-        connection.statements.traits,
-        tally,
-      ) as ResultCell[][],
-    }
+    const found = rowsOf(statement, values).map((row) => row.map(cellOf))
+    return { kind, columns, rows: collectRows(found, tally ?? (() => false)) as ResultCell[][] }
   })
   const table = [columns.map(({ name }) => name), columns.map(({ type }) => type ?? ''), rows] as const
   if (kind !== 'write' || tally === undefined) return [...table, 0, null]
@@ -55,10 +48,25 @@ export function runOne(connection: GuardedConnection, [sql, args, now, seed]: St
   return [...table, Number(changes), narrowedInteger(rowid)]
 }
 
-/** Runs statements until one fails. The limit for rows holds for all of them together. */
-export function runEach(statements: readonly Statement[], run: (statement: Statement, tally: RowTally) => StatementResult): Outcome {
+/** Keeps a command's rows only until they make its reply large, because such a reply has none. The others still count. */
+function replyTally(): RowTally {
+  const counted = commandTally()
+  let bytes = 0
+  return (row, nth) => {
+    counted(row, nth)
+    if (bytes > MAX_RESULT_BYTES) return false
+    bytes += replyRowBytes(row as ResultCell[])
+    return true
+  }
+}
+
+/** Runs statements until one fails. The limit for rows holds for all of them together, and is by default that of a command. */
+export function runEach(
+  statements: readonly Statement[],
+  run: (statement: Statement, tally: RowTally) => StatementResult,
+  tally: RowTally = replyTally(),
+): Outcome {
   const results: StatementResult[] = []
-  const tally = { bytes: 0 }
   try {
     for (const statement of statements) results.push(run(statement, tally))
     return { results }

@@ -1,0 +1,44 @@
+import { DatabaseSync } from 'node:sqlite'
+import { expect, it, vi } from 'vitest'
+import { rowHeapBytes } from '../../src/logic/row-sizes.ts'
+import { StatementRunner } from '../../src/driver/statement-runner.ts'
+import { codeOf, column, withPods } from './pods.ts'
+
+const counted = (count, values) =>
+  `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${count}) SELECT ${values} FROM n`
+
+// The figures are the growth of Node 26's heap for each of 20 000 such rows.
+it.each([
+  ['1', 88, 360],
+  ['0.5', 152, 424],
+  ["x'0001'", 888, 1_160],
+  ["'abcdefgh12345'", 216, 488],
+  ["'абвгдежзийклмноп12345'", 344, 616],
+])('counts a row with four times %s about as much as it takes', (value, ...measured) => {
+  using db = new DatabaseSync(':memory:')
+  const row = db.prepare(`SELECT ${['a', 'b', 'c', 'd'].map((name) => `${value} AS ${name}`).join()}`).get()
+  for (const [i, bytes] of [Object.values(row), row].map(rowHeapBytes).entries())
+    expect(bytes / measured[i]).toSatisfy((x) => x >= 1 && x < 1.25)
+})
+
+it("keeps none of a command's rows beyond a large reply, and still counts them as release 0.10 does", () =>
+  withPods(async ({ start }) => {
+    const [{ sql }] = await start(1)
+    await sql.execute('CREATE TABLE t (v)')
+    using runs = vi.spyOn(StatementRunner.prototype, 'execute')
+    await sql.migrate([`INSERT INTO t ${counted(1_000, 'i')} RETURNING zeroblob(1023)`])
+    expect(Math.max(...runs.mock.results.map(({ value }) => value?.rows?.length ?? 0))).toBe(65)
+    // A row counts 56 bytes beside its blob.
+    const migrate = (bytes) => codeOf(sql.migrate([counted(128, `zeroblob(${bytes})`)]))
+    expect([await migrate(2 ** 20 - 55), await migrate(2 ** 20 - 56)]).toEqual(['SQLITE_TOOBIG', 'ok'])
+  }))
+
+it('ends the read of a client as soon as it cannot be sent, also in a transaction', () =>
+  withPods(async ({ start }) => {
+    const [member, client] = await start(1)
+    const large = counted(17, 'zeroblob(1e6)')
+    expect(await column(member.sql, large)).toHaveLength(17)
+    using tx = await client.sql.transaction()
+    for (const on of [client.sql, tx])
+      await expect(on.execute(counted(1e9, 'zeroblob(1e6)'))).rejects.toThrow(/SQLITE_TOOBIG.*first 17 rows/)
+  }))
