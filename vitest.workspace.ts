@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
-import { recycledForks } from './tools/test/pool.ts'
+import { RARE_COLLECTIONS, recycledForks } from './tools/test/pool.ts'
 import { SlowestFirst } from './tools/test/sequencer.ts'
 import { slowestFiles } from './tools/test/slowest-files.ts'
 import { filesInForm, filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
@@ -31,9 +31,8 @@ function project(name: string, include: string[], groupOrder: number, maxWorkers
 
 function simulated(name: string, include: string[], variables: Record<string, string> = {}) {
   const setupFiles = [...shared.setupFiles, 'tools/test/setup-shared.ts']
-  return {
-    test: { ...shared, name, include, env: { ...env, ...variables }, setupFiles, isolate: false, pool: recycledForks, maxWorkers: '100%' },
-  }
+  const workers = { execArgv: [...shared.execArgv, ...RARE_COLLECTIONS], isolate: false, pool: recycledForks, maxWorkers: '100%' }
+  return { test: { ...shared, ...workers, name, include, env: { ...env, ...variables }, setupFiles } }
 }
 
 const isAskedFor = (name: string): boolean => process.argv.some((word) => word === name || word === `--project=${name}`)

@@ -2,7 +2,13 @@ import { ForksPoolWorker } from 'vitest/node'
 import type { PoolRunnerInitializer } from 'vitest/node'
 
 const NAME = 'recycled-forks'
-const MAX_HEAP_BYTES = 400e6
+const MAX_HEAP_BYTES = 800e6
+
+/**
+ * By default, V8 marks the whole heap after each 64 MB of new buffers, which took a quarter of the tests' CPU time. With
+ * these flags, it waits until the heap or its buffers are large.
+ */
+export const RARE_COLLECTIONS: string[] = ['--initial-old-space-size=512', '--external-memory-accounted-in-global-limit']
 
 class RecycledWorker extends ForksPoolWorker {
   override readonly name = NAME

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { unicodeText } from '../../../tools/test/unicode-text.ts'
 import { KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
 import { exportLines, FORMATS, writeLines } from '../src/data/files/export.ts'
 import { read } from './files.ts'
@@ -17,7 +18,7 @@ const WORDS = [
 const text = fc.oneof(
   fc.constantFrom(...WORDS),
   fc.string({ unit: fc.constantFrom(...WORDS), maxLength: 3 }),
-  fc.string({ unit: 'binary', maxLength: 4 }),
+  unicodeText({ maxLength: 4 }),
 )
 const ordered = fc.oneof(fc.integer(), fc.double({ noNaN: true }), fc.constantFrom(-0, 1e-7, 1.234, 2 ** 53, -1e20, 1e21, 5e-324, Infinity))
 const scalar = fc.oneof(text, ordered, fc.boolean(), fc.constant(null), fc.bigInt())

@@ -4,6 +4,7 @@ import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineStream } from '@mosaik/node'
 import { afterAll, describe, expect, it } from 'vitest'
+import { unicodeText } from '../../../tools/test/unicode-text.ts'
 import { whereFlag } from '../src/commands/sub.ts'
 import { contextsFile, readContexts, withContext, writeContexts } from '../src/contexts.ts'
 import { versionsOf } from '../src/data/streams.ts'
@@ -20,7 +21,7 @@ describe('values', () => {
   const value = fc.letrec((tie) => ({
     value: fc.oneof(
       { depthSize: 'small' },
-      fc.string({ unit: 'binary' }),
+      unicodeText(),
       fc.double(),
       fc.bigInt(),
       fc.boolean(),

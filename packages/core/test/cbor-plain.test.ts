@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { unicodeText } from '../../../tools/test/unicode-text.ts'
 import { sized } from '../../../tools/test/time.ts'
 import { cbor } from '@mosaik/core'
 import { decodeCbor, encodeCbor } from '../src/codec/cbor-vendor.ts'
@@ -15,7 +16,7 @@ const anyNumber = fc.oneof(
 )
 const anyText = fc.oneof(
   fc.string(),
-  fc.string({ unit: 'binary', maxLength: 40 }),
+  unicodeText({ maxLength: 40 }),
   fc.string({ maxLength: 600 }),
   fc.constantFrom('é', 'constructor', '€'.repeat(11), '€'.repeat(90)),
 )

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { CHUNK_BYTES, type CloseReason, CloseReasons } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
+import { unicodeText } from '../../../tools/test/unicode-text.ts'
 import { LinkFrameReader } from '../src/link/frame-reader.ts'
 import { type LinkBatch, LinkFrameWriter } from '../src/link/frame-writer.ts'
 import { boundedReason, decodeClose, encodeClose } from '../src/link/frame.ts'
@@ -267,19 +268,14 @@ describe('reader', () => {
 describe('close reasons on the wire', () => {
   it('are truncated at a character boundary, lose their control characters, and round-trip', () => {
     fc.assert(
-      fc.property(
-        fc.nat(70_000),
-        fc.string({ unit: 'binary', maxLength: 90 }),
-        fc.string({ unit: 'binary', maxLength: 1500 }),
-        (code, name, detail) => {
-          const reason = boundedReason({ code, name, detail })
-          expect(Buffer.byteLength(reason.name)).toBeLessThanOrEqual(64)
-          expect(Buffer.byteLength(reason.detail ?? '')).toBeLessThanOrEqual(1024)
-          // oxlint-disable-next-line no-control-regex
-          expect(`${reason.name}${reason.detail}`).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/)
-          if (code !== CloseReasons.UnexpectedClose.code) expect(decodeClose(encodeClose(reason))).toEqual(reason)
-        },
-      ),
+      fc.property(fc.nat(70_000), unicodeText({ maxLength: 90 }), anyText({ maxLength: 1500 }), (code, name, detail) => {
+        const reason = boundedReason({ code, name, detail })
+        expect(Buffer.byteLength(reason.name)).toBeLessThanOrEqual(64)
+        expect(Buffer.byteLength(reason.detail ?? '')).toBeLessThanOrEqual(1024)
+        // oxlint-disable-next-line no-control-regex
+        expect(`${reason.name}${reason.detail}`).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/)
+        if (code !== CloseReasons.UnexpectedClose.code) expect(decodeClose(encodeClose(reason))).toEqual(reason)
+      }),
     )
   })
 

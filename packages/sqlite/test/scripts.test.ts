@@ -110,5 +110,5 @@ it('commands give the results and rows of plain SQLite, whenever their member re
     }
     for (const twin of twins) void twin.close()
   }
-  fc.assert(fc.property(fc.array(fc.tuple(command, fc.boolean()), { minLength: 3, maxLength: 8 }), check), { numRuns: sized(30, 400) })
+  fc.assert(fc.property(fc.array(fc.tuple(command, fc.boolean()), { minLength: 3, maxLength: 8 }), check), { numRuns: sized(15, 400) })
 })

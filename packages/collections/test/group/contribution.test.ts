@@ -3,6 +3,7 @@ import { MosaikError } from '@mosaik/core'
 import { fileLog, memoryLog } from '@mosaik/raft'
 import type { LogStore } from '@mosaik/raft'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { defineMap, defineVec } from '../../src/index.ts'
 import type { Collection, MapWriter } from '../../src/index.ts'
 import { IN_DATABASE } from '../forms.ts'
@@ -165,7 +166,7 @@ it('a member starts again in a third lineage when the second one ends before the
   )
 })
 
-it.each([2, 4])(
+it.each(sized([2], [2, 4]))(
   'a member on disk that passes through %d lineages before a merge brings all their states after a restart',
   async (count) => {
     await using world = new CollectionWorld('passage')

@@ -2,12 +2,13 @@ import type { CanonicalValue } from '@mosaik/core'
 import { canonical } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { unicodeText } from '../../../../tools/test/unicode-text.ts'
 import { elementOf } from '../../src/logic/values/element.ts'
 import { bytesOfKeyText, findKeyText, keyOfText, keyText, keyTextOfBytes } from '../../src/logic/keys/key-text.ts'
 import { afterPriority, priorityText } from '../../src/logic/keys/order.ts'
 import { textOf } from '../machines/kit.ts'
 
-const text = fc.string({ unit: 'binary', maxLength: 40 }).filter((each) => each.isWellFormed())
+const text = unicodeText({ maxLength: 40 }).filter((each) => each.isWellFormed())
 const number = fc.oneof(fc.double({ noNaN: true }), fc.integer(), fc.maxSafeInteger(), fc.constantFrom(0, -0, 1, -1, Infinity, -Infinity))
 const bigint = fc.oneof(fc.bigInt({ min: -300n, max: 300n }), fc.bigInt({ min: -(2n ** 511n), max: 2n ** 511n }))
 const key: fc.Arbitrary<CanonicalValue> = fc.oneof(

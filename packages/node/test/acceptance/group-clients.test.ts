@@ -1,6 +1,7 @@
 import { createMetrics, createTicket, groupKey } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { sized } from '../../../../tools/test/time.ts'
 import { codeOf, PASS, passes, passFor, stage } from './support.ts'
 
 const key = groupKey('orders')
@@ -171,9 +172,11 @@ it('a client is served only while it has a valid ticket', () =>
     await expect(client.query('all')).rejects.toMatchObject(refusal)
   }))
 
-it('a script receives about as many bytes beside a state of 100 MB as beside an empty one', async () => {
+const LARGE_MB = sized(10, 100)
+
+it(`a script receives about as many bytes beside a state of ${LARGE_MB} MB as beside an empty one`, async () => {
   const received = []
-  for (const megabytes of [0, 100]) {
+  for (const megabytes of [0, LARGE_MB]) {
     const play = async (scene) => {
       const group = (await scene.node({ logger: false })).groups.join({ key, machine: ledger() })
       await group.when.online()

@@ -192,7 +192,7 @@ test('both sides send all they can at the same time: neither side stalls', async
     [s.b, s.a],
   ] as const)
     for (let i = 0; i < 5; i++) from.membership.send(to.node.id, big, { bulk: true })
-  await s.world.eventually(() => frames(s.a).length === 5 && frames(s.b).length === 5, 10_000)
+  await s.world.eventually(() => [s.a, s.b].every(({ happened }) => happened.filter(({ type }) => type === 'frame').length === 5), 10_000)
   expect([...downs(s.a), ...downs(s.b)]).toEqual([])
 })
 
