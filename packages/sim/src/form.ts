@@ -19,9 +19,9 @@ export function usesClients(seed: string): boolean {
   return usesDatabase(seed) && Number(seed) >= FIRST_CLIENT_SEED && Number(seed) % 8 < 4
 }
 
-/** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do. */
+/** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do, unless they resize. */
 export function usesGroupClients(seed: string): boolean {
-  return Number(seed) >= FIRST_CLIENT_SEED && (Number(seed) - FIRST_CLIENT_SEED) % 150 < 50
+  return Number(seed) >= FIRST_CLIENT_SEED && (Number(seed) - FIRST_CLIENT_SEED) % 150 < 50 && !hasResizes(seed)
 }
 
 /** The first seed of `groups` whose machine is on disk. The ranges avoid the seeds that are recorded in memory. */
@@ -35,9 +35,17 @@ export function hasBadDays(seed: string): boolean {
   return Number(seed) >= FIRST_BAD_DAY_SEED && (Number(seed) - FIRST_BAD_DAY_SEED) % 200 < 100
 }
 
+/** The first seed of `groups` in which an operator changes `replicas`. */
+export const FIRST_RESIZE_SEED: number = FIRST_BAD_DAY_SEED + 100
+
+/** Whether an operator changes `replicas` in a seed of `groups`. The 50 seeds after each range of bad days do. */
+export function hasResizes(seed: string): boolean {
+  return Number(seed) >= FIRST_RESIZE_SEED && (Number(seed) - FIRST_RESIZE_SEED) % 200 < 50
+}
+
 /** Whether a seed of `groups` has its machine on disk. Before the bad days begin, 100 consecutive seeds of every 400 do. */
 export function usesDiskMachine(seed: string): boolean {
-  if (Number(seed) >= FIRST_BAD_DAY_SEED) return hasBadDays(seed)
+  if (Number(seed) >= FIRST_BAD_DAY_SEED) return hasBadDays(seed) || hasResizes(seed)
   return Number(seed) >= FIRST_DISK_SEED && (Number(seed) - FIRST_DISK_SEED) % 400 < 100
 }
 

@@ -9,6 +9,7 @@ import { BadDays } from './world/bad-days/bad-days.ts'
 import { forceRecovery } from './world/disk-faults.ts'
 import { disturbElections } from './world/elections.ts'
 import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
+import { Resizes } from './world/resizes.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
 
 export interface GroupsRunOptions extends RunOptions {
@@ -24,9 +25,12 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
   const days = sim.plan.onDisk?.badDays
   const badDays = days && new BadDays(sim, days)
   sim.badDays = badDays
+  const resizes = sim.plan.onDisk?.resizes === true ? new Resizes(sim) : undefined
+  const disturb = (): Promise<void> =>
+    resizes?.play() ?? (sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim))
   return playSeed(sim, {
     world: 'groups',
-    ask: (client, run, of) => callRegisters(sim, client, run, of),
+    ask: (client, run, of) => (resizes?.isQuiet === true ? Promise.resolve() : callRegisters(sim, client, run, of)),
     burstCalls: registerBurstCalls(sim),
     writeFresh: (client, run, timeout) => {
       const id = sim.moment()
@@ -35,9 +39,10 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
     },
     makeStale: (old, of, cut) => makeStaleLeader(sim, old, of, cut),
     disturb: async () => {
-      await Promise.all([sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim), badDays?.play()])
+      await Promise.all([disturb(), badDays?.play()])
     },
     ...(badDays && { aftermath: { begin: () => badDays.migrations?.finish(), goal: badDays } }),
+    ...(resizes && { aftermath: { begin: () => resizes.finish(), goal: resizes } }),
     ...(sim.plan.onDisk && { viewGoal: viewsClosed }),
     goals: [],
     ...(usesGroupClients(seed) && { clientGoal: clientsServed }),

@@ -1,4 +1,4 @@
-import { FIRST_BAD_DAY_SEED, FIRST_DISK_SEED, FIRST_TIME_SEED } from '../form.ts'
+import { FIRST_BAD_DAY_SEED, FIRST_DISK_SEED, FIRST_RESIZE_SEED, FIRST_TIME_SEED } from '../form.ts'
 import type { Fault } from './mutation.ts'
 
 /** Deliberate bugs in `@mosaik/raft` that the `groups` simulation must catch. */
@@ -296,6 +296,24 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     invariant: 'time-is-agreed',
     seed: 7017,
     from: FIRST_TIME_SEED,
+  },
+  {
+    name: 'lone-winner-joins-any-leader',
+    file: 'raft/src/logic/lineage/rejoin.ts',
+    find: 'const wouldWin = outweighsOffer(s, peer, offer)',
+    replacement: 'const wouldWin = false',
+    invariant: 'the-right-lineage-survives',
+    seed: 7501,
+    from: FIRST_RESIZE_SEED,
+  },
+  {
+    name: 'stray-directory-takes-over',
+    file: 'raft/src/logic/lineage/give-way.ts',
+    find: 'return isContainedIn(own, other) ||',
+    replacement: 'return true ||',
+    invariant: 'yields-to-a-bound-lineage',
+    seed: 7501,
+    from: FIRST_RESIZE_SEED,
   },
   {
     name: 'uncommitted-verdict-is-followed',

@@ -21,11 +21,12 @@ import { rulesFollowTheLog } from './rules.ts'
 import { sameState } from './same-state.ts'
 import { snapshots } from './snapshots.ts'
 import { surprises } from './surprises.ts'
+import { survivors } from './survivors.ts'
 import { yielding } from './yielding.ts'
 
 /** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
-  nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog,
+  nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog, survivors,
 ] // prettier-ignore

@@ -49,13 +49,23 @@ export const nothingLost: MemberInvariant = {
       const known = reached.get(run) ?? new Map<LineageId, Index>()
       reached.set(run, known.set(lineage, Math.max(index, known.get(lineage) ?? 0)))
     }
+    /** The lineages in which each member has started over, with the index that it had applied then. */
+    const startedOver = new Map<MemberRun, Map<LineageId, Index>>()
+    /** Whether a later process of the machine has started over before it had applied the change again. Its kept log then has the change. */
+    const isOnlyInKeptLog = ({ proc }: MemberRun, id: number, lineage: LineageId): boolean =>
+      startedOver.entries().some(([later, applied]) => {
+        const upTo = applied.get(lineage)
+        return later.proc !== proc && later.proc.machine === proc.machine && upTo !== undefined && !hasApplied(later, id, lineage, upTo)
+      })
     const problemOnDisk = ({ oracle }: MemberRun, id: number, aside: ReadonlySet<number>): string | undefined => {
       if (aside.has(id) || passages.some(({ told }) => told.has(id))) return undefined
       for (const [run, lineages] of reached) {
         const { machine } = run.proc
         // A machine that is off still has its state.
         if (run.oracle !== oracle || disks.get(run) !== machine.wiped || machine.isCorrupt || machine.proc?.isOpen !== true) continue
-        if (lineages.entries().some(([lineage, upTo]) => hasApplied(run, id, lineage, upTo)))
+        const isInState = ([lineage, upTo]: [LineageId, Index]): boolean =>
+          hasApplied(run, id, lineage, upTo) && !isOnlyInKeptLog(run, id, lineage)
+        if (lineages.entries().some(isInState))
           return `and is neither in an event nor set aside, although ${run.name} had applied it and has kept its disk`
       }
       return undefined
@@ -64,6 +74,11 @@ export const nothingLost: MemberInvariant = {
       onOpened: (run) => {
         disks.set(run, run.proc.machine.wiped)
         reach(run, run.lineage, run.asked.snapshot?.index ?? 0)
+      },
+      onReset: (run) => {
+        const { lineage } = run
+        const applied = startedOver.get(run) ?? new Map<LineageId, Index>()
+        if (lineage !== undefined) startedOver.set(run, applied.set(lineage, reached.get(run)?.get(lineage) ?? 0))
       },
       onSnapshot: (run, { lineage, index }) => reach(run, lineage.id, index),
       onApply: (run, { entry }) => reach(run, run.lineage, entry.index),

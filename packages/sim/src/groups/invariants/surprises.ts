@@ -19,7 +19,7 @@ export const surprises: MemberInvariant = {
       onReset: (run, dropped) => {
         // With `replicas`, members that are too few to recover give up their lineage for another. `nothingLost` looks for their commands.
         const mayAbandon = run.isOnDisk && sim.runsOf(run.plan.index).some(({ lineage }) => (lineage ?? run.lineage) !== run.lineage)
-        const isExpected = gaveWay.delete(run) || mayAbandon
+        const isExpected = gaveWay.delete(run) || mayAbandon || (run.discardsCommands && dropped.some(({ data }) => data.kind === 'yield'))
         if (!isExpected && dropped.length > 0)
           fail(`${run.name} restarted as a new incarnation and dropped ${dropped.length} entries without an event`)
       },

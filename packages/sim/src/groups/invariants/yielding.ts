@@ -1,3 +1,4 @@
+import { changesOnlyIn, mayHaveGivenUp } from '../world/lineage-model.ts'
 import type { MemberInvariant } from '../world/members-sim.ts'
 
 /**
@@ -6,6 +7,8 @@ import type { MemberInvariant } from '../world/members-sim.ts'
  *
  * Without the promise, both lineages could yield to each other. That could happen if their leaders disagree on which
  * lineage has more commands.
+ *
+ * A lineage whose commands a move would discard may also end for one without a leader, if that has all its commands or has given it up.
  */
 export const yielding: MemberInvariant = {
   name: 'yields-to-a-bound-lineage',
@@ -13,6 +16,9 @@ export const yielding: MemberInvariant = {
   watch: (_sim, fail) => ({
     onAppend: (run, { data, index, lineage }) => {
       if (data.kind !== 'yield') return
+      const own = { lineage, last: index, isPruned: false }
+      const mayGiveWay = (): boolean => changesOnlyIn(run.oracle, own, data.to).length === 0 || mayHaveGivenUp(run.oracle, data.to, lineage)
+      if (run.discardsCommands && mayGiveWay()) return
       const entries = [...(run.oracle.lineages.get(data.to)?.entries.values() ?? [])].flat()
       if (!entries.some((entry) => entry.data.kind === 'meet' && entry.data.other === lineage))
         fail(

@@ -1,5 +1,5 @@
 import { createDraw, type Draw } from '../../draw.ts'
-import { hasBadDays, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
+import { hasBadDays, hasResizes, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
 import { drawMembership, drawMembersPlan, forking, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
 import { BAD_DAYS, FAULTS } from './types.ts'
@@ -15,6 +15,7 @@ const SHAPE = {
 }
 
 export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPlan {
+  if (hasResizes(seed)) return drawResizes(seed)
   const plan = drawMembersPlan('groups', seed, SHAPE, limits)
   const whole = usesGroupClients(seed) ? withClients('groups', plan) : plan
   const timed = usesAgreedTime(seed) ? withTime(whole) : whole
@@ -62,6 +63,22 @@ function withBadDays(plan: GroupsPlan & { readonly onDisk: OnDiskPlan }): Groups
   const badDays = draw.some(BAD_DAYS, draw.pick([1, 1, 2, 2, 3]))
   const migration = badDays.includes('migration') && { usesTime: true, safetyMs: plan.safetyMs + 4_000, thinkMs: 2 * plan.thinkMs }
   return { ...plan, ...migration, onDisk: { ...plan.onDisk, badDays } }
+}
+
+/** Six machines for one group that discards commands. No fault destroys a disk, so only the lineages' rules can lose a command. */
+function drawResizes(seed: string): GroupsPlan {
+  const faults = ['partition', 'break', 'pause', 'restart', 'transfer'] as const
+  const plan = withDiskMachines(drawMembersPlan('groups', seed, { ...SHAPE, members: [6], observers: [0], newcomers: [0], faults }, {}))
+  return {
+    ...plan,
+    nodes: plan.nodes.map((node) => ({ ...node, joinAtMs: 0 })),
+    groups: plan.groups.slice(0, 1).map((group) => ({ ...group, minMembers: 1, resubmit: false })),
+    clients: 3,
+    hasBursts: false,
+    safetyMs: plan.safetyMs + 6_000,
+    faultEveryMs: 3 * plan.faultEveryMs,
+    onDisk: { ...plan.onDisk, cuts: 0.3, forcesRecovery: false, resizes: true },
+  }
 }
 
 function drawGroup(draw: Draw, index: number): GroupPlan {

@@ -83,6 +83,8 @@ export interface OnDiskPlan {
   readonly errors: number
   readonly forcesRecovery: boolean
   readonly badDays?: readonly BadDay[]
+  /** Whether an operator decides which machines run, and with how many replicas. */
+  readonly resizes?: boolean
 }
 
 export const BAD_DAYS = ['migration', 'damage', 'stuck entry'] as const

@@ -117,6 +117,10 @@ export class RegisterRun extends MemberRun {
     return this.onDisk !== undefined
   }
 
+  override get discardsCommands(): boolean {
+    return !this.plan.resubmit
+  }
+
   override get isReopening(): boolean {
     const groups = this.proc.top as Groups
     return this.isOnDisk && [groups.failures?.() ?? [], groups.describe()].every((list) => list.some(({ id }) => id === this.group.id))
@@ -171,7 +175,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
       preference: proc.machine.plan.preference,
       retention: { entries: plan.retention },
       resubmit: plan.resubmit,
-      ...(onDisk && { replicas: onDisk.replicas, quorum: onDisk.quorum, sync: { fetchBatchSize: 2 } }),
+      ...(onDisk && { ...(proc.machine.sizing ?? { replicas: onDisk.replicas, quorum: onDisk.quorum }), sync: { fetchBatchSize: 2 } }),
     }
     this.runs.push(run)
     if (run.isClient) return void this.#followClient(run, groups.join({ ...options, machine: run.onDisk ?? run.machine, copy: false }))

@@ -10,7 +10,7 @@ const REPAIR_MS = 400
 /** Starts a process on a machine, for the first time or again. */
 export async function startMember(sim: MembersSim, machine: MemberMachine): Promise<void> {
   const { plan, proc: before } = machine
-  if (before?.isOpen === true || before?.state === 'leaving') return
+  if (before?.isOpen === true || before?.state === 'leaving' || machine.isParked === true) return
   const endpoint =
     before === undefined
       ? await sim.world.endpoint(NETWORK, {
@@ -24,8 +24,8 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
   machine.proc = proc
   const role = plan.client === undefined ? ', observer' : ', client'
   sim.log(`start ${proc.name}${plan.durable ? `, disk ${diskOf(machine, 0)}` : ''}${plan.preference === 'observer' ? role : ''}`)
-  const bootstrap = sim.machines.flatMap(({ proc: other }) =>
-    other === undefined || other === proc ? [] : other.endpoint.addresses.slice(0, 1),
+  const bootstrap = sim.machines.flatMap(({ proc: other, isParked }) =>
+    other === undefined || other === proc || isParked === true ? [] : other.endpoint.addresses.slice(0, 1),
   )
   const { announceInterval, maxSkewMs } = sim.plan
   const tolerance = maxSkewMs === undefined ? {} : { maxTimeDrift: 2 * maxSkewMs + 15_000 }

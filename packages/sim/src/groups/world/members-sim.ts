@@ -32,6 +32,10 @@ export interface MemberMachine {
   isCorrupt: boolean
   /** Number of times that the disk has been replaced with an empty one. */
   wiped: number
+  /** Whether an operator keeps the machine off. */
+  isParked?: boolean
+  /** The options that an operator has given the machine's next process, in place of the plan's. */
+  sizing?: { readonly replicas: number; readonly existing?: boolean }
   /** The member that last opened each group's store on this machine, keyed by group number. */
   readonly before: Map<number, MemberRun>
 }
@@ -275,6 +279,11 @@ export abstract class MemberRun {
 
   /** Whether the state machine is on disk. */
   get isOnDisk(): boolean {
+    return false
+  }
+
+  /** Whether a move to another lineage neither merges the member's state nor resubmits its commands. */
+  get discardsCommands(): boolean {
     return false
   }
 
