@@ -19,7 +19,7 @@ const PAUSE_MS = { min: 100, max: 2_000 }
 const REFUSED_PAUSE_MS = 750
 /** Time after which a waiting client dials again, ms. */
 const REDIAL_MS = 1_000
-const NOT_SERVED = 'it has left the group, or serves no clients in it; a group with your own machine needs members of release 0.9 for that'
+const NOT_SERVED = 'it has left the group, or serves no clients in it'
 const NO_CHANGE = new Error('no member has connected')
 
 interface Failure {

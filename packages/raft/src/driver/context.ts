@@ -5,6 +5,7 @@ import type { GroupKey } from '../group-key.ts'
 import type { Core } from '../logic/core.ts'
 import type { RestoredState } from '../logic/effects.ts'
 import type { EntryName } from '../logic/entry-name.ts'
+import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { Readiness } from '../logic/lineage/readiness.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
@@ -25,6 +26,11 @@ import type { Ticker } from './node/ticker.ts'
 import type { Volumes } from './node/volume.ts'
 
 export type DivergedEvent = Extract<GroupEvent, { type: 'diverged' }>
+
+export interface RejoinSequel {
+  readonly event?: DivergedEvent
+  readonly next?: Lineage | undefined
+}
 
 /** The identity, settings and services of one member. They do not change while the member runs. */
 export interface MemberEnvironment {
@@ -187,9 +193,9 @@ export interface DriverContext {
   /**
    * Starts a new incarnation with an empty log, so that peers no longer rely on this member's acknowledgements. The
    * member then brings its earlier writes back: from its state if that `isSound`, and otherwise from its committed
-   * entries. It publishes `event` when it has set that state aside.
+   * entries. It publishes `event` when it has set that state aside, and joins the lineage `next`.
    */
-  rejoin(reason: CloseReason, isSound: boolean, event?: DivergedEvent): void
+  rejoin(reason: CloseReason, isSound: boolean, sequel?: RejoinSequel): void
   /** Stops this member with `error`, for good unless its store can be reopened. The node's other groups continue. */
   fail(error: Error): void
 }

@@ -8,6 +8,7 @@ import { sendHellos } from './hello.ts'
 import { announceRoundTrips, onTransferRequest } from './election/leader-placement.ts'
 import { advanceTransfer, onLoopStalling } from './election/leader-transfer.ts'
 import { onHostHeard, onHostSilent } from './election/silent-host.ts'
+import { adoptLineage } from './lineage/join.ts'
 import { onAllMet, onBackupInstalled } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
 import { recoverNow } from './lineage/recovery.ts'
@@ -118,15 +119,16 @@ function dispatch(s: State, event: Event): void {
     case 'snapshot-failed':
       return onFetch(s, event)
     case 'successor-failed':
-      return onSuccessorFailed(s)
+    case 'recover':
+    case 'adopt':
+    case 'all-met':
+      return onLineageEvent(s, event)
     case 'holdings':
       return void (s.holdings = event.holdings)
     case 'upgrade':
       return 'level' in event ? requestUpgrade(s, event) : requestRules(s, event.rulesVersion)
     case 'leadership':
       return onLeadership(s, event)
-    case 'recover':
-      return recoverNow(s)
     case 'read':
       return onRead(s, event.id)
     case 'cancel-read':
@@ -143,12 +145,23 @@ function dispatch(s: State, event: Event): void {
       return setElectionTimeout(s, event.ms, event.roundTrip)
     case 'preference':
       return prefer(s, event.preference)
-    case 'all-met':
-      return onAllMet(s)
     case 'close':
       return beginClosing(s, event.force === true)
     default:
       event satisfies never
+  }
+}
+
+function onLineageEvent(s: State, event: Extract<Event, { type: 'successor-failed' | 'recover' | 'adopt' | 'all-met' }>): void {
+  switch (event.type) {
+    case 'successor-failed':
+      return onSuccessorFailed(s)
+    case 'recover':
+      return recoverNow(s)
+    case 'adopt':
+      return s.lineage === undefined ? adoptLineage(s, event.lineage) : undefined
+    case 'all-met':
+      return onAllMet(s)
   }
 }
 

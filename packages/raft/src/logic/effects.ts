@@ -84,8 +84,9 @@ export type Effect =
   /**
    * This member must rejoin the group under a new identity (incarnation). If it kept its current identity, it would
    * have to break one of Raft's rules: it would discard a vote that it has cast, or entries that it has acknowledged.
+   * It then joins the lineage `next`, if that is given.
    */
-  | { readonly type: 'breach'; readonly reason: string }
+  | { readonly type: 'breach'; readonly reason: string; readonly next?: Lineage }
   /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. For `isAlone`, see `differsAlone`. */
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId; readonly isReplay?: true; readonly isAlone?: boolean }
   /** The leader appends no `upgrade` entry. `older` is the member that would stop at it, if that is the reason. */

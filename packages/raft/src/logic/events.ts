@@ -1,6 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { DiskUse } from './disk-use.ts'
 import type { EntryData } from './entry.ts'
+import type { Lineage } from './lineage/lineage.ts'
 import type { Holdings } from './lineage/state.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { Message, Proposal, RoundTrip, Upgrade } from './messages.ts'
@@ -120,6 +121,8 @@ export type Event =
    * connected to every known member.
    */
   | { readonly type: 'all-met' }
+  /** Join the lineage that the `breach` of the previous incarnation has named. This is the first event of a new core. */
+  | { readonly type: 'adopt'; readonly lineage: Lineage }
   /**
    * Leave the group: hand over leadership, ask to be removed and send a goodbye. The `departed` effect follows,
    * immediately if `force` is set.

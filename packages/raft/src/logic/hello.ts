@@ -1,5 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { LineageFacts } from './lineage/lineage.ts'
+import { discardsCommands } from './lineage/origin.ts'
+import { contentsOf } from './lineage/summary.ts'
 import type { HelloMessage } from './messages.ts'
 import { committedCursor, type State } from './state.ts'
 
@@ -25,9 +27,16 @@ export function sendHello(s: State, to: PeerId, progress?: Pick<HelloMessage, 'a
   const more = {
     ...(existing && { existing }),
     ...(hasBackup && { hasBackup }),
-    ...(s.peers.get(to)?.version !== undefined && { ...placementOf(s), ...(engine !== undefined && { engine }) }),
+    ...(s.peers.get(to)?.version !== undefined && { ...placementOf(s), ...strandingOf(s), ...(engine !== undefined && { engine }) }),
   }
   s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...more, ...progress })
+}
+
+/** Returns the facts by which the members of other lineages decide who moves, while this one has no leader that could merge. */
+function strandingOf(s: State): Pick<HelloMessage, 'contents' | 'refuses'> {
+  const contents = isLed(s) || !discardsCommands(s) ? undefined : contentsOf(s)
+  if (contents === undefined) return {}
+  return { contents, ...(s.merge.refused.size > 0 && s.ended === undefined && { refuses: [...s.merge.refused] }) }
 }
 
 /** Returns the facts by which a leader chooses the voters and its successor, and decides on a `rules` entry. */

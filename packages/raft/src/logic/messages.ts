@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
 import type { Entry, ProposedData, RunData, Span } from './entry.ts'
-import type { LineageSummary, Lineage, LineageFacts } from './lineage/lineage.ts'
+import type { LineageContents, LineageSummary, Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Preference } from './options.ts'
 import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
@@ -84,6 +84,10 @@ export interface HelloMessage {
   /** Whether the receiver should respond with a `hello` that has its `applied` index. Release 0.9 does not respond. */
   readonly asksApplied?: boolean
   readonly applied?: Index
+  /** What the sender's log holds, if it is not `led` and a move would discard its commands. Release 0.10 sends neither field. */
+  readonly contents?: LineageContents
+  /** See `MergeState.refused`. */
+  readonly refuses?: readonly LineageId[]
 }
 
 export interface RoundTrip {
@@ -419,4 +423,6 @@ export interface StateOffer {
   /** The position of the first entry of each term in the sender's log, up to the current term. */
   readonly terms: readonly Cursor[]
   readonly snapshot: SnapshotMeta
+  /** What the sender's log holds, if a move would discard commands. Release 0.10 omits it. */
+  readonly contents?: LineageContents
 }

@@ -1,7 +1,7 @@
 import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SlabAllocator } from '@mosaik/core/internal'
 import type { Entry } from '../logic/entry.ts'
-import type { LineageSummary, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
+import type { LineageSummary, Handover, LineageContents, LineageFacts } from '../logic/lineage/lineage.ts'
 import { type AbsenceReport, type Envelope, MAX_STRANDED, type Message, type MessageBody, type RoundTrip } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
@@ -50,7 +50,7 @@ const factsShape: Shape<LineageFacts> = struct<LineageFacts>({
   quorum: flag,
 })
 
-const summaryShape: Shape<LineageSummary> = struct<LineageSummary>({
+const summaryFields = {
   id: uniqueIdShape,
   ancestors: listOf(uniqueIdShape, MAX_LINEAGES),
   took: listOf(uniqueIdShape, MAX_LINEAGES),
@@ -60,7 +60,9 @@ const summaryShape: Shape<LineageSummary> = struct<LineageSummary>({
   canUpgrade: optional(flag),
   maxLevel: count,
   backupIndex: optional(count),
-})
+}
+const summaryShape: Shape<LineageSummary> = struct<LineageSummary>(summaryFields)
+const contentsShape: Shape<LineageContents> = struct<LineageContents>({ ...summaryFields, lastCommand: count })
 
 export const snapshotShape: Shape<SnapshotMeta> = struct<SnapshotMeta>({
   lineage: lineageShape,
@@ -120,6 +122,8 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     engine: optional(text),
     asksApplied: optional(flag),
     applied: optional(count),
+    contents: optional(contentsShape),
+    refuses: optional(listOf(uniqueIdShape, MAX_LINEAGES)),
   }),
   vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
   'vote-answer': struct<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),
@@ -160,6 +164,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     line: listOf(lineageShape, MAX_LINEAGES),
     terms: listOf(cursorShape, MAX_TERMS),
     snapshot: snapshotShape,
+    contents: optional(contentsShape),
   }),
   fetch: struct<Of<'fetch'>>({ previous: cursorShape }),
   fetched: struct<Of<'fetched'>>({ previous: cursorShape, entries: listOf(entryShape, MAX_FRAME_ENTRIES) }),

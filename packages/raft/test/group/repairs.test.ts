@@ -191,6 +191,24 @@ it('members that are killed while they set their state aside still know that the
   expect(leader.group.status().missing).toContain('has ended in a merge')
 })
 
+it('a recovery whose only copy is damaged gives way to the whole members when they return', async () => {
+  const { cluster, leader, followers, add, write, logged } = await start({ retention: { entries: 2 } })
+  await write(leader, 20)
+  for (const member of cluster.members) cluster.crash(member)
+  await cluster.restart(leader)
+  leader.file.damage = 'query'
+  await cluster.pass('1s')
+  await expect(leader.group.query(null, { consistency: 'weak' })).rejects.toThrow('malformed')
+  await add()
+  await add()
+  await cluster.run(leader.group.recover())
+  await cluster.pass('5s')
+  expect(logged.join()).toContain('state is damaged')
+  for (const member of followers) await cluster.restart(member)
+  await cluster.until(() => cluster.running.every(({ groups }) => groups.unready().length === 0), 'readiness')
+  expect((await cluster.run(leader.group.query(null))).result).toHaveLength(23)
+})
+
 it('MOSAIK_REJECT_ENTRY leaves the entry with the same term and index in another group', async () => {
   const { cluster, leader } = await start({ members: 1 })
   const { term, index } = leader.group.position.value

@@ -4,9 +4,12 @@ import { hasDurableVoters } from '../../logic/configuration.ts'
 import type { Effect } from '../../logic/effects.ts'
 import type { Entry } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
-import type { Lineage, LogOutline } from '../../logic/lineage/lineage.ts'
+import { explainMembersApart, explainRefusedLineage } from '../../logic/lineage/give-way.ts'
+import type { Lineage, LineageContents, LogOutline } from '../../logic/lineage/lineage.ts'
+import { hasRecoveredFrom } from '../../logic/lineage/origin.ts'
 import { expectsJoiners } from '../../logic/lineage/readiness.ts'
 import { needsRecovery } from '../../logic/lineage/recovery-timing.ts'
+import { contentsOf, isContainedIn } from '../../logic/lineage/summary.ts'
 import { type BatchName, containmentTestOf, lastWriteOf, type UnmergedCommands, unmergedCommandsOf } from '../../logic/lineage/unmerged.ts'
 import { isOfLiveLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
@@ -39,8 +42,13 @@ const MAX_NAMED = 16
  * this member reports the lost value.
  */
 const MAX_PENDING = 3
+/** Time between two warnings about lineages that stay apart until an operator chooses, ms. */
+const STANDOFF_REPEAT_MS = 600_000
 const DISCARDED =
-  'this member discards %s of its Raft log (lineage %s) that lineage %s lacks, although they may have been acknowledged. The event superseded has them%s. That is expected after recover(). Otherwise, set replicas, and restore a backup only under a new key'
+  'this member discards %s of its Raft log (lineage %s) that lineage %s lacks, although they may have been acknowledged. The event superseded has them%s. %s'
+const BY_RECOVERY = 'That is expected, because recover() has given that log up'
+const BY_FORK =
+  'No recovery explains that, so check which data you need. To prevent it, set replicas, give new members the option existing, and restore a backup only under a new key'
 
 export interface MigrationContext extends DriverContext {
   readonly calls: CallLanes
@@ -64,7 +72,9 @@ interface FormerLineage {
    */
   readonly contribution: Contribution | 'pending' | undefined
   /** Data for the `superseded` event, until that is emitted. */
-  readonly unreported: { readonly former: FormerState; directory: string | undefined } | undefined
+  readonly unreported:
+    | { readonly former: FormerState; readonly contents: LineageContents | undefined; directory: string | undefined }
+    | undefined
 }
 
 type Successor = Extract<Effect, { type: 'need-successor' }>
@@ -92,6 +102,8 @@ export class LineageMigration {
    */
   readonly #handedOver: string[] = []
   #isMoving = false
+  /** Monotonic time of the next warning, while two lineages stay apart. */
+  #standoffWarnAt: number | undefined
   /**
    * The lineages that this member has left, oldest first. Each holds writes that the member has yet to add to its
    * current lineage.
@@ -129,7 +141,8 @@ export class LineageMigration {
     if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
     if (resubmission.size > 0) return `${resubmission.size} batches of commands from an ended lineage have not been applied`
     const { state, readiness } = this.#context
-    const isForked = state?.lineage !== undefined && state.peers.values().some((peer) => isOfLiveLineage(state, peer))
+    const isForked =
+      state?.lineage !== undefined && state.merge.refused.size === 0 && state.peers.values().some((peer) => isOfLiveLineage(state, peer))
     const isUnderWay = this.#isMoving || this.#formerLineages.length > 0 || isForked
     if (isUnderWay) return "the merge of this member's lineage with another lineage has not finished"
     const isAwaited = state !== undefined && expectsJoiners(readiness, state)
@@ -166,9 +179,15 @@ export class LineageMigration {
     const mergesStates = isSound && applier.merger.mergesStates
     const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
     const former = await this.#context.snapshots.setAside(state, isSound ? 'merge' : 'divergence', true)
-    const unreported = { former, directory: undefined }
+    const unreported = { former, contents: isSound ? contentsOf(state) : undefined, directory: undefined }
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
     return former.path
+  }
+
+  /** Fails the calls that were sent in the lineage of `ended`, and gives later ones a new session, since `next` lacks the present one. */
+  supersedeCalls({ lineage }: Readonly<State>, next: Lineage): void {
+    if (lineage === undefined) return
+    this.#context.calls.supersede(supersededCall(lineage.id, next.id), { id: lineage.id, lastTerm: undefined, mayHave: () => true }, false)
   }
 
   /**
@@ -186,6 +205,7 @@ export class LineageMigration {
    * which writes are missing.
    */
   tick(): void {
+    this.#warnOfStandoff()
     const { state, readiness } = this.#context
     if (!this.#mustResume && this.#formerLineages.length === 0) return
     if (state === undefined || readiness.phase === 'behind' || !applyPositionOf(state).isCurrent) return
@@ -203,6 +223,21 @@ export class LineageMigration {
       for (const ended of (await this.#context.env.store.ended?.()) ?? []) if (names.includes(ended.name)) await ended.handedOver()
     }
     this.#done(mark())
+  }
+
+  /** Warns of a lineage that neither joins this one nor can be joined. The first warning waits, since one of them may be giving way. */
+  #warnOfStandoff(): void {
+    const { state, env } = this.#context
+    const text = state && (explainRefusedLineage(state) ?? explainMembersApart(state))
+    if (text === undefined) {
+      this.#standoffWarnAt = undefined
+      return
+    }
+    const now = env.clock.monotonic()
+    this.#standoffWarnAt ??= now + env.settings.timing.electionTimeout
+    if (now < this.#standoffWarnAt) return
+    this.#standoffWarnAt = now + STANDOFF_REPEAT_MS
+    env.logger.warn('%s', text)
   }
 
   #hasEnded(): boolean {
@@ -240,9 +275,16 @@ export class LineageMigration {
         resubmission.keep(unmergedCommandsOf(line, { ...by, terms: [] }, entries).proposals.filter(containmentTestOf(by)))
       resubmission.enqueue(containmentTestOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
-    const mayLackPruned = !legacy.isComplete && lineage !== heir && !applier.merger.mergesStates
+    const mayLackPruned = !legacy.isComplete && lineage !== heir && !applier.merger.mergesStates && !this.#hasAllOf(unreported?.contents)
     if (unreported === undefined || (legacy.entries.length === 0 && !mayLackPruned)) return
-    this.#report({ lineage, by: heir, legacy, ...unreported })
+    this.#report({ lineage, by: heir, isGivenUp: hasRecoveredFrom(by.line, line), legacy, ...unreported })
+  }
+
+  /** Whether this member's lineage is known to have all commands of a former one, however far that one's log was pruned. */
+  #hasAllOf(former: LineageContents | undefined): boolean {
+    const { state } = this.#context
+    const own = state && contentsOf(state)
+    return former !== undefined && own !== undefined && isContainedIn(former, own)
   }
 
   #report(loss: Loss): void {
@@ -250,11 +292,11 @@ export class LineageMigration {
     const event = supersededEvent(env, loss)
     const { entries, complete, directory, path } = event
     const count = env.settings.resubmit ? 0 : entries.length
-    if (env.machine.merging === undefined && (count > 0 || !complete)) {
+    if (env.machine.merging === undefined && (count > 0 || (!complete && loss.isEmpty !== true))) {
       const what = complete ? `${count} commands` : count > 0 ? `${count} or more commands` : 'any earlier commands'
       const kept =
         (path === undefined ? '' : `, its state is in ${path}`) + (directory === undefined ? '' : `, and its log is kept in ${directory}`)
-      env.logger.warn(DISCARDED, what, loss.lineage, loss.by, kept)
+      env.logger.warn(DISCARDED, what, loss.lineage, loss.by, kept, loss.isGivenUp ? BY_RECOVERY : BY_FORK)
     }
     env.metrics.count('raft.superseded', entries.length)
     view.events.publish(event)
@@ -334,12 +376,17 @@ export class LineageMigration {
     const directory = await succeed({ incarnation: id, ...next })
     if (this.#hasEnded()) return
     env.metrics.count('raft.returns')
-    this.#report({ lineage: own.id, by: by.id, legacy, directory, former })
+    this.#report({
+      lineage: own.id,
+      by: by.id,
+      isGivenUp: hasRecoveredFrom(descent.line, line),
+      isEmpty: state.log.commandsUpTo(state.log.lastIndex) === 0,
+      legacy,
+      directory,
+      former,
+    })
     calls.supersede(
-      new MosaikError(
-        'ERR_SUPERSEDED',
-        `the outcome of the call is unknown: its Raft log (lineage ${own.id}) was superseded by lineage ${by.id} in a merge; read the merged state before you repeat the call`,
-      ),
+      supersededCall(own.id, by.id),
       { id: own.id, lastTerm: state.ended && state.log.termAt(state.ended.last), mayHave: mayContainTest(state, held) },
       contribution === 'pending',
     )
@@ -418,6 +465,13 @@ export class LineageMigration {
   }
 }
 
+function supersededCall(former: LineageId, by: LineageId): MosaikError {
+  return new MosaikError(
+    'ERR_SUPERSEDED',
+    `the outcome of the call is unknown: its Raft log (lineage ${former}) was superseded by lineage ${by} in a merge; read the merged state before you repeat the call`,
+  )
+}
+
 function asFailure(cause: unknown): MosaikError {
   if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
   return new MosaikError('ERR_GROUP_FAILED', `this member could not switch to another Raft log (lineage) of the group: ${String(cause)}`, {
@@ -441,6 +495,10 @@ function mayContainTest({ ended }: State, entries: readonly Entry[]): (session: 
 interface Loss {
   readonly lineage: Lineage['id']
   readonly by: Lineage['id']
+  /** Whether `by` comes from a forced recovery that has given `lineage` up. */
+  readonly isGivenUp: boolean
+  /** Whether `lineage` has never had a command. */
+  readonly isEmpty?: boolean
   readonly legacy: UnmergedCommands
   readonly directory: string | undefined
   readonly former: FormerState

@@ -122,7 +122,7 @@ export class EffectExecutor {
       case 'relieved':
         return this.#logSlowness(effect)
       case 'breach':
-        return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
+        return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true, { next: effect.next })
       case 'diverged':
         return effect.isReplay === true ? env.logger.warn(DISPUTED, effect.index) : this.#onDiverged(effect)
       case 'fatal':
@@ -213,7 +213,7 @@ export class EffectExecutor {
         detail: `the member's log or state differs from the majority's at index ${index}${env.machine.adviceOnState}`,
       },
       false,
-      { type: 'diverged', peerId, index },
+      { event: { type: 'diverged', peerId, index } },
     )
   }
 

@@ -13,7 +13,7 @@ import { Applier, type ApplyListener } from '../apply/applier.ts'
 import { CallLanes } from '../calls/call-lanes.ts'
 import { PendingReads } from '../calls/pending-reads.ts'
 import { CheckpointManager } from '../checkpoint/manager.ts'
-import type { DivergedEvent, DriverContext, Incarnation, MemberEnvironment } from '../context.ts'
+import type { DriverContext, Incarnation, MemberEnvironment, RejoinSequel } from '../context.ts'
 import { EffectExecutor } from './effect-executor.ts'
 import { createIncarnation } from './incarnation.ts'
 import { Contributor } from '../lineage/contributor.ts'
@@ -326,8 +326,8 @@ export class GroupMember implements DriverContext {
     this.incarnation?.report(holdings, this.isHandingOver || foundsBesideOthers(this.readiness, this.incarnation.core.state))
   }
 
-  rejoin(reason: CloseReason, isSound: boolean, event?: DivergedEvent): void {
-    this.#restartEmpty(reason, isSound, event).catch((error: unknown) => this.fail(error as Error))
+  rejoin(reason: CloseReason, isSound: boolean, sequel: RejoinSequel = {}): void {
+    this.#restartEmpty(reason, isSound, sequel).catch((error: unknown) => this.fail(error as Error))
   }
 
   wake(): void {
@@ -360,7 +360,7 @@ export class GroupMember implements DriverContext {
     await this.executor.queue.drained()
   }
 
-  async #restartEmpty(reason: CloseReason, isSound: boolean, event: DivergedEvent | undefined): Promise<void> {
+  async #restartEmpty(reason: CloseReason, isSound: boolean, { event, next }: RejoinSequel): Promise<void> {
     const { store, logger } = this.env
     this.env.metrics.count('raft.returns')
     logger.warn('this node rejoins as a new member: %s', reason.detail ?? reason.name)
@@ -380,8 +380,10 @@ export class GroupMember implements DriverContext {
       logger.warn("this member's previous log is kept in %s", directory)
       this.migration.setArchiveDirectory(directory)
     }
+    if (next !== undefined && incarnation !== undefined) this.migration.supersedeCalls(incarnation.core.state, next)
     this.resetState()
     this.startIncarnation(id, undefined)
+    if (next !== undefined) this.incarnation?.runner.submit({ type: 'adopt', lineage: next })
   }
 
   /** A client relies on hearing every outcome on its link, which a replaced state may skip. A database's feed ends by itself. */

@@ -2,6 +2,7 @@ import { shortId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../../logic/configuration.ts'
 import { explainRefusal } from '../../logic/level.ts'
 import { canBootstrap, isShutOut } from '../../logic/lineage/bootstrap.ts'
+import { explainRefusedLineage } from '../../logic/lineage/give-way.ts'
 import { formerMajority, MINORITY_WAIT_MS, recoveryQuorum, voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
 import { isGoneForGood, mayGatherQuorum, missingVoters, presentMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
 import type { Peer } from '../../logic/peer.ts'
@@ -25,6 +26,8 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   const refusal = s.leader === undefined ? explainRefusal(s.refused) : undefined
   if (refusal !== undefined) return refusal
   if (s.lineage === undefined) return explainBootstrap(s)
+  const refused = explainRefusedLineage(s)
+  if (refused !== undefined) return refused
   const { configuration } = s.log
   if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`
   if (s.leader !== undefined && s.ended !== undefined)

@@ -63,6 +63,12 @@ export interface LineageSummary {
   readonly backupIndex?: Index
 }
 
+/** What one member's log holds. Unlike a claim, it is never shaped, and `commands` includes the uncommitted ones. */
+export interface LineageContents extends LineageSummary {
+  /** An index after which the log has no command. */
+  readonly lastCommand: Index
+}
+
 export interface Handover {
   /** Whether the lineage supports merging whole states, both as the absorbed lineage and as the surviving one. */
   readonly mergesStates: boolean

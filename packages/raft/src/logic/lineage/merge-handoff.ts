@@ -5,7 +5,11 @@ import type { Peer } from '../peer.ts'
 import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { onRejoinOffer } from './rejoin.ts'
+import { bindingOf } from './binding.ts'
+import type { Lineage } from './lineage.ts'
+import { discardsCommands } from './origin.ts'
+import { onRejoinOffer, outweighsOffer, setRefused } from './rejoin.ts'
+import { contentsOf } from './summary.ts'
 
 /**
  * Longest time that the leader of an absorbed lineage waits before it moves to the new lineage, in election timeouts.
@@ -34,7 +38,8 @@ export function endLineage(s: State, to: LineageId, last: Index): void {
 export function tickHandoff(s: State): void {
   const { ended } = s
   if (ended === undefined) return
-  const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
+  const isOpen = ({ introduction }: Peer): boolean => !s.merge.refused.has(introduction?.lineage as LineageId)
+  const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer) && isOpen(peer))
   if (living.length > 0) ended.aloneSince = undefined
   else ended.aloneSince ??= s.now
   if (living.length === 0 || ended.isMoving || s.closing !== undefined || s.now < ended.askAt || mustLeaderStay(s)) return
@@ -80,7 +85,9 @@ export function onStateRequest(s: State, peer: Peer): void {
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
   if (!isLed || s.log.termAt(s.commit) !== s.term) return
-  s.out.send(peer.id.peerId, { type: 'state-offer', line: s.log.binding.line, terms: s.log.termsUpTo(s.log.lastIndex), snapshot }, 'log')
+  const contents = discardsCommands(s) ? contentsOf(s) : undefined
+  const outline = { line: s.log.binding.line, terms: s.log.termsUpTo(s.log.lastIndex) }
+  s.out.send(peer.id.peerId, { type: 'state-offer', ...outline, snapshot, ...(contents && { contents }) }, 'log')
 }
 
 /**
@@ -124,6 +131,9 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { line, terms, snapshot } = offer
   if (ended === undefined) return onRejoinOffer(s, peer, offer)
   if (ended.isMoving || s.closing !== undefined || line.length === 0 || !isOfLiveLineage(s, peer)) return
+  // The lineage has agreed to lose only against `ended.to`, and so against whatever continues or has absorbed that one.
+  const isHeir = line.some(({ id }) => id === ended.to) || bindingOf(snapshot).took.includes(ended.to)
+  if (!isHeir && outweighsOffer(s, peer, offer)) return setRefused(s, (line.at(-1) as Lineage).id, true)
   ended.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }

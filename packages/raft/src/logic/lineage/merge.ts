@@ -6,7 +6,9 @@ import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { claimTowards, postureTowards } from './claim.ts'
+import { lineageToGiveWayTo } from './give-way.ts'
 import { endLineage, ensureSnapshot } from './merge-handoff.ts'
+import { reviewRefusals } from './rejoin.ts'
 import { lacksStamps } from './stamps.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
 import { outranks, prevails } from './precedence.ts'
@@ -62,9 +64,11 @@ export function tickMerge(s: State): void {
   if (s.now - merge.sentAt < period || s.lineage === undefined) return
   for (const [other, { at }] of merge.heard) if (s.now - at > FORGET_PERIODS * period) merge.heard.delete(other)
   for (const other of merge.postures.keys()) if (!merge.heard.has(other)) merge.postures.delete(other)
+  reviewRefusals(s)
   const others = bondedLineages(s)
   if (s.leading === undefined) return reportSightings(s, others)
   reviewBinding(s)
+  giveWay(s)
   for (const other of merge.heard.keys()) others.add(other)
   if (others.size === 0) return
   merge.sentAt = s.now
@@ -80,7 +84,16 @@ function beginRound({ merge, prng }: State): void {
 /** Starts to negotiate at once when this leader learns that a peer belongs to another lineage. */
 export function greetLineage(s: State, peerId: PeerId): void {
   const other = s.peers.get(peerId)?.introduction?.lineage
-  if (other !== undefined && other !== s.lineage?.id) sendMerge(s, other)
+  if (other === undefined || other === s.lineage?.id) return
+  giveWay(s)
+  sendMerge(s, other)
+}
+
+/** Ends this lineage for one that has no leader, and so cannot promise to absorb it. Such a lineage never yields either. */
+function giveWay(s: State): void {
+  if (!canMerge(s) || s.ended !== undefined || s.log.yieldIndex !== undefined || s.log.binding.bound !== undefined) return
+  const to = lineageToGiveWayTo(s)
+  if (to !== undefined) appendOwn(s, { kind: 'yield', to })
 }
 
 function bondedLineages(s: State): Set<LineageId> {

@@ -18,7 +18,17 @@ export function forcedLineageId(id: LineageId, inherited: number): LineageId {
 
 /** Whether `id` comes from a forced recovery, and a log that has `commands` in all has taken one since. */
 export function isUsedRecovery(id: LineageId, commands: number): boolean {
-  return id.slice(0, -COUNT_DIGITS).endsWith(FORCED_MARK) && commands > Number.parseInt(id.slice(-COUNT_DIGITS), 16)
+  return isForced(id) && commands > Number.parseInt(id.slice(-COUNT_DIGITS), 16)
+}
+
+function isForced(id: LineageId): boolean {
+  return id.slice(0, -COUNT_DIGITS).endsWith(FORCED_MARK)
+}
+
+/** Whether the line `heir` has left the line `former` by a forced recovery. */
+export function hasRecoveredFrom(heir: readonly Lineage[], former: readonly Lineage[]): boolean {
+  const lastShared = heir.findLastIndex(({ id }) => former.some((each) => each.id === id))
+  return lastShared >= 0 && heir.slice(lastShared + 1).some(({ id }) => isForced(id))
 }
 
 /** Whether this member's commands are discarded if its lineage is absorbed. */
@@ -50,11 +60,10 @@ export function backupIndexOf(line: readonly Lineage[]): Index | undefined {
   return line.find(({ parent, shared }) => parent === undefined && shared !== undefined)?.shared
 }
 
-/** Whether this lineage has started from a backup that `other` has neither made nor started from. */
-export function hasBackupUnknownTo({ log, options }: State, other: Descent): boolean {
-  const { line } = log.binding
-  const index = backupIndexOf(line)
+/** Whether `own` has started from a backup that `other` has neither made nor started from. */
+export function hasBackupUnknownTo(group: GroupId, own: LineageSummary, other: Descent): boolean {
+  const index = own.backupIndex
   if (index === undefined) return false
-  const known = [...other.ancestors, other.id].flatMap((id) => [id, originOnDisk(id, index), originInMemory(options.groupId, id, index)])
-  return !line.some(({ id }) => known.includes(id))
+  const known = [...other.ancestors, other.id].flatMap((id) => [id, originOnDisk(id, index), originInMemory(group, id, index)])
+  return ![...own.ancestors, own.id].some((id) => known.includes(id))
 }

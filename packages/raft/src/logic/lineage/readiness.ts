@@ -6,6 +6,7 @@ import { isOfLiveLineage, isOfOtherLineage, missingVoters, presentMembers, reach
 import type { Peer } from '../peer.ts'
 import { standingOf, type State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
+import { isStandingApart } from './give-way.ts'
 import { peerAhead } from './recovery.ts'
 
 /**
@@ -146,7 +147,7 @@ function excuse({ wasReady, awaitsOutsiders, defersToMisfit }: Readiness, s: Sta
 }
 
 function mayJoin(s: State, peer: Peer): boolean {
-  return isOfOtherLineage(s, peer) && !peer.isLeaving
+  return isOfOtherLineage(s, peer) && !peer.isLeaving && !isStandingApart(s, peer)
 }
 
 function isFounder({ wasReady, founderTerm }: Readiness, { leading, bootstrap }: State): boolean {
@@ -160,7 +161,8 @@ function unbondedMembers(s: State, { unbonded }: Surroundings): PeerId[] {
 function unmetPeers(before: Readiness, s: State, around: Surroundings): PeerId[] {
   if (s.lineage === undefined) return unbondedMembers(s, around)
   const isAlone = !s.peers.values().some(({ introduction }) => introduction?.lineage === s.lineage?.id)
-  if (isAlone) return [...s.peers.keys(), ...unbondedMembers(s, around)]
+  const awaited = s.peers.values().filter((peer) => !isStandingApart(s, peer))
+  if (isAlone) return [...awaited.map(({ id }) => id.peerId), ...unbondedMembers(s, around)]
   return isFounder(before, s) ? unbondedMembers(s, around) : []
 }
 
@@ -181,7 +183,7 @@ function awaitedPeers(before: Readiness, s: State, around: Surroundings): Readin
     const reason = awaited.get(peerId)?.reason
     if (mayJoin(s, peer)) wait(peerId, 'joining')
     else if (peer.introduction === undefined && reason !== undefined) wait(peerId, reason)
-    else if (wasReady) awaited.delete(peerId)
+    else if (wasReady || isStandingApart(s, peer)) awaited.delete(peerId)
     else if (peer.mayLackWrites || isOfLiveLineage(s, peer)) wait(peerId, 'unmerged')
     else if (peerId === s.leader && s.term > (founderTerm ?? Infinity)) wait(peerId, 'elected')
     else if (reason !== 'elected') awaited.delete(peerId)

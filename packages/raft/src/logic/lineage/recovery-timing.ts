@@ -100,6 +100,11 @@ export function recoveryQuorum(s: State): number {
   return s.recovery.isForced ? quorum : Math.max(quorum, replicas, formerMajority(s))
 }
 
+/** Whether this member or a peer could create a child lineage, which would later merge in the regular way. */
+export function canContinueAlone(s: State): boolean {
+  return presentMembers(s) >= recoveryQuorum(s)
+}
+
 /**
  * Returns more than half of the members that could vote in this member's last minute with a leader, so that the minority
  * of a partition does not recover. After `MINORITY_WAIT_MS` it returns 1, because the others may have been killed.

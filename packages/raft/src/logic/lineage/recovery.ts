@@ -1,6 +1,6 @@
 import { commitTo } from '../replication/commit.ts'
 import { isUpToDate } from '../election/election.ts'
-import { isOfOtherLineage, mayGatherQuorum, presentMembers } from '../membership/reachability.ts'
+import { isOfLiveLineage, isOfOtherLineage, mayGatherQuorum, presentMembers } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -12,9 +12,11 @@ import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
 import { formerMajority, isLeaderless, isRecoveryDue, needsRecovery, knowsVoters, noteFork, recoveryQuorum } from './recovery-timing.ts'
 import { tickRejoin } from './rejoin.ts'
-import { forcedLineageId } from './origin.ts'
+import { discardsCommands, forcedLineageId } from './origin.ts'
 
 const GRANT_TIMEOUT = 2
+/** Time after which a child that has committed nothing gives way to its parent, in election timeouts. */
+const FIRST_COMMIT_TIMEOUT = 3
 
 /**
  * Maximum number of times that a recovery doubles its timeout for fetching log entries. The timeout starts at one
@@ -32,6 +34,7 @@ const MAX_DOUBLINGS = 6
  */
 export function tickRecovery(s: State): void {
   const { recovery } = s
+  if (leaveIfOvertaken(s)) return
   if (!needsRecovery(s)) return isHalfCopied(s) ? catchUp(s) : resetRecovery(s)
   recovery.since ??= s.now
   // An override that cannot succeed lapses. It would otherwise fork the group in another incident, hours later.
@@ -46,6 +49,24 @@ export function tickRecovery(s: State): void {
   if (recovery.fetching !== undefined || !mayAttempt(s)) catchUp(s)
   else if (recovery.ask !== undefined) concludeRecovery(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
+}
+
+/**
+ * Makes the leader of a child that cannot commit, as when its only copy is damaged, start over once the parent has a leader again.
+ * Such a child cannot merge, and the parent has all that was ever committed. Returns whether the member has left.
+ */
+function leaveIfOvertaken(s: State): boolean {
+  const { leading, lineage, log } = s
+  if (leading === undefined || lineage?.fork === undefined || s.commit >= leading.start || !discardsCommands(s)) return false
+  if (s.now - leading.since < FIRST_COMMIT_TIMEOUT * s.options.timing.electionTimeout) return false
+  // A later leader cannot know that none of the child's commands was committed.
+  const isUnused = leading.start === lineage.fork.index + 1 || log.commandsUpTo(log.lastIndex) === log.commandsUpTo(lineage.fork.index)
+  const parent = s.peers.values().find((peer) => isOfLiveLineage(s, peer) && peer.introduction?.lineage === lineage.parent)
+  const next = parent?.introduction?.origin
+  if (!isUnused || next === undefined) return false
+  s.halted = 'the recovery has committed nothing, and the members that it gave up have returned'
+  s.out.emit({ type: 'breach', reason: s.halted, next })
+  return true
 }
 
 /** An attempt with too few members would only interrupt their `catchUp`. If nobody has a log, it abandons the lineage. */

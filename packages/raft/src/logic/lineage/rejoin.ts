@@ -1,17 +1,18 @@
-import { factsOf } from '../hello.ts'
-import { LEVEL_OF_RELEASE, MAX_LEVEL } from '../level.ts'
-import { isOfLiveLineage, presentMembers } from '../membership/reachability.ts'
+import { hasDurableVoters } from '../configuration.ts'
+import { isOfLiveLineage } from '../membership/reachability.ts'
 import type { StateOffer } from '../messages.ts'
-import { isOlder, type Peer } from '../peer.ts'
-import { hasQuorumOf, type State } from '../state.ts'
+import type { Peer } from '../peer.ts'
+import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { bindingOf } from './binding.ts'
+import { winsMerge } from './claim.ts'
 import { adoptLineage } from './join.ts'
-import type { Lineage } from './lineage.ts'
-import { discardsCommands, hasGivenUp, isUsedRecovery } from './origin.ts'
-import { isRecoveryDue, needsRecovery, recoveryQuorum } from './recovery-timing.ts'
-import { initialRecoveryState } from './state.ts'
-import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
+import type { Lineage, LineageSummary } from './lineage.ts'
+import { longerLineage } from './longer-lineage.ts'
+import { backupIndexOf, discardsCommands, hasGivenUp } from './origin.ts'
+import { canContinueAlone, isRecoveryDue, needsRecovery, recoveryQuorum, voterWaitDeadline } from './recovery-timing.ts'
+import { initialRecoveryState, MAX_KNOWN_LINEAGES } from './state.ts'
+import { type Ancestry, ancestryOf, contentsOf, isContainedIn, sharedIndex } from './summary.ts'
 
 // This file implements the first step after a lineage has lost its majority. Its members try to join another lineage of
 // the group that has a leader. Only if that fails do they continue their own log in a new (child) lineage.
@@ -27,6 +28,8 @@ const OFFER_TIMEOUT = 3
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
   if (s.recovery.rejoin?.isMoving === true) return true
+  const heir = waitingHeir(s)
+  if (heir !== undefined) return giveMemberTo(s, heir)
   const longer = living.length === 0 ? longerLineage(s) : undefined
   if (longer !== undefined) return abandonLineage(s, longer)
   if (living.length === 0 || s.ended !== undefined || s.log.lastIndex === 0) {
@@ -47,7 +50,8 @@ export function tickRejoin(s: State): boolean {
  * Handles another lineage's offer of its snapshot, after this member's own lineage has lost its majority. Decides
  * whether the member moves to the offering lineage.
  */
-export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: StateOffer): void {
+export function onRejoinOffer(s: State, peer: Peer, offer: StateOffer): void {
+  const { line, terms, snapshot } = offer
   const { rejoin } = s.recovery
   const other = line.at(-1)?.id
   if (rejoin === undefined || rejoin.isMoving || other === undefined || s.lineage === undefined) return
@@ -56,7 +60,10 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   const isLossless = losesNothing(s, target)
   const commands = Math.max(snapshot.commands, peer.introduction?.origin?.commands ?? 0)
   const isGivenUp = discardsCommands(s) && hasGivenUp({ ...target, commands }, { id: s.lineage.id, ancestors: [], took: [] })
-  if (!isLossless && !isGivenUp && canContinueAlone(s)) {
+  const wouldWin = outweighsOffer(s, peer, offer)
+  // Members that will soon continue by themselves then merge in the regular way.
+  setRefused(s, other, wouldWin && !(canContinueAlone(s) && voterWaitDeadline(s) < Infinity))
+  if (wouldWin || (!isLossless && !isGivenUp && canContinueAlone(s))) {
     rejoin.awaitsUntil = s.now
     return
   }
@@ -85,52 +92,69 @@ function losesNothing(s: State, target: Ancestry): boolean {
   if (holdings === undefined || lineage === undefined) return false
   if (holdings.mergesStates) return true
   const shared: Index = sharedIndex(ancestryOf(lineage.id, log.binding.line, log.binding.took), target)
-  if (shared >= log.lastIndex) return true
+  if (shared >= log.lastIndex || log.commandsUpTo(log.lastIndex) === 0) return true
   if (holdings.first > shared + 1) return false
   return holdings.resubmits || (shared >= log.base.index && log.commandsUpTo(shared) === log.commandsUpTo(log.lastIndex))
 }
 
-/** Whether this member or a peer could create a child lineage, which would later merge in the regular way. */
-function canContinueAlone(s: State): boolean {
-  return presentMembers(s) >= recoveryQuorum(s)
-}
-
 /**
- * Returns the lineage that this member should switch to in order to break a deadlock, or undefined if it should stay.
- *
- * The deadlock arises as follows:
- * 1. The connected members are split over several lineages.
- * 2. This member's lineage cannot elect a leader, because it has fewer members than a recovery needs. All
- *    lineages together would have enough.
- * 3. A member normally joins another lineage only if that lineage has a leader. If none has one, all members keep
- *    waiting.
- *
- * To end the deadlock, all members switch to the lineage with the longest log, unless an operator has given it up.
+ * Whether this member must not move to the lineage that has made `offer`: its own would win a merge, and the move would discard
+ * commands. A member always joins a descendant, which has continued without it.
  */
-function longerLineage(s: State): Lineage | undefined {
-  if (s.lineage === undefined || s.options.preference === 'observer') return undefined
-  if (canContinueAlone(s) || !hasQuorumOf(s, () => true) || !isRecoveryDue(s, 0)) return undefined
-  const givenUp = givenUpLineages(s)
-  let longest = { index: givenUp.includes(s.lineage.id) ? -1 : s.log.lastIndex, lineage: s.lineage }
-  for (const { introduction, mayVote } of s.peers.values()) {
-    if (!mayVote || introduction?.origin === undefined || givenUp.includes(introduction.origin.id)) continue
-    const { last, origin } = introduction
-    if (last.index > longest.index || (last.index === longest.index && origin.id < longest.lineage.id))
-      longest = { index: last.index, lineage: origin }
-  }
-  return longest.lineage.id === s.lineage.id ? undefined : longest.lineage
+export function outweighsOffer(s: State, peer: Peer, offer: StateOffer): boolean {
+  const own = contentsOf(s)
+  if (own === undefined || !discardsCommands(s) || s.options.isVisitor === true) return false
+  const other = offer.contents ?? estimateOf(own, peer, offer)
+  if ([...other.ancestors, ...other.took].includes(own.id) || isContainedIn(own, other)) return false
+  return winsMerge(s, own, other)
 }
 
-/** Returns the parents of the forced recoveries that have taken a command, as far as every member can tell them from `hello` messages. */
-function givenUpLineages(s: State): LineageId[] {
-  // An older member goes by the length alone, and each side would wait for the other.
-  const level = LEVEL_OF_RELEASE['0.9'] + 1
-  const hasOlder = (s.options.maxLevel ?? MAX_LEVEL) < level || s.peers.values().some((peer) => isOlder(peer, level))
-  if (hasOlder || !discardsCommands(s)) return []
-  const others = s.peers.values().map(({ mayVote, introduction }) => (mayVote ? introduction?.origin : undefined))
-  return [factsOf(s), ...others].flatMap((each) =>
-    each?.parent !== undefined && isUsedRecovery(each.id, each.commands) ? each.parent : [],
-  )
+/** Describes a lineage whose offer comes from release 0.10. That does not say how far its log is pruned, so it counts like `own`. */
+function estimateOf(own: LineageSummary, peer: Peer, { line, snapshot }: StateOffer): LineageSummary {
+  const { forks, ...ancestry } = ancestryOf((line.at(-1) as Lineage).id, line, bindingOf(snapshot).took)
+  const backupIndex = backupIndexOf(line)
+  return {
+    ...ancestry,
+    ...(backupIndex !== undefined && { backupIndex }),
+    commands: Math.max(snapshot.commands, peer.introduction?.origin?.commands ?? 0),
+    durable: hasDurableVoters(snapshot.configuration),
+    handover: { ...own.handover, forks },
+    maxLevel: own.maxLevel,
+  }
+}
+
+/** Records whether this member refuses the lineage `other`, and tells its peers. See `give-way.ts` for what that lineage does then. */
+export function setRefused(s: State, other: LineageId, isRefused: boolean): void {
+  const { refused } = s.merge
+  if (refused.has(other) === isRefused || (isRefused && refused.size >= MAX_KNOWN_LINEAGES)) return
+  if (isRefused) refused.add(other)
+  else refused.delete(other)
+  s.mustSendHello = true
+}
+
+/** Forgets a refusal when its lineage is gone, or when this one has a leader that can merge. */
+export function reviewRefusals(s: State): void {
+  for (const other of s.merge.refused) {
+    const isPresent = s.peers.values().some(({ introduction }) => introduction?.lineage === other)
+    if (!isPresent || (s.leader !== undefined && s.ended === undefined)) setRefused(s, other, false)
+  }
+}
+
+/** Returns the lineage for which this one has ended, if it still waits for members. See `give-way.ts`. */
+function waitingHeir(s: State): Lineage | undefined {
+  const { ended, lineage } = s
+  if (ended === undefined || lineage === undefined) return undefined
+  const isWaiting = ({ introduction }: Peer): boolean =>
+    introduction?.lineage === ended.to && introduction.refuses?.includes(lineage.id) === true
+  return s.peers.values().find(isWaiting)?.introduction?.origin
+}
+
+/** Starts over in `heir` with an empty log. That lineage can offer no state before it has a leader, and needs members to get one. */
+function giveMemberTo(s: State, heir: Lineage): true {
+  if (s.options.preference === 'observer') return true
+  s.halted = `this member's Raft log (lineage) has ended in favour of the lineage ${heir.id}, which needs members to elect a leader`
+  s.out.emit({ type: 'breach', reason: s.halted, next: heir })
+  return true
 }
 
 /**
@@ -145,7 +169,7 @@ function abandonLineage(s: State, next: Lineage): true {
     adoptLineage(s, next)
   } else {
     s.halted = `this member's lineage has fewer than the ${recoveryQuorum(s)} members that a recovery needs, and the other members belong to another lineage`
-    s.out.emit({ type: 'breach', reason: s.halted })
+    s.out.emit({ type: 'breach', reason: s.halted, ...(discardsCommands(s) && { next }) })
   }
   return true
 }

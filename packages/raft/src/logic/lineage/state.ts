@@ -139,6 +139,8 @@ export interface MergeState {
   bridgedAt: number
   /** How this leader presents its lineage to each key of `heard`. */
   readonly postures: Map<LineageId, Posture>
+  /** The lineages with a leader that this member does not join, because its own would win a merge, and has commands that they lack. */
+  readonly refused: Set<LineageId>
 }
 
 /**
@@ -172,6 +174,7 @@ export function initialMergeState(): MergeState {
     markedAt: -Infinity,
     bridgedAt: -Infinity,
     postures: new Map(),
+    refused: new Set(),
   }
 }
 

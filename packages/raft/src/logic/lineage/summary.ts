@@ -3,7 +3,7 @@ import { LEVELS, MAX_LEVEL } from '../level.ts'
 import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import type { LineageSummary, Lineage } from './lineage.ts'
+import type { LineageContents, LineageSummary, Lineage } from './lineage.ts'
 import { backupIndexOf } from './origin.ts'
 
 /**
@@ -29,6 +29,25 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
     canUpgrade: true,
     maxLevel: Math.max(allowed, holdings?.level ?? 0),
   }
+}
+
+/** Describes this member's log. An uncommitted command counts, because it may have been acknowledged, or may still be. */
+export function contentsOf(s: Readonly<State>): LineageContents | undefined {
+  const { log, lineage } = s
+  if (lineage === undefined) return undefined
+  const commands = log.commandsUpTo(log.lastIndex)
+  let lastCommand = log.base.index
+  for (let upTo = log.lastIndex; lastCommand < upTo;) {
+    const middle = Math.floor((lastCommand + upTo) / 2)
+    if (log.commandsUpTo(middle) === commands) upTo = middle
+    else lastCommand = middle + 1
+  }
+  return { ...lineageSummaryOf(s as State, lineage.id), commands, lastCommand: commands === 0 ? 0 : lastCommand }
+}
+
+/** Whether `b` is known to have all commands of `a`. */
+export function isContainedIn(a: LineageContents, b: LineageSummary): boolean {
+  return a.lastCommand <= sharedIndex({ ...a, forks: a.handover.forks }, { ...b, forks: b.handover.forks })
 }
 
 function votersAllow({ options, log, peers, absences }: State, level: number): boolean {

@@ -1,0 +1,148 @@
+/** Which data stays when a lineage without a leader meets another, in a group whose moves discard commands. */
+import { format } from 'node:util'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { simGroup } from '../../src/testing/index.ts'
+import { Journal, outcome } from '../group/world.ts'
+
+async function start(options = {}) {
+  const warnings = []
+  const note = (...words) => void warnings.push(format(...words))
+  const endpoint = { logger: { debug() {}, info() {}, warn: note, error: note } }
+  const common = { machine: () => new Journal(), members: 0, seed: 1, storage: 'durable', retention: { entries: 8 }, replicas: 3 }
+  const cluster = await simGroup({ ...common, endpoint, ...options })
+  onTestFinished(() => cluster[Symbol.asyncDispose]())
+  const write = async ({ group }, word, count) => {
+    for (let i = 0; i < count; i++) await cluster.run(group.execute(word))
+    await cluster.pass('1s')
+  }
+  const addThree = async (own) => {
+    const added = [await cluster.add(own), await cluster.add(own), await cluster.add(own)]
+    await cluster.settled(added)
+    return added
+  }
+  /** Returns a stopped member that has written alone. */
+  const single = async (word, count) => {
+    const member = await cluster.add({ replicas: 1 })
+    await write(member, word, count)
+    cluster.crash(member)
+    return member
+  }
+  const survivors = async () => {
+    await cluster.until(() => cluster.running.every(({ groups }) => groups.unready().length === 0), 'readiness', '2m')
+    return [...new Set((await cluster.converged()).machine.lines)]
+  }
+  return { cluster, warnings, write, addThree, single, survivors }
+}
+
+describe('a lineage with a leader gives its members to one without', () => {
+  it.each([0, 30])('if a used recovery has given it up, although it has %d more commands', async (count) => {
+    const { cluster, write, addThree, survivors, warnings } = await start()
+    const [lone, ...old] = await addThree()
+    await write(lone, 'before', 3)
+    for (const member of cluster.members) cluster.crash(member)
+    await cluster.restart(lone, { replicas: 1 })
+    await cluster.run(lone.group.recover())
+    await write(lone, 'recovered', 1)
+    cluster.crash(lone)
+    for (const member of old) await cluster.restart(member)
+    await write(old[0], 'given up', count)
+    await cluster.restart(lone, { replicas: 3 })
+    await cluster.until(() => old.every(({ group }) => group.lineage === lone.group.lineage), 'the move')
+    expect(await survivors()).toEqual(['before', 'recovered'])
+    await write(old[0], 'recovered', 1) // its session was of the other lineage
+    const discards = warnings.filter((line) => line.includes('discards'))
+    expect(discards).toEqual(Array(count === 0 ? 0 : 2).fill(expect.stringContaining('That is expected')))
+  })
+
+  it.each([1, 40])('if it has no command, and the other has %d', async (count) => {
+    const { cluster, addThree, single, survivors, warnings } = await start()
+    const old = await single('old', count)
+    await addThree()
+    await cluster.restart(old, { replicas: 3 })
+    expect(await survivors()).toEqual(['old'])
+    expect(warnings.join()).not.toContain('discards')
+  })
+})
+
+describe('a stray directory', () => {
+  it('that would win waits, and both sides say how to choose', async () => {
+    const { cluster, write, addThree, single, warnings } = await start()
+    const stray = await single('stray', 60)
+    const serving = await addThree()
+    await write(serving[0], 'serving', 30)
+    await cluster.restart(stray, { replicas: 3 })
+    await cluster.pass('1m')
+    expect(new Set(stray.machine.lines)).toEqual(new Set(['stray']))
+    expect(stray.groups.unready()[0].reason).toMatch(/keeps its Raft log .* 60 commands.*To keep the serving.*To keep the data of this/)
+    expect(warnings.filter((line) => line.includes(`the member ${stray.id} has another Raft log`))).toHaveLength(3)
+
+    // The serving members can restart beside it.
+    for (const member of serving) {
+      await cluster.leave(member)
+      await cluster.restart(member)
+      await cluster.until(() => member.groups.unready().length === 0, 'readiness', '10s')
+    }
+    await write(serving[0], 'serving', 1)
+    expect(warnings.join()).not.toMatch(/discards|has not finished|have not fetched/)
+  })
+
+  it('is chosen by starting the others empty', async () => {
+    const { cluster, write, addThree, single, survivors } = await start()
+    const stray = await single('stray', 60)
+    const serving = await addThree()
+    await write(serving[0], 'serving', 30)
+    await cluster.restart(stray, { replicas: 3 })
+    await cluster.pass('10s')
+    for (const member of serving) cluster.crash(member)
+    for (const member of serving) await cluster.restart(member, { wiped: true, existing: true })
+    expect(await survivors()).toEqual(['stray'])
+  })
+
+  it('that would lose joins, and its warning does not call that expected', async () => {
+    const { cluster, write, addThree, single, survivors, warnings } = await start()
+    const stray = await single('stray', 30)
+    await write((await addThree())[0], 'serving', 60)
+    await cluster.restart(stray, { replicas: 3 })
+    expect(await survivors()).toEqual(['serving'])
+    expect(warnings.filter((line) => line.includes('discards'))).toEqual([expect.stringContaining('No recovery explains that')])
+  })
+})
+
+it('an empty lineage loses a merge, although only its log is pruned', async () => {
+  const { cluster, addThree, survivors } = await start({ retention: { entries: 1 } })
+  const old = await cluster.add({ replicas: 1, retention: { entries: 1_000 } })
+  await cluster.run(old.group.execute('old'))
+  cluster.crash(old)
+  const added = await addThree()
+  for (let i = 0; i < 9; i++) await cluster.run(added[0].group.transferLeadership(added[i % 3].id))
+  await cluster.pass('2s')
+  await cluster.restart(old)
+  expect(await survivors()).toEqual(['old'])
+})
+
+it('members without a leader gather in the lineage that would win, although the other has a longer log', async () => {
+  const { cluster, write, single, survivors } = await start({ retention: { entries: 1_000 } })
+  const full = await cluster.add({ replicas: 1 })
+  await cluster.run(full.group.executeMany(Array(50).fill('many')))
+  await write(full, 'many', 1)
+  cluster.crash(full)
+  const long = await single('few', 20)
+  for (const member of [full, long]) await cluster.restart(member, { replicas: 3 })
+  expect(await survivors()).toEqual(['many'])
+})
+
+it('the members of an ended lineage join no stranger that they would beat', async () => {
+  const { cluster, write, addThree, single } = await start()
+  const winner = await single('winner', 60)
+  const loser = await single('loser', 40)
+  const strangers = await addThree()
+  await write(strangers[0], 'stranger', 20)
+  const heal = cluster.partition(strangers)
+  for (const member of [winner, loser]) await cluster.restart(member, { replicas: undefined })
+  await cluster.until(() => loser.group.status().missing?.includes('has ended in a merge') === true, 'the merge')
+  cluster.crash(winner)
+  heal()
+  await cluster.until(() => new Set(cluster.running.map(({ group }) => group.lineage)).size === 1, 'one lineage', '2m')
+  expect(await cluster.run(outcome(strangers[0].group.execute('loser')))).toBe('done')
+  expect([...new Set((await cluster.converged()).machine.lines)]).toEqual(['loser'])
+})
