@@ -73,6 +73,19 @@ it("a member on which the migration works follows the leader's failure", async (
   await expectRows(cluster, [1, 1])
 })
 
+it.each([1, 2])('a correction that has reached the leader and %d of 3 members fails the upgrade, and stops nobody', async (count) => {
+  const cluster = await withRelease(BROKEN)
+  await release(cluster, CORRECTED, cluster.members.slice(0, count))
+  await cluster.settled()
+  const [{ group, id }] = cluster.members
+  await cluster.run(group.transferLeadership(id))
+  await expect(cluster.run(group.upgrade())).rejects.toThrow(/not on the member .* finish the rollout.*UNIQUE/)
+  await expectRows(cluster, [1, 1])
+  await release(cluster, CORRECTED, cluster.members.slice(count))
+  await cluster.run(group.upgrade())
+  await expectRows(cluster, [1, null, 2, null])
+})
+
 it.each([true, false])('a migration that outlasts elections runs at most once on each member; it fails: %s', async (fails) => {
   const cluster = await withRelease([])
   const runs = []

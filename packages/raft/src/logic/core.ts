@@ -8,6 +8,7 @@ import { sendHellos } from './hello.ts'
 import { announceRoundTrips, onTransferRequest } from './election/leader-placement.ts'
 import { advanceTransfer, onLoopStalling } from './election/leader-transfer.ts'
 import { onHostHeard, onHostSilent } from './election/silent-host.ts'
+import { announceMigration } from './verdict.ts'
 import { adoptLineage } from './lineage/join.ts'
 import { onAllMet, onBackupInstalled } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
@@ -126,7 +127,8 @@ function dispatch(s: State, event: Event): void {
     case 'holdings':
       return void (s.holdings = event.holdings)
     case 'upgrade':
-      return 'level' in event ? requestUpgrade(s, event) : requestRules(s, event.rulesVersion)
+    case 'migrated':
+      return onUpgradeEvent(s, event)
     case 'leadership':
       return onLeadership(s, event)
     case 'read':
@@ -150,6 +152,12 @@ function dispatch(s: State, event: Event): void {
     default:
       event satisfies never
   }
+}
+
+function onUpgradeEvent(s: State, event: Extract<Event, { type: 'upgrade' | 'migrated' }>): void {
+  if (event.type === 'migrated') announceMigration(s, event.report)
+  else if ('level' in event) requestUpgrade(s, event)
+  else requestRules(s, event.rulesVersion)
 }
 
 function onLineageEvent(s: State, event: Extract<Event, { type: 'successor-failed' | 'recover' | 'adopt' | 'all-met' }>): void {

@@ -4,7 +4,7 @@ import type { EntryData } from './entry.ts'
 import type { Lineage } from './lineage/lineage.ts'
 import type { Holdings } from './lineage/state.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
-import type { Message, Proposal, RoundTrip, Upgrade } from './messages.ts'
+import type { Message, MigrationReport, Proposal, RoundTrip, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta, SnapshotSize } from './snapshot/snapshot-meta.ts'
@@ -70,6 +70,8 @@ export type Event =
   | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse; readonly diskReserve?: number | undefined }
   /** This member's round trips to the voters have changed. */
   | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
+  /** This member has run the migrations of a `rules` entry that has no verdict yet. */
+  | { readonly type: 'migrated'; readonly report: MigrationReport }
   /** This node's event loop keeps stalling. */
   | { readonly type: 'loop-stalling' }
   /** A new snapshot would free memory or room on a disk. See `EarlySnapshots`. */

@@ -44,12 +44,14 @@ function placementOf({
   options: { zone, memoryLimit, rulesVersion = 0 },
   roundTrips,
   pinnedFor,
-}: State): Pick<HelloMessage, 'zone' | 'memoryLimit' | 'roundTrips' | 'pinnedFor' | 'rulesVersion'> {
+  migration,
+}: State): Pick<HelloMessage, 'zone' | 'memoryLimit' | 'roundTrips' | 'pinnedFor' | 'rulesVersion' | 'migration'> {
   return {
     roundTrips,
     ...(zone !== undefined && { zone }),
     ...(memoryLimit !== undefined && { memoryLimit }),
     ...(rulesVersion > 0 && { rulesVersion }),
+    ...(migration !== undefined && { migration }),
     ...(pinnedFor > 0 && { pinnedFor: Math.floor(pinnedFor) }),
   }
 }

@@ -88,6 +88,14 @@ export interface HelloMessage {
   readonly contents?: LineageContents
   /** See `MergeState.refused`. */
   readonly refuses?: readonly LineageId[]
+  /** See `State.migration`. */
+  readonly migration?: MigrationReport
+}
+
+/** The outcome of a member's own run of the migrations of the `rules` entry at this position. */
+export interface MigrationReport extends Cursor {
+  /** The beginning of the error's message, if they have failed. */
+  readonly failure?: string
 }
 
 export interface RoundTrip {

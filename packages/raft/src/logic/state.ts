@@ -7,7 +7,7 @@ import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState 
 import type { Log } from './log.ts'
 import type { DiskUse } from './disk-use.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
-import type { RoundTrip, VoteVerdict } from './messages.ts'
+import type { MigrationReport, RoundTrip, VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
 import type { EffectCollector } from './effect-collector.ts'
 import type { Absence, Peer } from './peer.ts'
@@ -160,6 +160,8 @@ export interface State {
   diskReserve?: number | undefined
   /** The round trips that this member has announced. */
   roundTrips: readonly RoundTrip[]
+  /** How this member's last migrations have ended. See `verdict.ts`. */
+  migration?: MigrationReport
   /** Real time for which the leadership does not move to the middle of the voters, in ms. See `leader-placement.ts`. */
   pinnedFor: number
   /** With `replicas`: the recent numbers of present members under a leader, each with its age in ms. */

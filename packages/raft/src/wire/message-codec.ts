@@ -2,7 +2,15 @@ import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SlabAllocator } from '@mosaik/core/internal'
 import type { Entry } from '../logic/entry.ts'
 import type { LineageSummary, Handover, LineageContents, LineageFacts } from '../logic/lineage/lineage.ts'
-import { type AbsenceReport, type Envelope, MAX_STRANDED, type Message, type MessageBody, type RoundTrip } from '../logic/messages.ts'
+import {
+  type AbsenceReport,
+  type Envelope,
+  MAX_STRANDED,
+  type Message,
+  type MessageBody,
+  type MigrationReport,
+  type RoundTrip,
+} from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 import { FieldWriter } from './bytes.ts'
@@ -123,6 +131,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     asksApplied: optional(flag),
     applied: optional(count),
     contents: optional(contentsShape),
+    migration: optional(struct<MigrationReport>({ index: count, term: count, failure: optional(text) })),
     refuses: optional(listOf(uniqueIdShape, MAX_LINEAGES)),
   }),
   vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),

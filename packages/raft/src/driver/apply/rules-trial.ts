@@ -2,22 +2,26 @@
  * Applies a `rules` entry whose migrations may fail. Their outcome depends on the release that runs them, so the log decides it.
  *
  * Each member runs the migrations once, and then applies nothing until a `verdict` entry is committed. Whichever member leads
- * after its own run appends that entry, so an election repeats no work. A replay finds the verdict ahead of it, and skips
+ * after its own run appends that entry, so an election repeats no work. See `logic/verdict.ts` for the others' say in it. A replay finds the verdict ahead of it, and skips
  * migrations that have failed, whether its release lacks them or has corrected them.
  */
 import { MosaikError } from '@mosaik/core'
 import type { VerdictData } from '../../logic/entry.ts'
 import type { State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
+import { tallyMigrations } from '../../logic/verdict.ts'
 import type { Steps } from '../../merging.ts'
 import type { RulesTrial } from './applier.ts'
 import type { ApplyQueue } from './apply-queue.ts'
+import { failedAt } from '../machine/failed-entry.ts'
 import { encodeRejection, rejectionIn } from '../machine/rejection.ts'
 import type { DriverContext } from '../context.ts'
 import type { UpgradeGate } from './upgrade-gate.ts'
 
 /** The pause between two looks at the log, ms. It doubles. The first one lets a leader announce the commit before it blocks. */
 const PAUSE_MS = { min: 2, max: 100 }
+/** The longest text that a message can carry. */
+const MAX_REPORT = 256
 
 interface TrialContext extends DriverContext {
   readonly gate: UpgradeGate
@@ -28,6 +32,8 @@ interface TrialContext extends DriverContext {
 /** The outcome of this member's own run. */
 interface OwnRun {
   readonly error: Error | undefined
+  /** Monotonic time at which this leader knew that a majority has succeeded. It waits an election timeout more for the other voters. */
+  majorityAt?: number
 }
 
 export function* tryRules(context: TrialContext, trial: RulesTrial): Steps<void> {
@@ -40,11 +46,29 @@ export function* tryRules(context: TrialContext, trial: RulesTrial): Steps<void>
     const found = verdictOn(state, trial.index)
     if (found !== undefined && found.index <= state.commit) return yield* follow(context, trial, found.data, own)
     if (found !== undefined) continue
-    own ??= runMigrations(context, trial)
-    if (state.leading === undefined) continue
-    const verdict: VerdictData = { kind: 'verdict', of: trial.index, ...(own.error && { failure: encodeRejection(own.error) }) }
-    incarnation.runner.submit({ type: 'leadership', term: state.term, isClosed: false, entries: [verdict] })
+    if (own === undefined) {
+      own = runMigrations(context, trial)
+      const failure = own.error?.message.slice(0, MAX_REPORT).toWellFormed()
+      const report = { index: trial.index, term: state.log.termAt(trial.index) ?? 0, ...(failure !== undefined && { failure }) }
+      incarnation.runner.submit({ type: 'migrated', report })
+    }
+    const verdict = state.leading && verdictOf(context, state, trial.index, own)
+    if (verdict !== undefined) incarnation.runner.submit({ type: 'leadership', term: state.term, isClosed: false, entries: [verdict] })
   }
+}
+
+/** Returns the verdict that this leader appends, or undefined while it waits for the other members. */
+function verdictOf({ env }: TrialContext, state: Readonly<State>, of: Index, own: OwnRun): VerdictData | undefined {
+  if (own.error !== undefined) return { kind: 'verdict', of, failure: encodeRejection(own.error) }
+  const tally = tallyMigrations(state, of)
+  if (tally.outcome === 'failed') {
+    const message = `the migrations have worked on the leader, but not on the member ${tally.peerId}; finish the rollout, and then upgrade again: ${tally.failure}`
+    return { kind: 'verdict', of, failure: encodeRejection(new Error(message)) }
+  }
+  if (tally.outcome === 'open') return undefined
+  const now = env.clock.monotonic()
+  own.majorityAt ??= now
+  return tally.outcome === 'all' || now - own.majorityAt >= env.settings.timing.electionTimeout ? { kind: 'verdict', of } : undefined
 }
 
 function verdictOn({ log }: Readonly<State>, of: Index): { readonly index: Index; readonly data: VerdictData } | undefined {
@@ -52,9 +76,13 @@ function verdictOn({ log }: Readonly<State>, of: Index): { readonly index: Index
   return undefined
 }
 
-function runMigrations({ env: { machine } }: TrialContext, { from, to, time }: RulesTrial): OwnRun {
-  if (to > machine.rulesVersion) return { error: new Error(`the leader was rolled back during the upgrade to rulesVersion ${to}`) }
-  return { error: machine.withHooks(`changing to rulesVersion ${to}`, (hooks) => hooks.migrate(from, to, time)) }
+function runMigrations({ env: { machine } }: TrialContext, { index, from, to, time }: RulesTrial): OwnRun {
+  if (to > machine.rulesVersion) return { error: new Error(`a member was rolled back during the upgrade to rulesVersion ${to}`) }
+  try {
+    return { error: machine.withHooks(`changing to rulesVersion ${to}`, (hooks) => hooks.migrate(from, to, time)) }
+  } catch (error) {
+    throw failedAt({ index, isCheckpoint: false }, error)
+  }
 }
 
 function* follow(context: TrialContext, trial: RulesTrial, { failure }: VerdictData, own: OwnRun | undefined): Steps<void> {
@@ -62,7 +90,7 @@ function* follow(context: TrialContext, trial: RulesTrial, { failure }: VerdictD
     context.env.machine.checkRules(trial.to)
     const { error } = own ?? runMigrations(context, trial)
     if (error === undefined) return trial.settle(true)
-    const message = `the group has changed to rulesVersion ${trial.to}, but this member cannot; run the release of the other members: ${error.message}`
+    const message = `the group has changed to rulesVersion ${trial.to}, but this member cannot; finish the rollout, so that it runs the release of the other members: ${error.message}`
     throw new MosaikError('ERR_GROUP_FAILED', message, { cause: error })
   }
   if (own !== undefined && own.error === undefined) {
