@@ -7,6 +7,7 @@ import type { AgreedTime, ApplyContext, Machine, SnapshotItem, SnapshotReceiver 
  * - If a method throws an error whose `code`, or that of a `cause`, reports disk trouble (such as `ENOSPC` or `EIO`), the
  *   member calls `close`, and later starts again with `recover`.
  * - If such a code is `EBADMSG`, the machine has found its files damaged. The member then fetches another member's state.
+ *   If a command meets damage on every member, its call rejects instead.
  * - If `apply` returns an `Error`, the command's call rejects with its message and `ERR_HANDLER_FAILED`.
  * - Any other thrown error fails the group on this node.
  */

@@ -166,11 +166,13 @@ function limitsFor(retention: JoinOptions['retention'], defaults: Limits): Limit
   }
 }
 
-export function rejectEntryOf({ reject }: GroupsOptions): EntryName | undefined {
+export function rejectEntriesOf({ reject }: GroupsOptions): readonly EntryName[] {
   const text = check.text('reject', reject, { default: undefined })
-  if (text === undefined) return undefined
-  const advice = 'it must be LINEAGE-TERM-INDEX; copy it from the log of a member that got stuck'
-  return parseEntryName(text) ?? rejectArgument(`reject (MOSAIK_REJECT_ENTRY) is ${JSON.stringify(text)}; ${advice}`)
+  if (text === undefined) return []
+  const advice = 'it must be LINEAGE-TERM-INDEX, or several with commas between them; copy it from the log of a member that got stuck'
+  const refuse = (): never => rejectArgument(`reject (MOSAIK_REJECT_ENTRY) is ${JSON.stringify(text)}; ${advice}`)
+  const names = text.split(/[\s,]+/).filter((name) => name !== '')
+  return names.length === 0 ? refuse() : names.map((name) => parseEntryName(name) ?? refuse())
 }
 
 export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {

@@ -515,7 +515,7 @@ export interface GroupsOptions extends ReplicaOptions {
   compatibleWith?: keyof typeof LEVEL_OF_RELEASE
   /**
    * The log entry of a machine on disk that all members reject for good, because it never ends or exhausts the heap. A
-   * member that got stuck logs this `LINEAGE-TERM-INDEX`. Default in `createNetwork`: `MOSAIK_REJECT_ENTRY`.
+   * member that got stuck logs this `LINEAGE-TERM-INDEX`. Commas separate several. Default in `createNetwork`: `MOSAIK_REJECT_ENTRY`.
    */
   reject?: string
   /**

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { groupKey, readGroupState } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { startCluster } from './cluster.ts'
@@ -123,4 +124,37 @@ it('an index of FTS5 that commands have spoiled on all members is not damage', a
   machine.run("INSERT INTO search (rowid, v) VALUES (1, 'a b'), (1, 'c'); INSERT INTO search (search, rowid, v) VALUES ('delete', 2, 'a')")
   machine.save()
   await expect(machine.verifyFiles('checkpoint', { signal })).resolves.toBeUndefined()
+})
+
+/** Writes a database in which one entry of an index differs from its row, or points to no row. Its pages are whole. */
+function withStaleIndex(fault) {
+  const path = join(temporary(), 'app.db')
+  const db = new DatabaseSync(path)
+  db.exec('CREATE TABLE users (id INTEGER PRIMARY KEY, email TEXT, name TEXT); CREATE INDEX by_email ON users (email); CREATE TABLE t (v)')
+  for (let id = 1; id <= 50; id++) db.prepare("INSERT INTO users VALUES (?, ?, 'name')").run(id, `user${id}@example.org`)
+  db.close()
+  const bytes = readFileSync(path)
+  const email = 'user7@example.org'
+  if (fault === 'differs') bytes[bytes.indexOf(email) + 6] ^= 1
+  else bytes[bytes.lastIndexOf(email) + email.length] ^= 64
+  writeFileSync(path, bytes)
+  return path
+}
+
+it.each(['differs', 'has no row'])('an index entry that %s fails only its calls, until REINDEX', async (fault) => {
+  const cluster = await startCluster(() => sqlMachine(''), { restore: { from: withStaleIndex(fault) } })
+  const [member, other] = cluster.members
+  const REMOVE = 'DELETE FROM users WHERE id = 7'
+  await cluster.write(member, 'INSERT INTO t VALUES (1)')
+  if (fault === 'has no row') {
+    await expect(cluster.read(member, "SELECT name FROM users WHERE email = 'user7@example.org'")).rejects.toThrow('malformed')
+    await cluster.write(member, 'INSERT INTO t VALUES (2)')
+  }
+  await expect(cluster.write(member, REMOVE)).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', cause: { errcode: 779 } })
+  await cluster.write(other, 'REINDEX')
+  await cluster.write(member, REMOVE)
+  await cluster.pass('5s')
+  for (const each of cluster.members) expect(await cluster.read(each, 'SELECT count(*) FROM users')).toEqual([49])
+  expect(cluster.members.flatMap(({ groups }) => groups.unready())).toEqual([])
+  expect(cluster.logged.join()).not.toMatch(/state is damaged,|rejoins/)
 })

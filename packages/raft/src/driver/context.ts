@@ -68,8 +68,8 @@ export interface MemberEnvironment {
   readonly isIsolated: () => boolean
   /** Returns true if the node knows no peer and looks for none. Others may still dial it. */
   readonly hasNobodyToDial: () => boolean
-  /** The entry that `MOSAIK_REJECT_ENTRY` names. It may be of another group. */
-  readonly rejectEntry: EntryName | undefined
+  /** The entries that `MOSAIK_REJECT_ENTRY` names. They may be of other groups. */
+  readonly rejectEntries: readonly EntryName[]
   readonly zone: string | undefined
   readonly memory: () => NodeMemory
   /** Whether the node has `VISITOR_TAG`. Its copy of the state must not bring back data that an operator has wiped. */

@@ -15,7 +15,8 @@ function journal(file, more) {
   return {
     name: 'journal',
     apply(line, context) {
-      if (meets('apply')) throw damage()
+      if (meets('apply') && line !== 'elsewhere') throw damage()
+      file.onApply?.(line)
       file.contexts.push(context)
       return lines.push(line)
     },
@@ -31,6 +32,7 @@ function journal(file, more) {
       return isOfFile ? file.saved?.note : undefined
     },
     checkpoint(note) {
+      file.beforeCheckpoint?.(lines)
       if (!isOfFile) file.damage = undefined
       isOfFile = true
       file.saved = { lines: [...lines], note }
@@ -52,7 +54,7 @@ function journal(file, more) {
         },
       }
     },
-    verifyFiles: (what) => (what === 'received' ? file.check?.() : undefined),
+    verifyFiles: (what) => (what === 'received' ? file.check?.() : file.damage && !file.isStale && Promise.reject(damage())),
     ...more,
   }
 }
@@ -139,15 +141,88 @@ it('a member that knows of its damage sends its state to nobody', async () => {
   expect([leader.file.views, late.file.installs]).toEqual([0, 0])
 })
 
-it.each(['recover', 'apply'])('the only voter stops at damage in %s(), and does not give up its state', async (method) => {
+it('the only voter stops at damage that shows at its start, and does not give up its state', async () => {
   const { cluster, leader, write } = await start({ members: 1, retention: { entries: 2 } })
   await write(leader, 20)
-  leader.file.damage = method
-  if (method === 'recover') await cluster.restart(leader)
-  else leader.group.execute('next').catch(() => {})
+  leader.file.damage = 'recover'
+  await cluster.restart(leader)
   await cluster.pass('5s')
   expect(leader.failure?.message).toContain('malformed')
   expect(leader.file.saved.lines).toHaveLength(23)
+})
+
+it.each([1, 3])('a command that meets damage on all of %d members fails its call, also after a restart', async (members) => {
+  const { cluster, leader } = await start({ members })
+  for (const { file } of cluster.members) Object.assign(file, { damage: 'apply', isStale: true })
+  const failed = { code: 'ERR_HANDLER_FAILED', message: expect.stringContaining('REINDEX') }
+  await expect(cluster.run(leader.group.execute('here'))).rejects.toMatchObject(failed)
+  for (const member of cluster.members) await cluster.restart(member)
+  expect((await cluster.run(leader.group.execute('elsewhere'))).reply).toBe(4)
+  await cluster.until(() => cluster.members.every(({ groups }) => groups.unready().length === 0), 'readiness')
+})
+
+it('two members that meet damage wait for the whole one, also while it is away and they lead', async () => {
+  const { cluster, leader, followers } = await start()
+  for (const { file } of followers) Object.assign(file, { damage: 'apply', isStale: true })
+  await cluster.run(leader.group.execute('acknowledged'))
+  cluster.crash(leader)
+  await cluster.pass('1m')
+  expect(followers[0].groups.unready()[0].reason).toContain(`${leader.id} have met the damage too`)
+  await cluster.restart(leader)
+  for (const { group } of followers) expect((await cluster.run(group.execute('next'))).reply).toBeGreaterThan(4)
+  expect(followers.map(({ file }) => file.installs)).toEqual([1, 1])
+})
+
+it('a query that meets damage in a file that passes its check fails alone', async () => {
+  const { cluster, leader, followers, logged } = await start()
+  const [{ file, group, groups }] = followers
+  Object.assign(file, { damage: 'query', isStale: true })
+  await expect(group.query(null, { consistency: 'weak' })).rejects.toThrow('malformed')
+  await cluster.run(leader.group.execute('next'))
+  await cluster.pass('10s')
+  expect([file.installs, groups.unready(), logged.filter((line) => line.includes('REINDEX')).length]).toEqual([0, [], 1])
+})
+
+it.each([
+  ['a command', 'onApply'],
+  ['the checkpoint after it', 'beforeCheckpoint'],
+])('an error that recurs at %s names the entry, and the variable takes a list', async (_, hook) => {
+  const grown = new Map()
+  const { cluster, leader, logged } = await start({ members: 1 })
+  const { file, machine } = leader
+  Object.defineProperty(machine, 'pageUse', { get: () => ({ grown: grown.size * 2 ** 20, reusable: 0 }) })
+  const fail = (lines) => {
+    if (lines.includes('huge')) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
+  }
+  file.onApply = (line) => (line === 'huge' ? grown.set(grown.size) : undefined)
+  file[hook] = fail
+  for (const line of ['small', 'huge', 'small']) leader.group.execute(line).catch(() => {})
+  const advice = () => logged.find((line) => line.includes('MOSAIK_REJECT_ENTRY='))
+  await cluster.until(() => logged.join().includes('the store has failed'), 'the failure')
+  expect(advice()).toBeUndefined()
+  await cluster.until(() => advice() !== undefined, 'the advice')
+  expect(advice()).toMatch(/First make room.*MOSAIK_REJECT_ENTRY=.*may have been acknowledged/)
+
+  await cluster.run(leader.groups.close())
+  const groups = createGroups(leader.discovery, { reject: `${'ab'.repeat(32)}-1-1, ${/ENTRY=([\w-]+)/.exec(advice())[1]}` })
+  const storage = fileLog('/log', { disk: leader.disk.mount() })
+  const group = groups.join({ key: groupKey('simulated group'), machine: journal(file), storage, replicas: 1, consensus: 'fast' })
+  expect((await cluster.run(group.query(null))).result.slice(3)).toEqual(['small', 'small'])
+  await cluster.run(groups.close())
+})
+
+it('a member whose outdated state leaves no room for a transfer says which store to move away', async () => {
+  let free = 2 ** 40
+  const storage = ({ disk }) => fileLog('/log', { disk: { ...disk.mount(), space: async () => ({ device: 'one', size: 2 ** 41, free }) } })
+  const { cluster, leader, add, write, logged } = await start({ retention: { entries: 2 }, more: { bytes: 2 ** 38 } })
+  const member = await add({ storage })
+  await write(leader, 3)
+  cluster.crash(member)
+  await write(leader, 30)
+  free = 2 ** 37
+  await cluster.restart(member)
+  await cluster.until(() => logged.some((line) => line.includes('stop this one and move /log off the volume')), 'the advice')
+  expect(member.file.saved.lines).toHaveLength(6)
 })
 
 it('a leader that has lost its state appends no command, because it does not know that the command needs a time', async () => {

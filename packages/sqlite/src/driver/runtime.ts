@@ -43,7 +43,10 @@ export function localFailure(cause: unknown, path: string): Error | undefined {
   if (code !== undefined)
     return Object.assign(new Error(`${text}; check that disk and the temporary directory (SQLITE_TMPDIR)`, { cause }), { code })
   if (DAMAGED.has(errcode & 255))
-    return damageError(`${text}; move this group's store away if the member does not get the state from the others by itself`, cause)
+    return damageError(
+      `${text}; if an index is stale, run REINDEX. A member whose pages are damaged fetches the state from the others`,
+      cause,
+    )
   return new MosaikError('ERR_STORAGE', `${text}; move this group's store away, so that the member gets the state from the others`, {
     cause,
   })

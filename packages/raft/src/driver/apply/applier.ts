@@ -56,6 +56,8 @@ export interface ApplyListener {
   lacksTime?(): void
   /** Called at a `rules` entry, before the group follows the version `to`. */
   changesRules?(from: number, to: number, timeOf: (version: number) => AgreedTime): void
+  /** Called at a `rules` entry that the members have rejected. */
+  rejectedRules?(index: Index, error: Error): void
   /** Called instead for an entry that needs a verdict. No later entry is applied before the last step. */
   triesRules?(trial: RulesTrial): Steps<void>
 }
@@ -181,6 +183,7 @@ export class Applier {
   reject({ index, term, data }: Entry, error: Error): void {
     const { machine } = this.#env
     machine.hasChanges = true
+    if (data.kind === 'rules') this.#listener.rejectedRules?.(index, error)
     if (data.kind !== 'commands') return
     const reply = machine.decodeReply(encodeRejection(error))
     const replies = data.payloads.map(() => reply)

@@ -9,8 +9,8 @@ import type { LogStore } from '../../storage/types.ts'
 const RECORD_BYTES = 100
 const UNUSABLE = '%s cannot be used, so the next start cannot name a stuck entry, or replay the log without a leader; check the disk: %s'
 
-/** `applying` names the entry that is being applied, if it is traced. `applied` names the last entry that was applied. */
-type TraceFile = 'applying' | 'applied'
+/** `applying` names the entry that is being applied, if it is traced. `applied` names the last entry that was applied, and `failed` the last one at which the machine failed. */
+type TraceFile = 'applying' | 'applied' | 'failed'
 
 /**
  * The files that record how far a member has applied its log. Their writes are synchronous, because the event loop may never
@@ -55,6 +55,10 @@ export class ApplyTrace {
     this.#write('applied', formatEntryName(name))
   }
 
+  onFailed(name: EntryName | undefined): void {
+    this.#write('failed', name === undefined ? '' : formatEntryName(name))
+  }
+
   during<Result>(name: EntryName, work: () => Result): Result {
     this.#write('applying', formatEntryName(name))
     try {
@@ -64,9 +68,9 @@ export class ApplyTrace {
     }
   }
 
-  /** Traces each of an entry's further steps, but not the waits between them. */
-  *duringSteps(name: EntryName, steps: Steps<void>): Steps<void> {
-    while (this.during(name, () => steps.next()).done !== true) yield
+  /** Traces each of an entry's further steps, but not the waits between them. Each runs within `around`. */
+  *duringSteps(name: EntryName, steps: Steps<void>, around: <Result>(step: () => Result) => Result = (step) => step()): Steps<void> {
+    while (this.during(name, () => around(() => steps.next())).done !== true) yield
   }
 
   close(): void {

@@ -6,6 +6,11 @@ import type { GuardedDisk } from './guarded-disk.ts'
 const FOUND =
   "this member's state is damaged, so it is not ready until it has fetched that of another member. If none has a whole copy, restore a backup: %s"
 
+const WHOLE =
+  'a statement has met a malformed state, but the pages of its file are whole, so this member keeps it. If an index is stale, run REINDEX: %s'
+/** Time after a check has found no damage in which a failed statement starts no other, ms. A large file takes minutes. */
+const RECHECK_MS = 600_000
+
 export const isDamage = (error: unknown): boolean => hasCode(error, 'EBADMSG')
 
 /**
@@ -20,6 +25,9 @@ export class Damage {
   readonly #context: DriverContext
   readonly #disk: GuardedDisk
   #checking: Promise<void> | undefined
+  /** Ends the check that a failed statement has started. Unlike the others, it outlasts a reload. */
+  #ending = new AbortController()
+  #recheckAt = -Infinity
 
   constructor(context: DriverContext, disk: GuardedDisk) {
     this.#context = context
@@ -42,7 +50,33 @@ export class Damage {
     return true
   }
 
+  /** Called when a query or a command has met damage. The state counts as damaged only if its file fails the machine's check too. */
+  onMet(error: Error): void {
+    const { clock, logger } = this.#context.env
+    const { signal } = this.#ending
+    if (this.error !== undefined || clock.monotonic() < this.#recheckAt) return
+    const check = this.verify('checkpoint', signal)
+    if (check === undefined) return this.report(error)
+    this.#recheckAt = Infinity
+    const end = (failure: unknown): void => {
+      if (signal.aborted) return
+      this.#recheckAt = clock.monotonic() + RECHECK_MS
+      if (isDamage(failure)) this.report(error)
+      else if (failure === undefined) logger.warn(WHOLE, error.message)
+      else logger.warn('this member cannot check its state: %s', thrownText(failure))
+    }
+    check.then(() => end(undefined), end)
+  }
+
+  /** Ends the check of `onMet`. */
+  stopCheck(): void {
+    this.#ending.abort()
+    this.#ending = new AbortController()
+    this.#recheckAt = -Infinity
+  }
+
   onStateReplaced(): void {
+    this.stopCheck()
     if (this.error !== undefined) this.#context.env.logger.warn('this member has replaced its damaged state')
     this.error = undefined
     this.isStateLost = false

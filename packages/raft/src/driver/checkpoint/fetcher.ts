@@ -77,7 +77,7 @@ export class CheckpointFetcher {
       if (purpose === 'catch-up') incarnation?.runner.submit({ type: 'snapshot-chosen', snapshot: meta, term })
       room
         .measure()
-        .then((free) => checkFit(bytes - transfer.bytes, free))
+        .then((free) => checkFit(bytes - transfer.bytes, free, this.#adviceOnRoom()))
         .catch(onError)
     })
     const fetch: Fetch = (this.#fetch = { request, transfer })
@@ -115,6 +115,13 @@ export class CheckpointFetcher {
     this.#fetch.fetcher?.stop()
     this.#tellSource(this.#fetch, FAREWELL_PART)
     this.#fetch = undefined
+  }
+
+  /** The member keeps its file until the other has arrived, which a volume that the others' deletions have not reached may not allow. */
+  #adviceOnRoom(): string {
+    const { bytes } = this.#parts.disk
+    if (bytes === 0) return ''
+    return `, beside this member's outdated state of ${bytes} bytes. Enlarge the volume, or, if the other members are serving, stop this one and move ${this.#context.env.store.location?.directory} off the volume`
   }
 
   #sourcesOf({ source }: IncomingTransfer, peers: readonly PeerId[]): readonly PeerId[] {

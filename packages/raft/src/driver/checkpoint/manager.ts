@@ -25,6 +25,7 @@ import type { Applier } from '../apply/applier.ts'
 import type { CallLimits } from '../calls/call.ts'
 import type { PendingReads } from '../calls/pending-reads.ts'
 import type { DriverContext } from '../context.ts'
+import { failedAt } from '../machine/failed-entry.ts'
 import type { InitialState } from '../state/backup.ts'
 import { rootOf } from '../state/chunked-state.ts'
 import { DiskRoom } from '../state/disk-room.ts'
@@ -114,6 +115,7 @@ export class CheckpointManager implements StateKeeper {
     this.#incoming = new CheckpointFetcher(context, { disk: this.#disk, damage: this.#damage, room: this.room, counts: this.counts })
     this.saver = new SnapshotSaver(context, this.room)
     this.repairs = new Repairs(context, {
+      disk: this.#disk,
       damage: this.#damage,
       incoming: this.#incoming,
       adopt: (transfer, meta) => {
@@ -158,6 +160,7 @@ export class CheckpointManager implements StateKeeper {
     this.#root = this.newest?.meta.root ?? ''
     const { store, logger } = this.#context.env
     const trace = (this.#trace = new ApplyTrace(store.location as NonNullable<LogStore['location']>, logger))
+    this.repairs.onOpened()
     await this.repairs.watch.open(trace, recovered.restored.log?.lastIndex ?? 0)
     return { ...recovered, restored: trace.withApplied(recovered.restored) }
   }
@@ -175,14 +178,14 @@ export class CheckpointManager implements StateKeeper {
   read<Result>(query: () => Result): Result {
     const { life, view } = this.#context
     const isEmpty = view.position.value.index === 0 && (this.#expectsData || view.leader.value === undefined)
-    if (this.repairs.isStateLost) throw new MosaikError('ERR_OFFLINE', `this member cannot answer: ${this.repairs.whyDamaged}`)
+    if (this.repairs.refusesQueries) throw new MosaikError('ERR_OFFLINE', `this member cannot answer: ${this.repairs.whyDamaged}`)
     if (!life.isRunning || !this.#disk.isOpen || isEmpty)
       throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await network.ready(), or make a strong query')
     try {
       return query()
     } finally {
       const failure = this.#disk.queryFailure
-      if (isDamage(failure)) this.#damage.report(failure as Error)
+      if (isDamage(failure)) this.repairs.onQueryDamage(failure as Error)
       else if (failure !== undefined) {
         this.#context.env.logger.warn('a query has failed, and this member must apply its latest commands again: %s', failure.message)
         life.reload('a query has lost the changes since the last checkpoint')
@@ -247,12 +250,22 @@ export class CheckpointManager implements StateKeeper {
   /** Writes a checkpoint. It throws rather than rejects, so that no further command is applied after a failure. */
   take(meta: SnapshotMeta): Promise<TakenSnapshot | undefined> {
     if (this.repairs.isStateLost) return Promise.resolve(undefined)
-    const root = this.#nextRoot()
-    this.#write({ ...meta, root })
+    const root = this.#writeAtMark(meta)
     this.repairs.watch.onCheckpoint(meta.index)
     this.counts.taken++
     this.#shortenLog()
     return Promise.resolve({ root, chunks: 0, bytes: 0 })
+  }
+
+  /** Returns the checkpoint's root. */
+  #writeAtMark(meta: SnapshotMeta): string {
+    try {
+      const root = this.#nextRoot()
+      this.#write({ ...meta, root })
+      return root
+    } catch (error) {
+      throw failedAt({ index: meta.index, isCheckpoint: true }, error)
+    }
   }
 
   /** Makes the state, which has just been replaced, a checkpoint, and lets the store's log begin after it. */
@@ -342,6 +355,7 @@ export class CheckpointManager implements StateKeeper {
     this.#incoming.stop()
     this.#sender.close()
     this.#outgoing.close()
+    if (this.#context.ended !== undefined) this.#damage.stopCheck()
     this.newest = undefined
   }
 

@@ -5,15 +5,19 @@ import { metaOf } from '../../logic/snapshot/snapshot.ts'
 import type { TransferHead } from '../../wire/checkpoint.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { DriverContext } from '../context.ts'
+import { placeOfFailure } from '../machine/failed-entry.ts'
 import type { StateRepairs } from '../state/state-keeper.ts'
-import type { Damage } from './damage.ts'
+import { type Damage, isDamage } from './damage.ts'
+import type { GuardedDisk } from './guarded-disk.ts'
 import type { CheckpointFetcher } from './fetcher.ts'
 import type { IncomingTransfer } from './incoming.ts'
+import { RecurringFailures } from './recurring-failures.ts'
 import { StuckEntries } from './stuck-entries.ts'
 
 type Context = DriverContext & { readonly applier: Applier; readonly life: { reload(why: string): void } }
 
 interface RepairParts {
+  readonly disk: GuardedDisk
   readonly damage: Damage
   readonly incoming: CheckpointFetcher
   /** Makes a fetched state the machine's, and writes it as a checkpoint. */
@@ -30,11 +34,17 @@ export class Repairs implements StateRepairs {
   readonly #parts: RepairParts
   /** Monotonic time before which no further fetch begins. */
   #fetchAt = 0
+  readonly #failures: RecurringFailures
+  /** Whether a query has met damage since the machine was opened. SQLite then refuses every write until it is opened again. */
+  #isTainted = false
+  /** Monotonic time until which queries are refused, so that they do not interrupt a repair again before it has found a source. */
+  #quietUntil = 0
 
   constructor(context: Context, parts: RepairParts) {
     this.#context = context
     this.#parts = parts
-    this.watch = new StuckEntries(context)
+    this.#failures = new RecurringFailures(context, () => parts.disk.pageUse?.grown ?? 0)
+    this.watch = new StuckEntries(context, this.#failures)
   }
 
   get whyDamaged(): string | undefined {
@@ -51,18 +61,55 @@ export class Repairs implements StateRepairs {
     return this.#parts.damage.isStateLost || this.watch.isHeld
   }
 
+  get refusesQueries(): boolean {
+    return this.isStateLost || this.#context.env.clock.monotonic() < this.#quietUntil
+  }
+
+  onOpened(): void {
+    this.#isTainted = false
+  }
+
+  onQueryDamage(error: Error): void {
+    this.#isTainted = true
+    this.#parts.damage.onMet(error)
+    this.#context.wake()
+  }
+
   survives(error: Error): boolean {
-    const { state } = this.#context
-    return state !== undefined && this.#parts.damage.loseState(error, state.log.configuration)
+    const { state, env } = this.#context
+    const { damage, incoming } = this.#parts
+    const place = placeOfFailure(error)
+    if (state === undefined) return false
+    const name = place === undefined || this.#isTainted ? undefined : this.#failures.recur(place)
+    const isReplaced = damage.error !== undefined && incoming.progress !== undefined
+    if (place === undefined || (isReplaced && isDamage(error))) return damage.loseState(error, state.log.configuration)
+    if (!isDamage(error) || (name !== undefined && place.isCheckpoint)) {
+      if (name !== undefined) this.#failures.advise(name, place, error)
+      return damage.loseState(error, state.log.configuration)
+    }
+    // Only a replay shows whether the entry itself meets the damage.
+    if (name !== undefined) this.watch.onMalformed(name, error)
+    if (damage.error !== undefined && state.peers.size > 0)
+      this.#quietUntil = env.clock.monotonic() + 2 * env.settings.timing.electionTimeout
+    this.#fetchAt = 0
+    damage.onMet(error)
+    return true
   }
 
   onStateReplaced(): void {
     this.#parts.damage.onStateReplaced()
     this.watch.release()
+    this.#isTainted = false
+    this.#quietUntil = 0
   }
 
   tick(now: number, signal: AbortSignal): void {
+    const { incarnation, state, life } = this.#context
+    if (this.#isTainted && this.#parts.damage.error === undefined && incarnation !== undefined)
+      return life.reload('a query has met a malformed state')
     this.watch.tick(signal)
+    // A member that has applied the held entry can say so only once it has a checkpoint after it.
+    if (state?.leading !== undefined && state.lastMark < (this.watch.heldAt ?? 0)) incarnation?.runner.submit({ type: 'snapshot-due' })
     if (this.#parts.damage.error !== undefined || this.watch.fetchFrom !== undefined) this.#fetch(now, signal)
   }
 

@@ -13,11 +13,13 @@ import type { Applier } from '../apply/applier.ts'
 import type { DriverContext } from '../context.ts'
 import type { EntryWatch } from '../state/state-keeper.ts'
 import type { ApplyTrace } from './apply-trace.ts'
+import type { RecurringFailures } from './recurring-failures.ts'
 
 const FILE_PREFIX = 'rejected-'
 const STUCK =
   'the last start ended while it applied the entry of lineage %s, term %d, index %d. If that command or migration never ends or exhausts the heap, stop all members, and start each with MOSAIK_REJECT_ENTRY=%s'
 const REJECTED = 'this member rejects the whole entry %s for good. It may have been acknowledged, so check whether a caller relies on it'
+const MALFORMED = 'every member has met damage at the entry %s, so its call fails. If an index is stale, run REINDEX: %s'
 const APPLIED = 'the checkpoint of %s has passed the entry %s, so this member fetches that state instead of rejecting the entry'
 
 type Context = DriverContext & { readonly applier: Applier; readonly life: { reload(why: string): void } }
@@ -33,6 +35,7 @@ interface Poll {
 /**
  * The way out of an entry that ends or blocks every process. A member traces its entries only while it replays, so
  * ordinary commands cost nothing. At an entry that the operator has named, it stops applying and polls the other members.
+ * It does the same at an entry whose command has met damage twice, since every member may have that damage.
  * Its core runs on meanwhile. It then starts again, with a durable rejection or with a fetched checkpoint.
  */
 export class StuckEntries implements EntryWatch {
@@ -42,9 +45,13 @@ export class StuckEntries implements EntryWatch {
   #tracesPast: Index | undefined
   #rejected: readonly EntryName[] = []
   #poll: Poll | undefined
+  /** The entry at which this member's state is malformed. */
+  #malformed: { readonly name: EntryName; readonly error: Error } | undefined
+  readonly #failures: RecurringFailures
 
-  constructor(context: Context) {
+  constructor(context: Context, failures: RecurringFailures) {
     this.#context = context
+    this.#failures = failures
   }
 
   get #location(): NonNullable<LogStore['location']> {
@@ -55,11 +62,18 @@ export class StuckEntries implements EntryWatch {
     return this.#poll !== undefined
   }
 
+  get heldAt(): Index | undefined {
+    return this.#poll?.name.index
+  }
+
   get whyHeld(): string | undefined {
     if (this.#poll === undefined) return undefined
     const entry = `the entry ${formatEntryName(this.#poll.name)}`
     if (this.fetchFrom !== undefined) return `it fetches a checkpoint that has passed ${entry}`
     const awaited = this.#awaited(this.#poll).join(', ') || 'all members'
+    const damage = this.#damageAt(this.#poll.name.index)
+    if (damage !== undefined)
+      return `${entry} meets damage in its state, so it waits until a member has passed that entry, or ${awaited} have met the damage too; replace a lost member. Members of release 0.10 need MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}: ${damage.message}`
     return `it rejects ${entry} once ${awaited} have answered; start each with the same MOSAIK_REJECT_ENTRY, and replace a lost one`
   }
 
@@ -72,18 +86,19 @@ export class StuckEntries implements EntryWatch {
   /** Reads the trace and the rejections of a store whose log ends at `lastIndex`. Throws `ERR_STORAGE`. */
   async open(trace: ApplyTrace, lastIndex: Index): Promise<void> {
     const { disk, directory } = this.#location
-    const { logger, rejectEntry } = this.#context.env
+    const { logger, rejectEntries } = this.#context.env
     const files = await disk.list(directory).catch((cause: unknown) => {
       throw storageError(`${directory} cannot be read: ${thrownText(cause)}`, cause)
     })
     this.#rejected = files
       .filter((file) => file.startsWith(FILE_PREFIX))
       .flatMap((file) => parseEntryName(file.slice(FILE_PREFIX.length)) ?? [])
-    this.release()
+    this.#poll = undefined
+    this.#failures.open(trace)
     this.#tracesPast = lastIndex
     this.#trace = trace
     const stuck = trace.read('applying')
-    if (stuck !== undefined && formatEntryName(stuck) !== (rejectEntry && formatEntryName(rejectEntry)))
+    if (stuck !== undefined && !rejectEntries.map(formatEntryName).includes(formatEntryName(stuck)))
       logger.error(STUCK, stuck.lineage, stuck.term, stuck.index, formatEntryName(stuck))
   }
 
@@ -91,34 +106,42 @@ export class StuckEntries implements EntryWatch {
     // A `rules` entry is the last of its batch.
     if (this.#tracesPast !== undefined || last.data.kind === 'rules') return true
     const isWithin = ({ index }: EntryName): boolean => first.index <= index && index <= lastIndexOf(last)
-    const { rejectEntry } = this.#context.env
-    return (rejectEntry !== undefined && isWithin(rejectEntry)) || this.#rejected.some(isWithin)
+    return this.#suspects.some(isWithin) || this.#rejected.some(isWithin)
   }
 
   apply(entry: Entry): Steps<void> | void {
     const { applier, env } = this.#context
     const { index, data } = entry
     if (data.kind !== 'commands' && data.kind !== 'rules') return applier.apply(entry)?.steps
-    if (this.#rejected.some((name) => this.#isNameOf(entry, name)))
-      return applier.reject(entry, new Error(`an operator has rejected the entry at index ${index} with MOSAIK_REJECT_ENTRY`))
-    if (env.rejectEntry === undefined || !this.#isNameOf(entry, env.rejectEntry)) return this.#applyTraced(entry)
-    this.#poll = { name: env.rejectEntry, answers: new Map(), isDecided: false }
+    if (this.#rejected.some((name) => this.#isNameOf(entry, name))) return applier.reject(entry, this.#rejectionAt(index))
+    const name = this.#suspects.find((each) => this.#isNameOf(entry, each))
+    if (name === undefined) return this.#applyTraced(entry)
+    this.#poll = { name, answers: new Map(), isDecided: false }
     env.logger.warn('this member stops applying: %s', this.whyHeld)
   }
 
+  /** Makes the next replay stop before an entry. */
+  onMalformed(name: EntryName, error: Error): void {
+    this.#malformed = { name, error }
+  }
+
   onCheckpoint(index: Index): void {
+    this.#failures.onCheckpoint()
+    if (index >= (this.#malformed?.name.index ?? Infinity)) this.#malformed = undefined
     if (index > (this.#tracesPast ?? Infinity) && this.#context.readiness.phase === 'ready') this.#tracesPast = undefined
   }
 
   /** Ends a poll, because the state has been replaced. */
   release(): void {
     this.#poll = undefined
+    this.#malformed = undefined
+    this.#failures.forget()
   }
 
   /** Handles one of `POLL_PARTS`. `saved` is the index of this member's checkpoint. */
   receive(peer: PeerId, index: Index, part: number, saved: Index): void {
     const poll = this.#poll?.name.index === index ? this.#poll : undefined
-    const { logger, rejectEntry } = this.#context.env
+    const { logger } = this.#context.env
     if (!this.#peers().includes(peer)) return
     if (part !== POLL_PARTS.question) {
       if (poll !== undefined && part === POLL_PARTS.passed && this.fetchFrom === undefined)
@@ -126,7 +149,7 @@ export class StuckEntries implements EntryWatch {
       poll?.answers.set(peer, part)
     } else if (this.#rejected.some((name) => this.#isNameAt(index, name))) this.#send(peer, index, POLL_PARTS.rejected)
     else if (saved >= index) this.#send(peer, index, POLL_PARTS.passed)
-    else if (rejectEntry !== undefined && this.#isNameAt(index, rejectEntry)) this.#send(peer, index, POLL_PARTS.willing)
+    else if (this.#suspects.some((name) => this.#isNameAt(index, name))) this.#send(peer, index, POLL_PARTS.willing)
   }
 
   tick(signal: AbortSignal): void {
@@ -141,12 +164,29 @@ export class StuckEntries implements EntryWatch {
     })
   }
 
+  /** The entries that this member would reject if the others agree. */
+  get #suspects(): readonly EntryName[] {
+    const { rejectEntries } = this.#context.env
+    return this.#malformed === undefined ? rejectEntries : [...rejectEntries, this.#malformed.name]
+  }
+
+  #damageAt(index: Index): Error | undefined {
+    return this.#malformed?.name.index === index ? this.#malformed.error : undefined
+  }
+
+  #rejectionAt(index: Index): Error {
+    const damage = this.#damageAt(index)
+    if (damage === undefined) return new Error(`an operator has rejected the entry at index ${index} with MOSAIK_REJECT_ENTRY`)
+    const message = `the state is malformed on every member, so the entry at index ${index} has changed nothing. If an index is stale, run REINDEX, and otherwise restore a backup`
+    return Object.assign(new Error(message), { code: 'EBADMSG', errcode: errcodeOf(damage) })
+  }
+
   #applyTraced(entry: Entry): Steps<void> | undefined {
     const { applier, view } = this.#context
     const trace = this.#trace as ApplyTrace
     const name = { lineage: view.lineage ?? '', term: entry.term, index: entry.index }
-    const steps = trace.during(name, () => applier.apply(entry))?.steps
-    return steps && trace.duringSteps(name, steps)
+    const steps = trace.during(name, () => this.#failures.weigh(name, () => applier.apply(entry)))?.steps
+    return steps && trace.duringSteps(name, steps, (step) => this.#failures.weigh(name, step))
   }
 
   async #reject(name: EntryName, signal: AbortSignal): Promise<void> {
@@ -155,7 +195,10 @@ export class StuckEntries implements EntryWatch {
     await file.close()
     await disk.syncDirectory(directory)
     this.#rejected = [...this.#rejected, name]
-    this.#context.env.logger.warn(REJECTED, formatEntryName(name))
+    const { logger } = this.#context.env
+    const damage = this.#damageAt(name.index)
+    if (damage === undefined) logger.warn(REJECTED, formatEntryName(name))
+    else logger.error(MALFORMED, formatEntryName(name), damage.message)
     if (!signal.aborted) this.#context.life.reload('an entry has been rejected')
   }
 
@@ -186,4 +229,9 @@ export class StuckEntries implements EntryWatch {
   #send(peer: PeerId, index: Index, part: number): void {
     this.#context.incarnation?.sendFrame(peer, encodeSnapshotFrame({ type: 'ask', index, part }))
   }
+}
+
+/** Returns SQLite's code of an error, or of its nearest cause that has one. */
+function errcodeOf(error: unknown): unknown {
+  return error instanceof Error ? (Reflect.get(error, 'errcode') ?? errcodeOf(error.cause)) : undefined
 }

@@ -6,6 +6,7 @@ import type { Coverage, MergingStateMachine, StateMerging, Steps } from '../../m
 import type { ApplyContext, KeyedStateMachine, StateMachine } from '../../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../../wire/entry-codec.ts'
 import { encodeRejection, rejectionIn } from './rejection.ts'
+import { failedAt } from './failed-entry.ts'
 import { KEPT, LossCheck } from './loss-check.ts'
 import { type MachineProfile, profileOf } from './machine-profile.ts'
 import { abandonIfPromise } from './synchronous.ts'
@@ -255,7 +256,7 @@ export class GuardedMachine {
       if (this.profile.isOwn && keptSizeOf(kept) > this.#warnAbove) this.#warnOfReply(keptSizeOf(kept), context)
       return kept
     } catch (cause) {
-      throw this.failure(applying(context), cause)
+      throw failedAt({ index: context.index, isCheckpoint: false }, this.failure(applying(context), cause))
     }
   }
 

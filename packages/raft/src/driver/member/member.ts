@@ -485,6 +485,7 @@ function applyListenerOf(member: GroupMember): ApplyListener {
     staged: (piece) => member.contributor.accepted(piece),
     changesRules: (...change) => member.snapshots.changeRules?.(...change),
     lacksTime: () => member.gate.warnOfMissingTime(),
+    rejectedRules: (index, error) => member.gate.rulesFailed(index, new MosaikError('ERR_HANDLER_FAILED', error.message, { cause: error })),
     triesRules: (trial) => tryRules(member, trial),
     upgraded: () => {
       member.reportHoldings()

@@ -166,8 +166,8 @@ export class DiskRoom implements VolumeUser {
 }
 
 /** Throws `ERR_STORAGE` unless a snapshot of `bytes` fits into the `free` bytes of a disk. */
-export function checkFit(bytes: number, free: number = Infinity): void {
+export function checkFit(bytes: number, free: number = Infinity, advice: string = ''): void {
   if (bytes <= free) return
   const cause = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
-  throw storageError(`a snapshot of ${bytes} bytes does not fit on the disk, which has ${Math.max(0, free)} bytes free`, cause)
+  throw storageError(`a snapshot of ${bytes} bytes does not fit on the disk, which has ${Math.max(0, free)} bytes free${advice}`, cause)
 }

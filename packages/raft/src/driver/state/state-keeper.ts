@@ -98,7 +98,7 @@ export interface StateRepairs {
   /** Whether no entry may be applied until the state has been fetched. */
   readonly isStateLost: boolean
   readonly watch: EntryWatch
-  /** Returns true if `error` has cost only the machine's state, which the member can fetch once it has started again. */
+  /** Takes note of a failure. Returns true if it concerns only the machine's state, so that the member should start again from its store. */
   survives(error: Error): boolean
 }
 

@@ -91,6 +91,8 @@ export class SqlCalls {
 }
 
 function throwAsSql(error: unknown): never {
+  const { code, errcode } = Object((error as Error).cause) as { code?: unknown; errcode?: number }
+  if (code === 'EBADMSG' && MosaikError.is(error, 'ERR_HANDLER_FAILED')) throw new SqlError(errcode ?? RESULT_CODES.CORRUPT, error.message)
   if (MosaikError.is(error, 'ERR_TOO_LARGE')) throw new SqlError(RESULT_CODES.TOOBIG, error.message)
   throw MosaikError.is(error, 'ERR_FULL') ? new SqlError(RESULT_CODES.FULL, error.message) : error
 }
