@@ -80,7 +80,7 @@ export interface SqlClient extends AsyncDisposable {
    * The results are empty if it is skipped, or if they exceed 64 KiB.
    */
   migrate(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>
-  /** Begins a transaction after the earlier ones of all clients. Rejects with `SQLITE_BUSY` after 30 s. */
+  /** Begins a transaction after the earlier ones of all clients. Rejects with `SQLITE_BUSY` after 30 s, or from 20 s under overload. */
   transaction(mode?: SqlMode): Promise<SqlTransaction>
   /** Does nothing, because every read is current. */
   sync(): Promise<undefined>

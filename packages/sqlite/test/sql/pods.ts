@@ -42,7 +42,15 @@ function podsOf(seed: number, options: Partial<SqlOptions>) {
     for (const { network } of pods) await network.ready()
     return pods
   }
-  return { world, logged, add, start, open, wait: (ms: number) => sleep(world.clock, ms) }
+  function kill(pod: Pod): void {
+    world.crash(pod.network)
+    world.disk(pod.name).cutPower()
+  }
+  async function restart(pod: Pod): Promise<void> {
+    pod.network = await world.restart(pod.network)
+    pod.sql = open(pod.network)
+  }
+  return { world, logged, add, start, open, kill, restart, wait: (ms: number) => sleep(world.clock, ms) }
 }
 
 export async function withPods(

@@ -4,9 +4,10 @@ import type { Group } from '@mosaik/raft'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { MigrationBasis } from '../logic/migration-basis.ts'
 import type { IntMode } from '../logic/result-sets.ts'
+import { MAX_PLACES } from '../logic/writers.ts'
 import { isRead, parseInput } from './statements.ts'
 import type { SqlMode } from '../types.ts'
-import type { SqlAnswers, SqlCommand, SqlQuery, SqlReply, Statement, Writer } from '../wire/messages.ts'
+import { POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
 
@@ -30,6 +31,8 @@ export class SqlCalls {
   hasEnded = false
   readonly #client: string
   readonly #told = new Set<Promise<unknown>>()
+  /** The writers whose `leave` was lost. */
+  readonly #staying: Writer[] = []
   #writers = 0
 
   constructor(group: SqlGroup, endpoint: Endpoint, intMode: IntMode, isMember: boolean) {
@@ -58,16 +61,36 @@ export class SqlCalls {
     return this.group.execute(command).then(({ reply }) => reply, throwAsSql)
   }
 
-  /** Sends a command on which no outcome depends. If it is lost, a waiter evicts the place that is left behind. */
-  tell(command: SqlCommand): void {
+  /** Sends a command on which no outcome depends. `onEnd` learns whether it was lost for lack of a leader. */
+  tell(command: SqlCommand, onEnd?: (isLost: boolean) => void): void {
+    const onFailure = (error: Error): boolean => {
+      this.hasEnded ||= MosaikError.is(error, 'ERR_CLOSED')
+      this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command[0], error.message)
+      return MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN')
+    }
     const told = this.group
       .execute(command)
-      .catch((error: Error) => {
-        this.hasEnded ||= MosaikError.is(error, 'ERR_CLOSED')
-        this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command[0], error.message)
-      })
+      .then(() => false, onFailure)
+      .then(onEnd)
       .finally(() => this.#told.delete(told))
     this.#told.add(told)
+  }
+
+  /** Gives up a writer's place, if necessary after an outage. */
+  leave(writer: Writer): void {
+    this.tell(['leave', writer], (isLost) => {
+      if (!isLost || this.#staying.length >= MAX_PLACES) return
+      if (this.#staying.push(writer) === 1) this.#leaveLater(writer)
+    })
+  }
+
+  /** Repeats one `leave` until the group takes commands again, and then the others. */
+  #leaveLater(first: Writer): void {
+    const onEnd = (isLost: boolean): void => {
+      if (isLost) this.#leaveLater(first)
+      else for (const writer of this.#staying.splice(0).slice(1)) this.leave(writer)
+    }
+    this.endpoint.clock.after(POLL_MS, () => this.tell(['leave', first], onEnd))
   }
 
   /** Resolves when the commands of `tell` have ended. */

@@ -6,15 +6,13 @@ import { emptyResult, resultSetsOf } from '../logic/result-sets.ts'
 import { checkSelfContained, fingerprintOf, isRead, NO_STATEMENT } from './statements.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
-import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement } from '../wire/messages.ts'
+import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
 import { checkedList, checkedMode, type SqlCalls } from './calls.ts'
 import { OpenTransaction } from './transaction.ts'
-import { Turns } from './turns.ts'
+import { MAX_WAIT_MS, Turns } from './turns.ts'
 
-const MAX_WAIT_MS = 30_000
 /** Time for which a disposed client waits until it has left the queue, ms. */
 const LEAVE_MS = 1_000
-const LATE = `the database is locked: other writers have kept it for ${MAX_WAIT_MS} ms; try again, and keep transactions short`
 const CROWDED = `the database is locked, and ${MAX_PLACES} writers are waiting already; await some writes before making more`
 const OUTER_WRITE =
   'a write on the outer handle was made from within a transaction, so each waited for the other, and neither is applied; write with the handle of the transaction (tx)'
@@ -24,6 +22,17 @@ const OUTER_WRITE =
  * once that write has evicted the transaction. The application's own stores are not affected.
  */
 const ENCLOSING = new AsyncLocalStorage<{ transaction?: OpenTransaction }>()
+
+interface Served {
+  readonly reply: SqlReply
+  readonly writer: Writer
+}
+
+function tooLate(waitedMs: number): SqlError {
+  const ms = Math.min(MAX_WAIT_MS, Math.ceil(waitedMs))
+  const advice = 'try again, keep transactions short, and send fewer at once'
+  return new SqlError(RESULT_CODES.BUSY, `the database is locked: other writers have kept it for ${ms} ms; ${advice}`)
+}
 
 const clientClosed = (): SqlError =>
   new SqlError('CLIENT_CLOSED', 'the client is closed; call reconnect(), and give Prisma createClient: () => client.reconnect()')
@@ -75,7 +84,7 @@ export class SqlHandle implements SqlClient {
     const since = calls.basis.sinceFor(fingerprints)
     let outcome: Outcome = { results: [] }
     try {
-      if (statements.length > 0) outcome = (await this.#inTurn(['migrate', calls.newWriter(), statements, since])) as Outcome
+      if (statements.length > 0) outcome = (await this.#inTurn((writer) => ['migrate', writer, statements, since])).reply as Outcome
     } finally {
       calls.basis.onFinished(fingerprints, since, outcome.migratedAt)
     }
@@ -120,7 +129,7 @@ export class SqlHandle implements SqlClient {
     const areReads = statements.every(isRead)
     checkSelfContained(statements, areReads)
     this.#calls.basis.onCall()
-    if (!areReads && mode !== 'read') return await this.#inTurn([type, this.#calls.newWriter(), statements])
+    if (!areReads && mode !== 'read') return (await this.#inTurn((writer) => [type, writer, statements])).reply
     // Only in a query does SQLite refuse a write. The other statements of the mode 'read' are savepoints, which have nothing to undo.
     const reads = areReads ? statements : statements.map((one): Statement => (isRead(one) ? one : [NO_STATEMENT, [], one[2], one[3]]))
     const answer = await this.#calls.ask(['read', reads])
@@ -130,8 +139,7 @@ export class SqlHandle implements SqlClient {
   async #begin(mode: SqlMode): Promise<OpenTransaction> {
     const open = this.#open
     if (open === undefined) throw clientClosed()
-    const writer = this.#calls.newWriter()
-    await this.#inTurn(['begin', writer])
+    const { writer } = await this.#inTurn((next) => ['begin', next])
     const transaction: OpenTransaction = new OpenTransaction(this.#calls, writer, mode, () => open.delete(transaction))
     open.clear() // only one transaction heads the queue
     open.add(transaction)
@@ -140,31 +148,44 @@ export class SqlHandle implements SqlClient {
     throw clientClosed()
   }
 
-  /** Sends a command until it is its writer's turn. The writer gives up its place if that fails. */
-  async #inTurn(command: SqlCommand): Promise<SqlReply> {
-    const { clock } = this.#calls.endpoint
-    const [type, writer] = command
+  async #inTurn(commandOf: (writer: Writer) => SqlCommand): Promise<Served> {
+    const served = await this.#waitForTurn(commandOf)
+    if (served.reply !== 'crowded') return served
+    this.#turns.onCrowded()
+    throw new SqlError(RESULT_CODES.BUSY, CROWDED)
+  }
+
+  /** Sends a writer's command until it is its turn. The writer gives up its place if that fails. */
+  async #waitForTurn(commandOf: (writer: Writer) => SqlCommand): Promise<Served> {
+    const calls = this.#calls
+    const { clock } = calls.endpoint
     const open = this.#open
     const enclosing = ENCLOSING.getStore()?.transaction
     const isEnclosed = enclosing !== undefined && open?.has(enclosing) === true
-    const end = clock.monotonic() + MAX_WAIT_MS
+    const since = clock.monotonic()
+    let writer = calls.newWriter()
     try {
       do {
-        const reply = await this.#calls.send(command)
-        if (reply === 'crowded') throw new SqlError(RESULT_CODES.BUSY, CROWDED)
-        if (reply !== 'queued' && reply !== 'early') return reply
+        const command = commandOf(writer)
+        const reply = await calls.send(command)
+        if (reply !== 'queued' && reply !== 'early') return { reply, writer }
         if (open !== this.#open) throw clientClosed()
-        const turn = await (reply === 'early' ? sleep(clock, POLL_MS) : this.#turns.wait(writer, Math.max(0, end - clock.monotonic())))
+        const turn = await (reply === 'early' ? sleep(clock, POLL_MS) : this.#turns.wait(writer, since))
         if (turn === 'late') break
         if (isEnclosed && !enclosing.closed) {
           open.delete(enclosing)
           throw new SqlError(RESULT_CODES.BUSY, OUTER_WRITE)
         }
-        if (turn === 'ready' && type === 'begin') return 'done'
-      } while (clock.monotonic() < end)
-      throw new SqlError(RESULT_CODES.BUSY, LATE)
+        if (turn === 'ready' && command[0] === 'begin') return { reply: 'done', writer }
+        if (turn === 'lost') {
+          // A writer that joined after the eviction still has its place, and would be ahead of this client's older waiters.
+          calls.leave(writer)
+          writer = calls.newWriter()
+        }
+      } while (clock.monotonic() < since + MAX_WAIT_MS)
+      throw tooLate(clock.monotonic() - since)
     } catch (error) {
-      this.#calls.tell(['leave', writer])
+      calls.leave(writer)
       throw error
     }
   }

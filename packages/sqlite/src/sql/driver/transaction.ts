@@ -7,7 +7,7 @@ import { isRead } from './statements.ts'
 import type { SqlArguments, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
 import type { Outcome, SqlAnswers, Statement, TrialQuery, Writer } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
-import { IDLE_MS } from './turns.ts'
+import { IDLE_MS } from './stalls.ts'
 
 /** Interval between the beats of a transaction, ms. */
 export const BEAT_MS = 1_000
@@ -75,7 +75,7 @@ export class OpenTransaction implements SqlTransaction {
     const isTooBig = error instanceof SqlError && error.rawCode === RESULT_CODES.TOOBIG
     if (this.#phase === 'ended' || (isTooBig && !statements.some(([sql]) => /^ROLLBACK/i.test(sql)))) throw error
     this.#failure = error
-    this.#calls.tell(['leave', this.#writer])
+    this.#calls.leave(this.#writer)
     throw error
   }
 
@@ -86,7 +86,7 @@ export class OpenTransaction implements SqlTransaction {
     const reply = await sent
       .finally(() => this.#end())
       .catch((error: unknown) => {
-        this.#calls.tell(['leave', this.#writer])
+        this.#calls.leave(this.#writer)
         throw error
       })
     if (typeof reply === 'string') throw new SqlError(RESULT_CODES.BUSY, EVICTED)
@@ -102,7 +102,7 @@ export class OpenTransaction implements SqlTransaction {
     if (this.closed) return
     this.#end()
     this.#onClosed()
-    this.#calls.tell(['leave', this.#writer])
+    this.#calls.leave(this.#writer)
   }
 
   [Symbol.dispose](): void {

@@ -1,36 +1,56 @@
+import { sleep } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
-import { POLL_MS, type Progress, type Writer } from '../wire/messages.ts'
+import { EVERY_PEER, POLL_MS, type Writer } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
+import { StallWatch } from './stalls.ts'
 
-/** Time without progress after which a waiter evicts the head, ms. It is counted in polls, so time without a leader is left out. */
-export const IDLE_MS = 6_000
-const EVICTING =
-  'the SQL client %s has kept other writers waiting for %d ms without a statement, so it loses its turn; keep slow work out of transactions'
+export const MAX_WAIT_MS = 30_000
+/**
+ * The wait after which an overloaded client refuses a writer, ms: `min`, plus an exponentially distributed time. With one limit for
+ * all, the head would always be a writer that is just giving up. `max` leaves time for a poll, so that the poll's writer stays.
+ */
+const PATIENCE = { min: 20_000, meanExtra: 2_000, max: 28_000 }
+/** Time for which a client counts as overloaded after it has refused a writer, ms. */
+const OVERLOAD_MS = 2 * MAX_WAIT_MS
 
 type Turn = 'ready' | 'lost' | 'late'
 
-/** The writers of one client that wait in the queue. Only the first one polls, since the others come after it. */
+interface Waiter {
+  readonly writer: Writer
+  /** Monotonic time of the writer's call. */
+  readonly since: number
+  readonly patienceMs: number
+  end(turn: Turn | Error): void
+}
+
+/** The writers of one client that wait, in the order of their places. Only the first one polls, since the others come after it. */
 export class Turns {
   readonly #calls: SqlCalls
-  readonly #waiting = new Map<number, { readonly writer: Writer; end(turn: Turn | Error): void }>()
+  readonly #stalls: StallWatch
+  readonly #waiting = new Map<number, Waiter>()
   #isPolling = false
-  #idle = { head: '', polls: 0 }
+  #isWatching = false
+  #overloadedUntil = -Infinity
 
   constructor(calls: SqlCalls) {
     this.#calls = calls
+    this.#stalls = new StallWatch(calls)
   }
 
-  /** Resolves when it is the writer's turn, when it may have lost its place, or after `ms`. */
-  wait(writer: Writer, ms: number): Promise<Turn> {
+  /** Resolves when it is the writer's turn, when it may have lost its place, or when it has waited too long `since` its call. */
+  wait(writer: Writer, since: number): Promise<Turn> {
+    const { clock, prng } = this.#calls.endpoint
     return new Promise((resolve, reject) => {
       const end = (turn: Turn | Error): void => {
         cancel()
         this.#waiting.delete(writer[1])
+        if (turn === 'late') this.#overloadedUntil = clock.monotonic() + OVERLOAD_MS
         if (typeof turn === 'string') resolve(turn)
         else reject(turn)
       }
-      const cancel = this.#calls.endpoint.clock.after(ms, () => end('late'))
-      this.#waiting.set(writer[1], { writer, end })
+      const cancel = clock.after(Math.max(0, since + MAX_WAIT_MS - clock.monotonic()), () => end('late'))
+      const patienceMs = Math.min(PATIENCE.max, PATIENCE.min - PATIENCE.meanExtra * Math.log(1 - prng.float()))
+      this.#waiting.set(writer[1], { writer, since, patienceMs, end })
       if (!this.#isPolling) withoutContext(() => this.#poll()).catch((error: Error) => this.endAll(error))
     })
   }
@@ -39,16 +59,25 @@ export class Turns {
     for (const waiter of this.#waiting.values()) waiter.end(turn)
   }
 
+  /** Called when a writer has found the queue full. All places may be those of dead clients, and then no waiter would evict them. */
+  onCrowded(): void {
+    if (this.#isWatching) return
+    const { logger } = this.#calls.endpoint
+    withoutContext(() => this.#watchWithoutPlace()).catch((error: Error) => logger.debug('the SQL queue stays full: %s', error.message))
+  }
+
   async #poll(): Promise<void> {
     this.#isPolling = true
     try {
       for (const [number, waiter] of this.#waiting) {
         while (this.#waiting.get(number) === waiter) {
           const turn = await this.#calls.ask(['wait', waiter.writer])
-          if (this.#waiting.get(number) !== waiter) break
-          if (turn === 'lost') this.endAll(turn)
-          else if (turn.ready.includes(number)) for (const ready of turn.ready) this.#waiting.get(ready)?.end('ready')
-          else this.#watch(turn.head)
+          if (turn !== 'lost') for (const ready of turn.ready) this.#waiting.get(ready)?.end('ready')
+          if (this.#waiting.get(number) === waiter) {
+            if (turn === 'lost') this.endAll(turn)
+            else await this.#stalls.onPoll(turn.head, waiter.writer)
+          }
+          this.#shedOverload()
         }
       }
     } finally {
@@ -56,10 +85,26 @@ export class Turns {
     }
   }
 
-  #watch([writer, beats, worked]: Progress): void {
-    const head = [...writer, worked].join()
-    this.#idle = { head, polls: head === this.#idle.head ? this.#idle.polls + 1 : 0 }
-    if (this.#idle.polls * POLL_MS === IDLE_MS) this.#calls.endpoint.logger.warn(EVICTING, writer[0], IDLE_MS)
-    if (this.#idle.polls * POLL_MS >= IDLE_MS) this.#calls.tell(['evict', writer, beats])
+  #shedOverload(): void {
+    const now = this.#calls.endpoint.clock.monotonic()
+    if (now >= this.#overloadedUntil) return
+    for (const waiter of this.#waiting.values()) {
+      if (now - waiter.since < PATIENCE.min) break
+      if (now - waiter.since >= waiter.patienceMs) waiter.end('late')
+    }
+  }
+
+  /** Watches the head until it moves, or until a waiter of this client does that. */
+  async #watchWithoutPlace(): Promise<void> {
+    this.#isWatching = true
+    try {
+      for (let polls = 0; !this.#isPolling; polls++) {
+        const [head] = await this.#calls.ask(['places', EVERY_PEER])
+        if (head === undefined || (!(await this.#stalls.onPoll(head)) && polls > 0)) return
+        await sleep(this.#calls.endpoint.clock, POLL_MS)
+      }
+    } finally {
+      this.#isWatching = false
+    }
   }
 }

@@ -1,4 +1,4 @@
-import type { Progress, SqlAnswers, Writer } from '../wire/messages.ts'
+import { EVERY_PEER, type Progress, type SqlAnswers, type Writer } from '../wire/messages.ts'
 
 export const MAX_PLACES = 16_384
 const KEPT_MIGRATIONS = 64
@@ -92,12 +92,12 @@ export class Writers {
     return { ready, head: progressOf(head) }
   }
 
-  /** Returns the first place of each client on a node. */
+  /** Returns the first place of each client on a node, in the order of the queue. */
   placesOf(peer: string): Progress[] {
     const first = new Map<string, Progress>()
     for (const place of this.#places.values()) {
       const [client] = place.writer
-      if (client.startsWith(`${peer} `) && !first.has(client)) first.set(client, progressOf(place))
+      if (!first.has(client) && (peer === EVERY_PEER || client.startsWith(`${peer} `))) first.set(client, progressOf(place))
     }
     return [...first.values()]
   }

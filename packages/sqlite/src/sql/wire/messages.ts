@@ -6,6 +6,8 @@ import { isNamed } from '../../logic/parameters.ts'
 export const MAX_PARAMETERS = 32_766
 /** Time after which a member answers a `wait` at the latest, ms. */
 export const POLL_MS = 500
+/** Asks for the `places` on all nodes. A member of 0.10 returns none. */
+export const EVERY_PEER = ''
 
 export type Parameter = null | boolean | number | bigint | string | Uint8Array
 /** The caller fixes the time and the seed, so that a trial and the commit store the same values. */
