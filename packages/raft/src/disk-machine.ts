@@ -1,3 +1,4 @@
+import type { Clock } from '@mosaik/core'
 import type { AgreedTime, ApplyContext, Machine, SnapshotItem, SnapshotReceiver } from './machine.ts'
 
 /**
@@ -44,6 +45,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   neverBlocks?(query: Query): boolean
   /** @internal Takes the place of `query` for a client, which gets at most `maxBytes`. */
   queryWithin?(query: Query, maxBytes: number): Result
+  /** @internal Gives the machine its member's clock, for queries. */
+  useClock?(clock: Clock): void
   /** Opens a view of the checkpoint that is the last one at this call. Only transfers and backups open views. */
   source(): CheckpointView | Promise<CheckpointView>
   /**

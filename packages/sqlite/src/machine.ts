@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { resolve } from 'node:path'
 import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
+import { systemClock } from '@mosaik/core/system'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import { withLazySeed } from '@mosaik/raft/internal'
 import { type DatabaseWork, MachineRunner } from './driver/machine-runner.ts'
@@ -65,6 +66,9 @@ export function machineOn(
     levelHooks: {
       begin: (time) => runner.beginLevel(time),
       migrate: (from, to, time) => runner.migrate(from, migrations.slice(from, to), time),
+    },
+    useClock(clock) {
+      runner.queryClock = clock === systemClock ? undefined : clock
     },
     recover: (directory, isDamaged = false) => runner.recover(directory, isDamaged),
     checkpoint: (note) => runner.use((files) => files.checkpoint(note)),

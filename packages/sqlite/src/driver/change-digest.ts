@@ -41,6 +41,8 @@ interface Budget {
  * further rows in another temporary table, which can spill to disk.
  */
 export class ChangeDigest {
+  /** Number of rows that statements have changed since the file was opened, even if they were undone. */
+  rowCount = 0
   readonly #db: DatabaseSync
   readonly #recorded: StatementSync
   readonly #add: StatementSync
@@ -92,6 +94,7 @@ export class ChangeDigest {
     const fits = (this.#heap < HEAP_BYTES || this.#budget !== undefined) && columns <= MAX_COLUMNS
     this.#hasRecorded ||= !fits
     this.#rowGrowth = 0
+    this.rowCount++
     return fits
   }
 

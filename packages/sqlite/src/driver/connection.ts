@@ -18,6 +18,7 @@ const CONSTRAINT_FOREIGNKEY = 787
 export class GuardedConnection {
   readonly changes: ChangeDigest
   readonly failures: Failures
+  readonly functions: ReplacedFunctions
   readonly statements: StatementRunner
   readonly #db: DatabaseSync
   readonly #preparer: StatementPreparer
@@ -30,11 +31,12 @@ export class GuardedConnection {
     this.#db = db
     this.changes = new ChangeDigest(db)
     this.failures = new Failures(db, path)
+    this.functions = new ReplacedFunctions(db)
     const parts = {
       db,
       changes: this.changes,
       failures: this.failures,
-      functions: new ReplacedFunctions(db),
+      functions: this.functions,
       compiler: new StatementCompiler(db),
     }
     this.#preparer = new StatementPreparer(parts)

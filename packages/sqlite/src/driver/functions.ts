@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
 import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite'
+import type { Clock } from '@mosaik/core'
 import { cutIsoTime } from '../logic/iso-dates.ts'
 import { withoutLayout } from '../logic/sql-text.ts'
 import { QUERY, type Traits } from '../logic/traits.ts'
 import { differing, refused, untilUpgrade } from './refusals.ts'
-import { finalize, scratchDatabase } from './runtime.ts'
+import { programOf, scratchDatabase } from './runtime.ts'
 
 const VARYING_FUNCTIONS = ['random', 'randomblob', 'sqlite_version', 'sqlite_source_id']
 const DATE_FUNCTIONS = ['date', 'time', 'datetime', 'julianday', 'unixepoch', 'strftime', 'timediff']
@@ -89,6 +90,8 @@ function clockFunctionsIn(sql: string): string[] {
 export class ReplacedFunctions {
   /** The statement that is running. */
   run: StatementRun = { traits: QUERY, agreed: undefined, pure: undefined }
+  /** The clock of queries, unless that is the system's, which SQLite reads itself. */
+  queryClock: Clock | undefined
   readonly #db: DatabaseSync
   readonly #native = new Set(CLOCK_FUNCTIONS)
   /** Whether an index, a CHECK or a generated column may call a clock function. */
@@ -113,7 +116,7 @@ export class ReplacedFunctions {
   /** Lets a query call only replaced clock functions or only SQLite's, so that it has one 'now'. */
   expectQuery(sql: string): void {
     const names = clockFunctionsIn(sql)
-    if (names.some((name) => !this.#native.has(name))) this.replace(names)
+    if (this.queryClock !== undefined || names.some((name) => !this.#native.has(name))) this.replace(names)
   }
 
   get replaced(): number {
@@ -132,10 +135,7 @@ export class ReplacedFunctions {
   /** See `StatementRun.pure`. SQLite's own functions notice such a place, but a replaced one would damage the index. */
   pureCallsOf(sql: string): ReadonlySet<string> | undefined {
     if (!this.#hasPureCalls) return undefined
-    const explained = this.#db.prepare(`EXPLAIN ${sql}`)
-    explained.setReturnArrays(true)
-    const program = explained.all() as unknown as string[][]
-    finalize(explained)
+    const program = programOf(this.#db, sql)
     return new Set(program.filter(([, opcode]) => opcode === 'PureFunc').map((step) => `${step[5]}`.replace(/\(.*/, '')))
   }
 
@@ -152,7 +152,8 @@ export class ReplacedFunctions {
     if (agreed !== undefined && agreed.now === undefined) throw lacking(what, run.traits)
     if (run.pure?.has(called) === true)
       throw refused(what, 'this statement also calls it for an index, a CHECK or a generated column; take the time from another function')
-    run.now ??= callBuiltIn('strftime', ['%Y-%m-%d %H:%M:%fZ', ...(agreed?.now === undefined ? [] : [agreed.now / 1_000, 'unixepoch'])])
+    const now = agreed?.now ?? this.queryClock?.now()
+    run.now ??= callBuiltIn('strftime', ['%Y-%m-%d %H:%M:%fZ', ...(now === undefined ? [] : [now / 1_000, 'unixepoch'])])
     return callBuiltIn(name, withTime(name, values, run.now))
   }
 

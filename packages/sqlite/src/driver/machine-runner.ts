@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { isPromise } from 'node:util/types'
-import { MosaikError } from '@mosaik/core'
+import { type Clock, MosaikError } from '@mosaik/core'
 import { closedError } from '@mosaik/core/internal'
 import type { CheckpointBackup, SnapshotReceiver } from '@mosaik/raft'
 import { type CommandTerms, traitsOf } from '../logic/traits.ts'
@@ -22,6 +22,8 @@ export type DatabaseWork<Result = void> = (db: SqliteDatabase) => Result
 
 /** Opens and closes a machine's files, and lends the database to the user's functions. */
 export class MachineRunner {
+  /** See `ReplacedFunctions.queryClock`. */
+  queryClock: Clock | undefined
   readonly #name: string
   readonly #setup: DatabaseWork | undefined
   #files: StateDirectory | undefined
@@ -71,6 +73,7 @@ export class MachineRunner {
 
   read<Result>(work: (db: SqliteDatabase, rulesVersion: number) => Result): Result {
     return this.use(({ current: { connection, rulesVersion } }) => {
+      connection.functions.queryClock = this.queryClock
       const read = (): Result => connection.read(() => this.#lend((db) => work(db, Math.max(0, rulesVersion))))
       return rulesVersion === BEFORE_SETUP ? this.#previewSetup(connection, read) : read()
     })

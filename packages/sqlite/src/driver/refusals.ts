@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { MosaikError } from '@mosaik/core'
 import { quotedName } from '../logic/sql-text.ts'
+import { newTableName } from '../logic/statement-targets.ts'
 import type { Traits } from '../logic/traits.ts'
 import { sqlite } from './runtime.ts'
 
@@ -27,6 +28,7 @@ export function addAdvice(error: Error): void {
   if (laterAdvice.delete(error)) error.message += advice
 }
 
+const RESERVED = 'names that begin with _mosaik belong to Mosaik; use another'
 const INSPECTING_PRAGMA = /^(?:table_(?:x?info|list)|index_(?:x?info|list)|foreign_key_(?:list|check)|(?:integrity|quick)_check)$/
 const STORED_PRAGMA = /^(?:user_version|application_id)$/
 /** Virtual tables read `data_version` and `page_size` for themselves. */
@@ -60,7 +62,13 @@ export function actionRefusal(action: number, [first, second]: (string | null)[]
       return undefined
   }
   const own = [first, second].find((name) => /^_mosaik/i.test(`${name}`))
-  return own === undefined ? undefined : refused(`changing ${own}`, 'names that begin with _mosaik belong to Mosaik; use another')
+  return own === undefined ? undefined : refused(`changing ${own}`, RESERVED)
+}
+
+/** The authorizer does not see the new name of a table. */
+export function checkRename(statement: string): void {
+  const name = newTableName(statement)
+  if (name?.startsWith('_mosaik') === true) throw refused(`RENAME TO ${name}`, RESERVED)
 }
 
 const CHILD_TABLES = `SELECT child.name FROM sqlite_schema AS child, pragma_foreign_key_list(child.name) AS reference

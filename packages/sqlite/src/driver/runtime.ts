@@ -65,3 +65,12 @@ let scratch: NodeSqlite.DatabaseSync | undefined
 
 /** Returns an empty database, on which no function is replaced. */
 export const scratchDatabase = (): NodeSqlite.DatabaseSync => (scratch ??= new sqlite.DatabaseSync(':memory:', { readBigInts: true }))
+
+/** Returns the instructions of a statement, as the rows of EXPLAIN. */
+export function programOf(db: NodeSqlite.DatabaseSync, sql: string): string[][] {
+  const explained = db.prepare(`EXPLAIN ${sql}`)
+  explained.setReturnArrays(true)
+  const program = explained.all() as unknown as string[][]
+  finalize(explained)
+  return program
+}

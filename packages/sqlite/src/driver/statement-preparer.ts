@@ -2,6 +2,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
 import {
   fillsNewObject,
+  masked,
   scriptStepOf,
   splitStatements,
   statementKind,
@@ -16,8 +17,8 @@ import type { Failures } from './failures.ts'
 import { countsViolations } from './foreign-keys.ts'
 import type { ReplacedFunctions } from './functions.ts'
 import { lastIdQueries } from './last-id.ts'
-import { checkDrop, refused, untilUpgrade, writeInQuery } from './refusals.ts'
-import { finalize } from './runtime.ts'
+import { checkDrop, checkRename, refused, untilUpgrade, writeInQuery } from './refusals.ts'
+import { finalize, programOf } from './runtime.ts'
 
 export interface ConnectionParts {
   readonly db: DatabaseSync
@@ -87,8 +88,10 @@ export class StatementPreparer {
     const step = scriptStepOf(given)
     if (step !== undefined) return { statement: this.#db.prepare(scope.carryOut(step)), kind: 'pragma' }
     if (kind === 'schema' && given.includes(HIDDEN_MARK)) throw refused(HIDDEN_MARK, 'such comments belong to Mosaik; remove it')
+    if (kind === 'schema' && scope.traits.refusesReservedRenames) checkRename(given)
     const scanned = withoutParameters(given, scope.traits)
-    const keyNeed = keyNeedOf(scanned, kind)
+    const need = keyNeedOf(scanned, kind)
+    const keyNeed = scope.areKeysOff && need === 'adds' && this.#createsNothing(given) ? 'either' : need
     scope.prepareKeys(keyNeed)
     const text = scope.areKeysOff && keyNeed === 'adds' ? withHiddenKeys(given) : given
     // This pragma takes effect while it is compiled, even under EXPLAIN or before a syntax error.
@@ -118,13 +121,24 @@ export class StatementPreparer {
     }
   }
 
+  /** Whether a statement is a `CREATE … IF NOT EXISTS` of an existing object. It leaves valid all that was derived from the schema. */
+  #createsNothing(text: string): boolean {
+    // Whether the digest's own triggers exist differs between members.
+    if (!/^CREATE\b/i.test(text) || !/\bIF\s+NOT\s+EXISTS\b/i.test(masked(text)) || /_mosaik/i.test(text)) return false
+    try {
+      return programOf(this.#db, text).every(([, opcode]) => opcode !== 'SetCookie')
+    } catch {
+      return false // the statement meets the same error
+    }
+  }
+
   /** Compiles a statement of a command, and lets the digest watch the tables that it writes. */
   #compileWatched(
     scope: CommandScope,
     text: string,
     kind: StatementKind,
   ): CompiledStatement & Footprint & { writesVirtualTable: boolean; virtual: string[] } {
-    if (kind === 'schema') this.forgetSchema(scope)
+    if (kind === 'schema' && !this.#createsNothing(text)) this.forgetSchema(scope)
     this.#replacing(() => this.#functions.expect(withoutParameters(text, scope.traits), kind === 'schema'))
     const compiled = this.#compiler.compile(text)
     for (const table of compiled.dropped) checkDrop(this.#db, table, this.#compiler.traits)

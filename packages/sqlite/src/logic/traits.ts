@@ -35,6 +35,10 @@ export interface Traits {
   /** Whether a reply is refused if it is too large or a thenable. */
   readonly checksReplies: boolean
   readonly limitsRows: boolean
+  /** Whether a table cannot be renamed to a name that begins with `_mosaik`. */
+  readonly refusesReservedRenames: boolean
+  /** Whether `migrate` skips the keys that it cannot break. Their check can fail by itself, such as for too many old violations. */
+  readonly skipsUntouchedKeys: boolean
 }
 
 /** Commands as in release 0.9. */
@@ -50,6 +54,8 @@ const BELOW_LEVEL_3: Traits = {
   execReadsRows: false,
   checksReplies: false,
   limitsRows: false,
+  refusesReservedRenames: false,
+  skipsUntouchedKeys: false,
 }
 
 /** Commands as in release 0.10. */
@@ -66,7 +72,7 @@ const LEVEL_3: Traits = {
   limitsRows: true,
 }
 
-const LEVEL_4: Traits = { ...LEVEL_3, scansParameters: true }
+const LEVEL_4: Traits = { ...LEVEL_3, scansParameters: true, refusesReservedRenames: true, skipsUntouchedKeys: true }
 
 /** No outcome of a query is stored, so it has the newest rules. */
 export const QUERY: Traits = { ...LEVEL_4, isQuery: true, actsAsConnection: false }

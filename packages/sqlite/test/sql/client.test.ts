@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it } from 'vitest'
 import { openSql } from '../../src/index.ts'
-import { temporary } from '../support.ts'
+import { sqlMachine, temporary } from '../support.ts'
 import { codeOf, column, key, withPods } from './pods.ts'
 
 const onBoth = (work) =>
@@ -45,8 +45,15 @@ it('refuses mistakes, and changes nothing', () =>
       'SAVEPOINT a',
       'PRAGMA foreign_keys=OFF',
       'SELECT last_insert_rowid()',
+      'INSERT INTO t VALUES (last_insert_rowid()) RETURNING v',
+      'INSERT INTO t SELECT (SELECT max(v) FROM t) + last_insert_rowid()',
+      'UPDATE t SET v = changes()',
+      'DELETE FROM t WHERE rowid = last_insert_rowid()',
+      'CREATE TABLE u AS SELECT last_insert_rowid()',
       'SELECT 1; SELECT 2',
       'DELETE FROM _mosaik',
+      'ALTER TABLE t RENAME TO _mosaik_b',
+      'ALTER TABLE"main".[t]RENAME/**/TO`_MOSAIK b`',
     ])
       await expect(sql.execute(text), text).rejects.toThrow(/^SQLITE_ERROR: .*; use /)
     for (const text of ['WITH a AS (SELECT 1) INSERT INTO t SELECT * FROM a', 'PRAGMA user_version(1)', 'DROP TABLE t'])
@@ -56,6 +63,31 @@ it('refuses mistakes, and changes nothing', () =>
     await expect(sql.batch([], 'raed')).rejects.toThrow('mode')
     await expect(sql.group.execute({ op: 'write' })).rejects.toThrow('malformed')
     expect(await column(sql, 'SELECT count(*) FROM t')).toEqual([0])
+  }))
+
+it('allows last_insert_rowid() in triggers, RETURNING, inserts of several rows and batches', () =>
+  onBoth(async (sql) => {
+    await sql.execute('CREATE TRIGGER copy AFTER INSERT ON t WHEN new.v = 7 BEGIN INSERT INTO t VALUES (-last_insert_rowid()); END')
+    await sql.execute('INSERT INTO t VALUES (7)')
+    expect(await column(sql, "INSERT INTO t VALUES ('last_insert_rowid()') RETURNING last_insert_rowid()")).toEqual([3])
+    await sql.batch(['INSERT INTO t VALUES (8)', 'INSERT INTO t VALUES (last_insert_rowid())'])
+    expect(await column(sql, 'SELECT v FROM t ORDER BY rowid')).toEqual([7, -1, 'last_insert_rowid()', 8, 4])
+    for (const rows of ['VALUES (9), (last_insert_rowid())', 'SELECT 100 + rowid + last_insert_rowid() FROM t'])
+      expect(await codeOf(sql.execute(`INSERT INTO t ${rows}`))).toBe('ok')
+  }))
+
+it('gives reads the virtual time, also in a transaction and in a machine of its own', () =>
+  withPods(async ({ start, wait }) => {
+    const [{ sql, network }] = await start(1)
+    const group = network.groups.join({ key, name: 'own', replicas: 1, machine: sqlMachine('CREATE TABLE t (v)') })
+    await wait(5_000)
+    using tx = await sql.transaction()
+    const times = [
+      ...(await column(sql, 'SELECT unixepoch()')),
+      ...(await column(tx, 'SELECT unixepoch(CURRENT_TIMESTAMP)')),
+      ...(await group.query("SELECT strftime('%s', 'now')")).result,
+    ]
+    for (const time of times) expect(Math.abs(time - network.groups.endpoint.clock.now() / 1_000)).toBeLessThan(2)
   }))
 
 it('applies a write with a large result once, or not at all if the result cannot be sent', () =>

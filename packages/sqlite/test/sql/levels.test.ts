@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { GuardedConnection } from '../../src/driver/connection.ts'
+import { StatementRunner } from '../../src/driver/statement-runner.ts'
 import { sqlMachine } from '../support.ts'
 import { key, withPods } from './pods.ts'
 
@@ -69,4 +70,14 @@ it('a member that has restarted tries a transaction at the level of its checkpoi
     pod = await add('a', FREE)
     await tx.execute('CREATE TABLE t (v)')
     expect(trials.mock.lastCall[0].level).toBe(3)
+  }))
+
+it('at level 3, a migration checks all keys, and may rename a table to a reserved name', () =>
+  withPods(async ({ add }) => {
+    const { sql } = await add('a', held('0.10'))
+    await sql.execute('CREATE TABLE t (v)')
+    using statements = vi.spyOn(StatementRunner.prototype, 'execute')
+    await sql.migrate(['ALTER TABLE t ADD w'])
+    expect(statements.mock.calls.map(([text]) => text).join()).toMatch('foreign_key_check')
+    await sql.execute('ALTER TABLE t RENAME TO _mosaik_b')
   }))

@@ -10,7 +10,7 @@ const A = ['a', 1]
 const B = ['b', 1]
 const statements = (script) => script.split('; ').map((sql) => [sql, [], 1_000, sql.slice(0, 99)])
 
-function member(schema, clock) {
+function member(schema, clock = { monotonic: () => 0 }) {
   const machine = statementMachine(clock)
   const directory = temporary()
   let index = 0

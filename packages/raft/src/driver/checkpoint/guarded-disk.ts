@@ -1,4 +1,4 @@
-import { MosaikError } from '@mosaik/core'
+import { type Clock, MosaikError } from '@mosaik/core'
 import { assert } from '@mosaik/core/internal'
 import { type CheckpointBackup, type CheckpointView, type DiskStateMachine, isOnDisk } from '../../disk-machine.ts'
 import type { AgreedTime } from '../../machine.ts'
@@ -30,6 +30,10 @@ export class GuardedDisk {
 
   get bytes(): number {
     return this.isOpen ? (this.#machine.bytes ?? 0) : 0
+  }
+
+  useClock(clock: Clock): void {
+    this.#machine.useClock?.(clock)
   }
 
   recover(directory: string, isDamaged: boolean): Uint8Array | undefined {

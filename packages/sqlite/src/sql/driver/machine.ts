@@ -2,11 +2,13 @@ import { createHash } from 'node:crypto'
 import type { Clock } from '@mosaik/core'
 import { timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
+import type { GuardedConnection } from '../../driver/connection.ts'
 import { MachineRunner } from '../../driver/machine-runner.ts'
 import { localTally, type RowTally } from '../../driver/rows.ts'
 import { type CommandTerms, traitsOf } from '../../logic/traits.ts'
 import { machineOn } from '../../machine.ts'
 import { isRead } from './statements.ts'
+import { TrialCost } from '../logic/trial-cost.ts'
 import { writerKey, Writers } from '../logic/writers.ts'
 import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
 import type { Statement, StatementResult, TrialQuery, Writer } from '../wire/messages.ts'
@@ -16,8 +18,6 @@ import { runEach, runOne } from './run.ts'
 type LevelHooks = NonNullable<DiskStateMachine<unknown, unknown, unknown>['levelHooks']>
 
 const MACHINE_NAME = 'mosaik.sql'
-/** Reads gather before they end a trial of more than `writes`, and the longer, the more it would have to repeat. */
-const GATHER = { writes: 32, msPerWrite: 1 / 8, maxMs: 250 }
 
 /** Returns the state machine of `openSql`. */
 export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, SqlQuery, unknown, SqlReply> {
@@ -47,7 +47,7 @@ class SqlMember {
   readonly #sleepers = new Set<() => void>()
   #state: SqlState | undefined
   /** The transaction whose writes the connection's trial has, if that is still open. */
-  #tried = { writer: '', after: '', writes: 0 }
+  #tried = { writer: '', after: '', cost: new TrialCost() }
   #gathering: Promise<void> | undefined
   /** The level and the limit of the last command. A trial has them too, as its commit will. */
   #terms: CommandTerms = {}
@@ -61,6 +61,7 @@ class SqlMember {
   use<Result>(work: (state: SqlState) => Result): Result {
     return this.#runner.use(({ current }) => {
       const { connection } = current
+      connection.functions.queryClock = this.#runner.queryClock
       if (this.#state?.connection !== connection) this.#state = { connection, writers: new Writers(current.openWriters()) }
       return work(this.#state)
     })
@@ -91,7 +92,7 @@ class SqlMember {
       if (query[0] === 'try') return this.#try(state, query, tally)
       if (query[0] === 'wait') return this.#wait(state, query[1])
       if (query[0] === 'places') return state.writers.placesOf(query[1])
-      return state.connection.hasTrial && this.#tried.writes > GATHER.writes
+      return state.connection.hasTrial && this.#tried.cost.gatherMs > 0
         ? this.#readLater(state, query[1], tally)
         : readNow(state, query[1], tally)
     })
@@ -102,22 +103,29 @@ class SqlMember {
     if (!connection.hasTrial || this.#tried.writer !== writerKey(writer) || this.#tried.after !== after) {
       if (earlier === null) return 'resend'
       connection.beginTrial(this.#terms)
-      this.#tried = { writer: writerKey(writer), after, writes: earlier.length }
-      const { failure } = runEach(earlier, (one) => connection.inTrial('command', () => runOne(connection, one)))
+      this.#tried = { writer: writerKey(writer), after, cost: new TrialCost() }
+      const { failure } = runEach(earlier, (one) => this.#tryWrite(connection, one))
       if (failure !== undefined) return { results: [], failure: [failure[0], failure[1], null] }
     }
     const run = (one: Statement): StatementResult => {
       if (isRead(one)) return connection.inTrial('query', () => runOne(connection, one, tally))
       this.#tried.after = one[3]
-      this.#tried.writes++
-      return connection.inTrial('command', () => runOne(connection, one, tally))
+      return this.#tryWrite(connection, one, tally)
     }
     return runEach(statements, run, tally)
   }
 
+  #tryWrite(connection: GuardedConnection, statement: Statement, tally?: RowTally): StatementResult {
+    const began = this.#clock.monotonic()
+    const { rowCount } = connection.changes
+    const result = connection.inTrial('command', () => runOne(connection, statement, tally))
+    this.#tried.cost.add(statement, connection.changes.rowCount - rowCount, this.#clock.monotonic() - began)
+    return result
+  }
+
   async #readLater(state: SqlState, statements: readonly Statement[], tally: RowTally): Promise<SqlAnswers['read']> {
     const { connection } = state
-    const ms = Math.min(GATHER.maxMs, this.#tried.writes * GATHER.msPerWrite)
+    const ms = this.#tried.cost.gatherMs
     await (this.#gathering ??= this.#until(() => !connection.hasTrial, ms).finally(() => (this.#gathering = undefined)))
     const slice = timeSlice(this.#clock)
     if (slice.isOver) await slice.next()

@@ -4,6 +4,7 @@ import { quotedName, scriptStepOf } from '../../logic/sql-text.ts'
 import { RESULT_CODES } from '../logic/errors.ts'
 import { emptyResult } from '../logic/result-sets.ts'
 import type { Outcome, Statement } from '../wire/messages.ts'
+import { reachesOldKeys } from './migration-reach.ts'
 import { runEach, runOne, selectRows } from './run.ts'
 
 const USER_TABLES = "SELECT name, wr FROM pragma_table_list WHERE schema = 'main' AND type = 'table' ORDER BY name"
@@ -14,10 +15,12 @@ const KEY_COLUMNS = `SELECT "from" FROM pragma_foreign_key_list(?, 'main') WHERE
 type Orphans = readonly [value: string, count: bigint]
 
 export function runMigration(connection: GuardedConnection, statements: readonly Statement[]): Outcome {
-  const before = orphansByTable(connection)
+  const checksAll = !connection.statements.traits.skipsUntouchedKeys || reachesOldKeys(connection, statements)
+  const skipped = new Set(checksAll ? [] : selectRows<[string]>(connection, USER_TABLES).map(([name]) => name))
+  const before = orphansByTable(connection, skipped)
   selectRows(connection, 'PRAGMA foreign_keys = OFF')
   const outcome = runEach(statements, (one, tally) => (scriptStepOf(one[0]) === 'keys on' ? emptyResult() : runOne(connection, one, tally)))
-  const table = outcome.failure === undefined ? tableWithNewOrphans(before, orphansByTable(connection)) : undefined
+  const table = outcome.failure === undefined ? tableWithNewOrphans(before, orphansByTable(connection, skipped)) : undefined
   if (table === undefined) return outcome
   const message = `FOREIGN KEY constraint failed: the migration would leave rows of ${table} without their parent; correct or delete them in it`
   return { results: [], failure: [RESULT_CODES.CONSTRAINT_FOREIGNKEY, message, null] }
@@ -36,8 +39,8 @@ function tableWithNewOrphans(before: ReadonlyMap<string, Orphans[]>, after: Read
   return after.entries().find(([table, orphans]) => orphans.some(([value, count]) => add(table, value, -count) < 0n))?.[0]
 }
 
-function orphansByTable(connection: GuardedConnection): Map<string, Orphans[]> {
-  const tables = selectRows<[string, bigint]>(connection, USER_TABLES)
+function orphansByTable(connection: GuardedConnection, skipped: ReadonlySet<string>): Map<string, Orphans[]> {
+  const tables = selectRows<[string, bigint]>(connection, USER_TABLES).filter(([table]) => !skipped.has(table))
   return new Map(tables.map(([table, withoutRowid]) => [table, orphansIn(connection, table, withoutRowid === 0n)]))
 }
 

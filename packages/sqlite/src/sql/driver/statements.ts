@@ -2,7 +2,16 @@
 import { hash } from 'node:crypto'
 import { isArrayBuffer, isDate } from 'node:util/types'
 import { isNamed } from '../../logic/parameters.ts'
-import { masked, parameterNames, scriptStepOf, splitStatements, statementKind, withoutLayout } from '../../logic/sql-text.ts'
+import {
+  fillsNewObject,
+  masked,
+  parameterNames,
+  scriptStepOf,
+  splitStatements,
+  statementKind,
+  withoutLayout,
+  withoutParameters,
+} from '../../logic/sql-text.ts'
 import { QUERY } from '../../logic/traits.ts'
 import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
@@ -11,6 +20,7 @@ import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 export const NO_STATEMENT = ''
 const WRITING_PRAGMA = /=|defer_foreign_keys|(?:user_version|application_id|foreign_keys)\(/i
 const READ_SETTING = /(?:journal_mode|synchronous|auto_vacuum)$/i
+const EARLIER_WRITE = /\b(?:last_insert_rowid|changes)\s*\(\s*\)/i
 
 export type GivenStatement = readonly [sql: string, args: Statement[1]]
 
@@ -46,12 +56,29 @@ function allowedText(sql: string, isScript: boolean): string {
 
 /** Throws for a call outside a transaction that counts on an earlier or a later call. */
 export function checkSelfContained(statements: readonly Statement[], areReads: boolean): void {
-  if (!areReads && statements.length > 1) return
-  const pattern = areReads ? /\b(?:last_insert_rowid|changes)\s*\(\s*\)/i : /^(?:SAVEPOINT|CREATE\s+TEMP)/i
-  for (const [sql] of statements) {
-    const found = pattern.test(sql) ? pattern.exec(masked(sql)) : null
+  const refuse = (found: RegExpExecArray | null): void => {
     if (found !== null) throw mistake(`${found[0]} on its own is refused, because calls share no connection; use transaction() or batch()`)
   }
+  if (areReads) for (const [sql] of statements) refuse(EARLIER_WRITE.test(sql) ? EARLIER_WRITE.exec(masked(sql)) : null)
+  else if (statements.length === 1) {
+    const [[sql]] = statements as [Statement]
+    refuse(/^(?:SAVEPOINT|CREATE\s+TEMP)/i.exec(sql))
+    if (EARLIER_WRITE.test(sql)) refuse(EARLIER_WRITE.exec(partBeforeFirstRow(sql)))
+  }
+}
+
+/** Returns the masked part of a write that runs before its first row is written. It is empty for an insert that may have several rows. */
+function partBeforeFirstRow(sql: string): string {
+  if (statementKind(sql, QUERY) !== 'write') return /^CREATE\s+TABLE\b/i.test(sql) && fillsNewObject(sql) ? masked(sql) : ''
+  const [text = ''] = masked(withoutParameters(sql)).split(/\bRETURNING\b/i)
+  let depth = 0
+  const outermost = text.replace(/[()]|[^()]+/g, (part) => {
+    if (part === ')') depth--
+    const kept = depth === 0 ? part : ''
+    if (part === '(') depth++
+    return kept
+  })
+  return /\bINTO\b[^]*\b(?:VALUES\s*\(\)\s*,|SELECT\b[^]*\b(?:FROM|UNION)\b)/i.test(outermost) ? '' : text
 }
 
 /** Unlike Node, libSQL also binds a list to named parameters, and ignores the names that a statement lacks. */
