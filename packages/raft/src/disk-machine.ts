@@ -82,6 +82,8 @@ export interface LevelHooks {
   begin(time: AgreedTime): void
   /** Called when a checkpoint has become the state, with what the log had set by then. */
   resume?(terms: Pick<ApplyContext, 'level' | 'shortage'>): void
+  /** Estimates the room that the changes since the last checkpoint take. It must be cheap, and no outcome depends on it. */
+  changedBytes?(): number
   /** Takes the place of `applyRules`. It runs all migrations after `from`, or returns an error and changes nothing. */
   migrate(from: number, to: number, time: AgreedTime): Error | undefined
 }

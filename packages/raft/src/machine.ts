@@ -26,7 +26,7 @@ export interface ApplyContext {
   readonly isBelowLevel?: boolean
   /** @internal The group's level. It is set for such a machine with `now`. */
   readonly level?: number
-  /** @internal Set for such a machine while the volumes are short of room. */
+  /** @internal Set for such a machine if the leader has logged a limit. */
   readonly shortage?: Shortage
 }
 

@@ -34,7 +34,7 @@ function run(program, { prefix = [], flags = [] }) {
 
 it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tmpfs')).each([
   ['a checkpoint', 1_000],
-  ['a command that swallows the error', 36_000],
+  ['a command that swallows the error', 20_000],
 ])('a disk that is full in %s is never a reply, and the member continues when there is room', (_, rows) => {
   const program = `
     import { rmSync, writeFileSync, statfsSync } from 'node:fs'

@@ -226,8 +226,15 @@ function onFetch(s: State, event: Extract<Event, { type: `snapshot-${'chosen' | 
   else onBackupInstalled(s, snapshot)
 }
 
-function onMemoryUse(s: State, { use, diskUse = 0, diskReserve }: Extract<Event, { type: 'memory-use' }>): void {
+function onMemoryUse(
+  s: State,
+  { use, diskUse = 0, diskReserve, diskRoom, needsCheckpoints }: Extract<Event, { type: 'memory-use' }>,
+): void {
   s.diskReserve = diskReserve
+  // The next command must get the new limit, even within the same millisecond.
+  if (s.leading !== undefined && (diskRoom !== s.diskRoom || needsCheckpoints === true)) delete s.leading.timedAt
+  s.diskRoom = diskRoom
+  s.needsCheckpoints = needsCheckpoints
   setMemoryUse(s, s, use, diskUse)
 }
 

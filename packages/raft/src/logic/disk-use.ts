@@ -11,7 +11,7 @@ export type DiskUse = 0 | 1 | 2 | 3
  */
 export const DISK = { short: 1, full: 2, exhausted: 3 } as const
 
-/** What the commands of a machine on disk may do while volumes are short. The log says so, because members lay out equal rows differently. */
+/** What the commands of a machine on disk may do with the room on the volumes. The log says so, because members lay out equal rows differently. */
 export interface Shortage {
   /** Most bytes of rows that one command may change. */
   readonly maxBytes: number
@@ -31,6 +31,12 @@ export const MAX_RESERVE: number = 128 * 1024 * 1024
 export function reserveOf({ size }: DiskSpace): number {
   return Math.min(size / 8, MAX_RESERVE)
 }
+
+/** Free bytes in coarse steps, which a member announces: 0 for less than 4 KiB, and then eight steps for each doubling, up to 255. */
+export type RoomStep = number
+
+export const roomStepOf = (bytes: number): RoomStep => (bytes < 4_096 ? 0 : Math.min(255, 1 + Math.floor(8 * Math.log2(bytes / 4_096))))
+export const bytesOfRoom = (step: RoomStep): number => (step === 0 ? 0 : 4_096 * 2 ** ((step - 1) / 8))
 
 /** Returns the step of a volume whose next snapshots take `needed` bytes. A step ends an eighth of the reserve late. */
 export function diskUseOf(space: DiskSpace, needed: number, before: DiskUse): DiskUse {

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { DiskUse } from './disk-use.ts'
+import type { DiskUse, RoomStep } from './disk-use.ts'
 import type { EntryData } from './entry.ts'
 import type { Lineage } from './lineage/lineage.ts'
 import type { Holdings } from './lineage/state.ts'
@@ -67,7 +67,14 @@ export type Event =
       readonly bytes?: number
       readonly isReplay?: boolean
     }
-  | { readonly type: 'memory-use'; readonly use: MemoryUse; readonly diskUse?: DiskUse; readonly diskReserve?: number | undefined }
+  | {
+      readonly type: 'memory-use'
+      readonly use: MemoryUse
+      readonly diskUse?: DiskUse
+      readonly diskReserve?: number | undefined
+      readonly diskRoom?: RoomStep | undefined
+      readonly needsCheckpoints?: boolean
+    }
   /** This member's round trips to the voters have changed. */
   | { readonly type: 'round-trips'; readonly trips: readonly RoundTrip[] }
   /** This member has run the migrations of a `rules` entry that has no verdict yet. */

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
-import { DISK, type DiskUse, MAX_RESERVE, type Shortage } from './disk-use.ts'
+import { DISK, type DiskUse } from './disk-use.ts'
 import type { State } from './state.ts'
 
 // This file decides which shortages make a member refuse its callers' writes.
@@ -36,10 +36,4 @@ export function findFullDisk(s: Readonly<State>): { readonly peerId: PeerId; rea
     if (found !== undefined) return { peerId: found.peerId, use }
   }
   return undefined
-}
-
-/** Returns the shortage that a leader writes to the log. A change takes twice its size until the next checkpoint. */
-export function shortageOf(s: Readonly<State>): Shortage | undefined {
-  const isFull = findFullVoter(s) !== undefined && findFullDisk(s) !== undefined
-  return isFull || s.diskUse >= DISK.short ? { isFull, maxBytes: Math.floor((s.diskReserve ?? MAX_RESERVE) / 2) } : undefined
 }

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { DiskUse } from './disk-use.ts'
+import type { DiskUse, RoomStep } from './disk-use.ts'
 import { versionOfLevel } from './level.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { HelloMessage } from './messages.ts'
@@ -20,6 +20,8 @@ export interface PeerStatus {
   readonly memoryUse?: MemoryUse
   /** Releases up to 0.6 do not announce it. */
   readonly diskUse?: DiskUse
+  /** The room for a command on the member's volume. Only SQLite announces it, since release 0.11. */
+  readonly diskRoom?: RoomStep | undefined
 }
 
 /**
@@ -79,6 +81,7 @@ export class Peer {
   isCalm = false
   memoryUse: MemoryUse = 0
   diskUse: DiskUse = 0
+  diskRoom: RoomStep | undefined
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
 

@@ -5,7 +5,7 @@ import type { Role, Standing } from './effects.ts'
 import type { Lineage } from './lineage/lineage.ts'
 import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState } from './lineage/state.ts'
 import type { Log } from './log.ts'
-import type { DiskUse } from './disk-use.ts'
+import type { DiskUse, RoomStep } from './disk-use.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { MigrationReport, RoundTrip, VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
@@ -59,8 +59,8 @@ export interface Leadership {
   stampsIndex?: Index
   /** Level of the last `upgrade` entry that this leader has appended. */
   level?: number
-  /** Whether the entries of earlier terms have raised the group to `TIME_LEVEL`. */
-  inheritsTime?: boolean
+  /** The level to which the entries of earlier terms have raised the group. */
+  inheritedLevel?: number
   /** Time in the last `time` entry that this leader has appended. */
   timedAt?: number
   /** Version in the last `rules` entry that this leader has appended. */
@@ -158,6 +158,10 @@ export interface State {
   diskUse: DiskUse
   /** See `reserveOf`. */
   diskReserve?: number | undefined
+  /** See `PeerStatus.diskRoom`. */
+  diskRoom?: RoomStep | undefined
+  /** Whether the next write should bring a checkpoint, to free room on the volumes. */
+  needsCheckpoints?: boolean | undefined
   /** The round trips that this member has announced. */
   roundTrips: readonly RoundTrip[]
   /** How this member's last migrations have ended. See `verdict.ts`. */

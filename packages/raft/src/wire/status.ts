@@ -27,8 +27,8 @@ export interface AnnouncedStatus extends PeerStatus {
 
 /**
  * Encodes the status that a member announces in its heartbeats. The first four bytes are the protocol version, the
- * flags, the `quorum` option, and the length of the process id. The process id follows. Later versions may append
- * fields.
+ * flags, the `quorum` option, and the length of the process id. The process id follows, and then three bytes of
+ * `interval` and one of `diskRoom`, if the member has them. Later versions may append fields.
  */
 export function encodeStatus({
   version,
@@ -36,6 +36,7 @@ export function encodeStatus({
   mayLackWrites,
   memoryUse,
   diskUse = 0,
+  diskRoom,
   isCalm,
   quorum,
   process,
@@ -55,10 +56,13 @@ export function encodeStatus({
     id.length,
     ...id,
     ...(interval === undefined ? [] : [16, 8, 0].map((bits) => interval >> bits)),
+    ...(diskRoom === undefined ? [] : [diskRoom]),
   )
 }
 
 export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): AnnouncedStatus {
+  const hasInterval = rest.length >= length + 3
+  const diskRoom = rest[length + (hasInterval ? 3 : 0)]
   return {
     version,
     hasStamps: (flags & HAS_STAMPS) !== 0,
@@ -68,6 +72,7 @@ export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ..
     isCalm: (flags & IS_CALM) !== 0,
     quorum,
     process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),
-    ...(rest.length >= length + 3 && { interval: Buffer.from(rest).readUIntBE(length, 3) }),
+    ...(hasInterval && { interval: Buffer.from(rest).readUIntBE(length, 3) }),
+    ...(diskRoom !== undefined && { diskRoom }),
   }
 }

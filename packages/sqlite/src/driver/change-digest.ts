@@ -18,18 +18,25 @@ const TABLE = `SELECT list.type, sql FROM pragma_table_list(:name) AS list, main
 const PLAIN_TABLE = "SELECT iif(rootpage = 0, 'virtual', type) AS type, sql FROM main.sqlite_schema WHERE type = 'table' AND name = :name"
 /** Heap that the rows of one statement may take before its further rows are recorded in a table, in bytes. */
 const HEAP_BYTES = 8 * 2 ** 20
-/** The same while the volumes have no room for that table. The statement then fails. */
+/** The same under a limit of at most this size, when the volumes have no room for that table. The statement then fails. */
 const MAX_HEAP_BYTES = 64 * 2 ** 20
 const PAGE_BYTES = 4_096
+/** Size of SQLite's page cache. */
+export const CACHE_BYTES: number = 8 * 2 ** 20
 /** Heap that an argument of a function takes beside its data, in bytes. */
 const ARGUMENT_BYTES = 24
 /** A function takes at most 1 000 arguments. */
 const MAX_COLUMNS = 990
 const ROW_FUNCTION = { varargs: true, useBigIntArguments: true }
 
-/** The bytes of rows that a command may still change, while the volumes are short. */
+/** The size of a recorded part of a row. Only text and blobs compare as at least ''. */
+const PART_BYTES = SLOTS.map((slot) => `iif(${slot} >= '', octet_length(${slot}), 8)`).join(' + ')
+
+/** The limit on the rows that a command changes. */
 interface Budget {
-  bytes: number
+  readonly bytes: number
+  /** See `Traits.countsRecordedRows`. */
+  readonly countsRecordedRows: boolean
   exceeded(): Error
 }
 
@@ -56,10 +63,17 @@ export class ChangeDigest {
   #rowGrowth = 0
   #hasRecorded = false
   #budget: Budget | undefined
+  #spent = 0
+  /** The commands since the last checkpoint, and the bytes of their rows. Rows that are undone have taken room too. */
+  #changed = { commands: 0, bytes: 0 }
 
   constructor(db: DatabaseSync) {
     this.#db = db
-    db.exec(`CREATE TEMP TABLE _mosaik_rows (sign REAL, seed REAL, ${SLOTS.join()});
+    db.function('_mosaik_record', (bytes) => {
+      if (this.#budget?.countsRecordedRows === true) this.#spend(bytes as number)
+      return 1
+    })
+    db.exec(`CREATE TEMP TABLE _mosaik_rows (sign REAL, seed REAL, ${SLOTS.join()}, CHECK (_mosaik_record(${PART_BYTES})));
       CREATE TEMP TABLE _mosaik_tally (sum INTEGER, bytes INTEGER); INSERT INTO _mosaik_tally VALUES (0, 0)`)
     db.function('_mosaik_fits', (columns) => Number(this.#fits(columns as number)))
     db.function('_mosaik_new', ROW_FUNCTION, (seed, ...values) => this.#count(1, seed as number, values))
@@ -80,8 +94,14 @@ export class ChangeDigest {
     return Number(this.#tally.get()?.['bytes'])
   }
 
+  /** See `LevelHooks.changedBytes`. Even a small command changes whole pages. Those that leave the cache show on the volume. */
+  get changedBytes(): number {
+    return this.#changed.bytes + Math.min(2 * PAGE_BYTES * this.#changed.commands, CACHE_BYTES)
+  }
+
   onCommand(budget: Budget | undefined): void {
     this.#budget = budget
+    this.#spent = 0
   }
 
   onStatement(): void {
@@ -90,8 +110,9 @@ export class ChangeDigest {
 
   /** Begins the change of a row. Returns whether its values may pass through a function. */
   #fits(columns: number): boolean {
-    if (this.#budget !== undefined && this.#heap >= MAX_HEAP_BYTES) throw this.#budget.exceeded()
-    const fits = (this.#heap < HEAP_BYTES || this.#budget !== undefined) && columns <= MAX_COLUMNS
+    const isShort = this.#budget !== undefined && this.#budget.bytes <= MAX_HEAP_BYTES
+    if (isShort && this.#heap >= MAX_HEAP_BYTES) throw (this.#budget as Budget).exceeded()
+    const fits = (this.#heap < HEAP_BYTES || isShort) && columns <= MAX_COLUMNS
     this.#hasRecorded ||= !fits
     this.#rowGrowth = 0
     this.rowCount++
@@ -104,16 +125,20 @@ export class ChangeDigest {
     const bytes = rowBytes(values, length)
     this.#heap += bytes + ARGUMENT_BYTES * values.length
     this.#rowGrowth += sign * bytes
-    if (this.#budget !== undefined) {
-      // SQLite does not write the further pages of a large row that it removes.
-      this.#budget.bytes -= sign === 1 ? bytes : Math.min(bytes, PAGE_BYTES)
-      if (this.#budget.bytes < 0) throw this.#budget.exceeded()
-    }
+    // SQLite does not write the further pages of a large row that it removes.
+    this.#spend(sign === 1 ? bytes : Math.min(bytes, PAGE_BYTES))
     return sign * rowChecksum(values, seed, length)
+  }
+
+  #spend(bytes: number): void {
+    this.#spent += bytes
+    this.#changed.bytes += bytes
+    if (this.#budget !== undefined && this.#spent > this.#budget.bytes) throw this.#budget.exceeded()
   }
 
   /** Adds a command's `extra` checksum, and its recorded rows. Only a row's first part has a seed, and only its last part has a sign. */
   settle(extra: number): void {
+    this.#changed.commands++
     if (extra !== 0) this.#add.run(extra, 0)
     if (!this.#hasRecorded) return
     const total = { sum: 0, bytes: 0 }
@@ -132,6 +157,7 @@ export class ChangeDigest {
   }
 
   reset(): void {
+    this.#changed = { commands: 0, bytes: 0 }
     this.#db.exec('UPDATE _mosaik_tally SET sum = 0, bytes = 0')
   }
 

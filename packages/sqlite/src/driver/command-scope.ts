@@ -3,6 +3,7 @@ import type { KeyNeed } from '../logic/key-clauses.ts'
 import { quotedName, type ScriptStep } from '../logic/sql-text.ts'
 import type { Traits } from '../logic/traits.ts'
 import { hideKeys, reloadSchema, showKeys } from './foreign-keys.ts'
+import type { FullVolumes } from './full-volumes.ts'
 import type { AgreedValues } from './functions.ts'
 import { refused } from './refusals.ts'
 
@@ -34,8 +35,8 @@ export class CommandScope {
   hasEditedSchema = false
   usesTemp = false
   defersKeys = false
-  /** Highest `ChangeDigest.growth` with which the command may end. Set while the volumes are full. */
-  maxGrowth: number | undefined
+  /** Set while the volumes are full. */
+  room: FullVolumes | undefined
   /** Checksum of the writes to virtual tables. */
   checksum = 0
   /** An error that undoes the command, even if the user's code catches it. */

@@ -18,6 +18,8 @@ export interface Footprint {
   readonly written: Map<string, boolean>
   readonly writtenTemp: Set<string>
   readonly dropped: string[]
+  /** The tables and indexes that it creates. A table is listed even if it exists. */
+  readonly created: string[]
   /** The codes of all actions. */
   readonly actions: Set<number>
 }
@@ -29,6 +31,10 @@ export interface CompiledStatement {
   readonly writesVirtualTable?: boolean
   /** Whether it may take room that the digest does not count as rows. */
   readonly grows?: boolean
+  /** See `Footprint.created`. Set for a change of the schema. */
+  readonly created?: readonly string[] | undefined
+  /** Whether it drops a table or an index. */
+  readonly drops?: boolean
   readonly changesStatistics?: boolean
   /** See `StatementRun.pure`. */
   readonly pure?: ReadonlySet<string> | undefined
@@ -70,7 +76,13 @@ export class StatementCompiler {
   }
 
   compile(text: string): Footprint & { readonly statement: StatementSync } {
-    const footprint: Footprint = (this.#footprint = { written: new Map(), writtenTemp: new Set(), dropped: [], actions: new Set() })
+    const footprint: Footprint = (this.#footprint = {
+      written: new Map(),
+      writtenTemp: new Set(),
+      dropped: [],
+      created: [],
+      actions: new Set(),
+    })
     try {
       return { statement: this.guarded(() => this.#db.prepare(text)), ...footprint }
     } finally {
@@ -118,11 +130,13 @@ export class StatementCompiler {
   }
 
   #judge(action: number, names: (string | null)[]): Error | undefined {
-    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_DROP_TABLE, SQLITE_PRAGMA } = sqlite.constants
+    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_CREATE_TABLE, SQLITE_CREATE_INDEX, SQLITE_DROP_TABLE, SQLITE_PRAGMA } =
+      sqlite.constants
     const [first, , schema, trigger] = names
     const name = `${first}`
     const footprint = this.#footprint
     footprint?.actions.add(action)
+    if (action === SQLITE_CREATE_TABLE || action === SQLITE_CREATE_INDEX) footprint?.created.push(name)
     if (action === SQLITE_DROP_TABLE) footprint?.dropped.push(name)
     if (action === SQLITE_INSERT || action === SQLITE_UPDATE || action === SQLITE_DELETE) {
       if (schema === 'temp') footprint?.writtenTemp.add(name)

@@ -6,9 +6,10 @@ import { CommandScope, type ScopeHost, sqliteError } from './command-scope.ts'
 import { StatementCompiler } from './compiler.ts'
 import { Failures } from './failures.ts'
 import { deferKeys, reloadSchema, takeViolations } from './foreign-keys.ts'
+import { FullVolumes } from './full-volumes.ts'
 import { ReplacedFunctions } from './functions.ts'
 import { lastIdRefusal } from './last-id.ts'
-import { addAdvice, noGrowth, tooManyRows } from './refusals.ts'
+import { addAdvice, tooManyRows } from './refusals.ts'
 import { StatementPreparer } from './statement-preparer.ts'
 import { StatementRunner } from './statement-runner.ts'
 
@@ -92,8 +93,14 @@ export class GuardedConnection {
     this.endTrial()
     for (const statement of this.#begin) statement.get() // `run` takes twice as long, to build its result
     const scope = new CommandScope(this.#host, traitsOf(terms), { now, seed: () => terms.seed, streams: 0 }, !this.changes.watchesAll)
-    if (shortage?.isFull === true) scope.maxGrowth = this.changes.growth
-    this.changes.onCommand(shortage && { bytes: shortage.maxBytes, exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)) })
+    if (shortage?.isFull === true) scope.room = new FullVolumes(scope.traits, this.changes.growth)
+    this.changes.onCommand(
+      shortage && {
+        bytes: shortage.maxBytes,
+        countsRecordedRows: scope.traits.countsRecordedRows,
+        exceeded: () => (scope.doom ??= tooManyRows(shortage.maxBytes)),
+      },
+    )
     return scope
   }
 
@@ -180,6 +187,6 @@ export class GuardedConnection {
     if ((this.#preparer.hasDeferredKeys || scope.defersKeys) && takeViolations(this.#db))
       throw sqliteError('FOREIGN KEY constraint failed', CONSTRAINT_FOREIGNKEY)
     this.changes.settle(scope.checksum)
-    if (scope.maxGrowth !== undefined && this.changes.growth > scope.maxGrowth) throw noGrowth()
+    scope.room?.checkEnd(this.changes.growth)
   }
 }

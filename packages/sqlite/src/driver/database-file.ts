@@ -1,5 +1,6 @@
 import { closeSync, fdatasyncSync, openSync, statfsSync } from 'node:fs'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { CACHE_BYTES } from './change-digest.ts'
 import { GuardedConnection } from './connection.ts'
 import { readAt, withFile } from './files.ts'
 import { PageView } from './page-view.ts'
@@ -7,7 +8,9 @@ import { guardFunctions } from './row-errors.ts'
 import { sqlite } from './runtime.ts'
 
 const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;
-  PRAGMA journal_size_limit = ${32 * 2 ** 20}; PRAGMA cache_size = -8192; PRAGMA temp.auto_vacuum = FULL`
+  PRAGMA cache_size = -${CACHE_BYTES / 1_024}; PRAGMA temp.auto_vacuum = FULL`
+/** Most bytes that the write-ahead log keeps for its next use. On a short volume it keeps less, since they do not count as free. */
+const KEPT_WAL_BYTES = 32 * 2 ** 20
 /** Most pages that one checkpoint gives back to the file system. The limit keeps it short. */
 const VACUUM_PAGES = 2_048
 // The format of the write-ahead log: https://sqlite.org/fileformat2.html#the_write_ahead_log
@@ -99,18 +102,17 @@ export class DatabaseFile {
     this.connection.endTrial()
     if (writers !== undefined) this.#db.prepare('UPDATE _mosaik SET writers = ?').run(writers)
     this.#db.prepare('UPDATE _mosaik SET note = ?, rules = CAST(? AS INTEGER)').run(note, this.rulesVersion)
-    this.#giveBackPages()
+    const { bavail, bsize } = statfsSync(this.path)
+    this.#giveBackPages((bavail * bsize) / this.#pageSize)
+    this.#db.exec(`PRAGMA main.journal_size_limit = ${Math.floor(Math.min(KEPT_WAL_BYTES, (bavail * bsize) / 8))}`)
     this.connection.changes.reset()
     this.#db.exec('COMMIT')
     this.#copyBackAndBegin()
   }
 
   /** Pages are not part of the replicated state, so each member decides alone. Moving a page takes room in the write-ahead log. */
-  #giveBackPages(): void {
+  #giveBackPages(room: number): void {
     const free = pragmaNumber(this.#db, 'freelist_count')
-    if (free === 0) return
-    const { bavail, bsize } = statfsSync(this.path)
-    const room = (bavail * bsize) / this.#pageSize
     const pages = Math.floor(Math.min(VACUUM_PAGES, room / 4))
     if (pages > 0 && free > Math.min(this.#last.pages, room) / 10) this.#db.exec(`PRAGMA incremental_vacuum(${pages})`)
   }

@@ -42,6 +42,10 @@ export class MachineRunner {
     return this.#files?.bytes ?? 0
   }
 
+  get changedBytes(): number {
+    return this.#files?.current.connection.changes.changedBytes ?? 0
+  }
+
   get pageUse(): DatabaseFile['pageUse'] {
     return this.#files?.current.pageUse
   }

@@ -102,10 +102,11 @@ export function checkTemporaryTables(db: DatabaseSync): void {
 const SQLITE_FULL = 13
 
 function noRoom(why: string): MosaikError {
-  return Object.assign(new MosaikError('ERR_FULL', `the members' volumes are full, and ${why}, or enlarge the volumes`), {
+  return Object.assign(new MosaikError('ERR_FULL', `the members' volumes ${why}, or enlarge the volumes`), {
     errcode: SQLITE_FULL,
   })
 }
 
-export const noGrowth = (): MosaikError => noRoom('the command would add data; delete rows')
-export const tooManyRows = (bytes: number): MosaikError => noRoom(`the command changes over ${bytes} bytes of rows; split it`)
+export const noGrowth = (): MosaikError => noRoom('are full, and the command would add data; delete rows')
+export const tooManyRows = (bytes: number): MosaikError =>
+  noRoom(`lack room for the command, which changes over ${bytes} bytes of rows; split it`)

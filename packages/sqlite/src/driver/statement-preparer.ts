@@ -18,7 +18,9 @@ import { countsViolations } from './foreign-keys.ts'
 import type { ReplacedFunctions } from './functions.ts'
 import { lastIdQueries } from './last-id.ts'
 import { checkDrop, checkRename, refused, untilUpgrade, writeInQuery } from './refusals.ts'
-import { finalize, programOf } from './runtime.ts'
+import { finalize, programOf, sqlite } from './runtime.ts'
+
+const DROPS = new Set([sqlite.constants.SQLITE_DROP_TABLE, sqlite.constants.SQLITE_DROP_VTABLE, sqlite.constants.SQLITE_DROP_INDEX])
 
 export interface ConnectionParts {
   readonly db: DatabaseSync
@@ -99,7 +101,7 @@ export class StatementPreparer {
     scope.defersKeys ||= defersKeys
     // SQLite would not check a hidden key.
     if (text !== given) finalize(this.#compileWatched(scope, given, kind).statement)
-    const { statement, writesVirtualTable, written, writtenTemp, virtual } = this.#compileWatched(scope, text, kind)
+    const { statement, writesVirtualTable, written, writtenTemp, virtual, created, actions } = this.#compileWatched(scope, text, kind)
     this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(scanned)
     scope.usesTemp ||= writtenTemp.size > 0
     if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
@@ -113,6 +115,8 @@ export class StatementPreparer {
       keyNeed,
       writesVirtualTable,
       grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(scanned),
+      created: kind === 'schema' ? created : undefined,
+      drops: !actions.isDisjointFrom(DROPS),
       changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
       pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
       lastIds: unguarded.flatMap(([schema, table]) =>

@@ -8,7 +8,7 @@ import type { Failures } from './failures.ts'
 import { reloadSchema } from './foreign-keys.ts'
 import type { ReplacedFunctions, StatementRun } from './functions.ts'
 import { lastIdRefusal } from './last-id.ts'
-import { checkTemporaryTables, noGrowth } from './refusals.ts'
+import { checkTemporaryTables } from './refusals.ts'
 import { collectRows, OpenRows, tallyFor } from './rows.ts'
 import { finalize } from './runtime.ts'
 import type { ConnectionParts, StatementPreparer } from './statement-preparer.ts'
@@ -47,7 +47,8 @@ export class StatementRunner {
       const undoes = compiled.kind === 'savepoint' && /ROLLBACK/i.test(sql)
       let hasRun = false
       try {
-        if (compiled.grows === true && scope?.maxGrowth !== undefined) throw (scope.doom ??= noGrowth())
+        const refusal = scope?.room?.admit(this.#db, compiled)
+        if (scope !== undefined && refusal !== undefined) throw (scope.doom ??= refusal)
         if (undoes || compiled.changesStatistics === true) this.readAhead()
         const result = this.#step({ traits: this.traits, agreed: scope?.agreed, pure: compiled.pure }, () =>
           use(compiled.statement, compiled.kind),

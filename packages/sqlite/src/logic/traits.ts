@@ -39,6 +39,10 @@ export interface Traits {
   readonly refusesReservedRenames: boolean
   /** Whether `migrate` skips the keys that it cannot break. Their check can fail by itself, such as for too many old violations. */
   readonly skipsUntouchedKeys: boolean
+  /** Whether the rows that the digest records in its table count towards the limit of a command. */
+  readonly countsRecordedRows: boolean
+  /** Whether full volumes allow creating an object that exists, and a few new rows in return for a dropped one. */
+  readonly judgesGrowthBySchema: boolean
 }
 
 /** Commands as in release 0.9. */
@@ -56,6 +60,8 @@ const BELOW_LEVEL_3: Traits = {
   limitsRows: false,
   refusesReservedRenames: false,
   skipsUntouchedKeys: false,
+  countsRecordedRows: false,
+  judgesGrowthBySchema: false,
 }
 
 /** Commands as in release 0.10. */
@@ -72,7 +78,14 @@ const LEVEL_3: Traits = {
   limitsRows: true,
 }
 
-const LEVEL_4: Traits = { ...LEVEL_3, scansParameters: true, refusesReservedRenames: true, skipsUntouchedKeys: true }
+const LEVEL_4: Traits = {
+  ...LEVEL_3,
+  scansParameters: true,
+  refusesReservedRenames: true,
+  skipsUntouchedKeys: true,
+  countsRecordedRows: true,
+  judgesGrowthBySchema: true,
+}
 
 /** No outcome of a query is stored, so it has the newest rules. */
 export const QUERY: Traits = { ...LEVEL_4, isQuery: true, actsAsConnection: false }

@@ -320,6 +320,7 @@ export class EffectExecutor {
   #applied(last: Span, index: number = lastIndexOf(last)): void {
     const { view, contributor, snapshots } = this.#context
     snapshots.onApplied?.(last.term, index)
+    snapshots.room.onApplied()
     view.position.set({ term: last.term, index })
     this.#context.incarnation?.runner.submit({ type: 'applied', index })
     if (contributor.pending !== undefined) contributor.wake()

@@ -183,7 +183,8 @@ class RunningIncarnation implements Incarnation {
     this.#cancelGather = clock.after(this.#waitsForNobody() ? 0 : GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
     // The only voter has no election timeout, and must not wait for the first regular tick either.
     if (this.core.state.randomizedElectionTimeout === 0) this.tickIn(0)
-    if (context.env.memory().use > 0 || context.snapshots.room.use > 0) this.reportMemory()
+    const { room } = context.snapshots
+    if (context.env.memory().use > 0 || room.use > 0 || room.step !== undefined) this.reportMemory()
   }
 
   #onStep(): void {
@@ -215,8 +216,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   reportMemory(): void {
-    const { use, reserve } = this.#context.snapshots.room
-    this.runner.submit({ type: 'memory-use', use: this.#memoryUse(), diskUse: use, diskReserve: reserve })
+    const { use, reserve, step, needsCheckpoints } = this.#context.snapshots.room
+    this.runner.submit({ type: 'memory-use', use: this.#memoryUse(), diskUse: use, diskReserve: reserve, diskRoom: step, needsCheckpoints })
     this.#announce(true)
   }
 
@@ -239,6 +240,7 @@ class RunningIncarnation implements Incarnation {
       mayLackWrites: this.#mayLackWrites,
       memoryUse: this.#memoryUse(),
       diskUse: this.#context.snapshots.room.use,
+      diskRoom: this.#context.snapshots.room.step,
       isCalm: this.#isCalm,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,

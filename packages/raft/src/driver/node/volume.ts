@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@mosaik/core'
-import { areStoresTheCause, DISK, type DiskUse, diskUseOf, reserveOf } from '../../logic/disk-use.ts'
+import { areStoresTheCause, DISK, type DiskUse, diskUseOf, reserveOf, type RoomStep, roomStepOf } from '../../logic/disk-use.ts'
 import type { LogStore, StoreSpace } from '../../storage/types.ts'
 
 /** A volume is measured again after this many ms, or when the logs have grown by this share of its reserve. */
@@ -22,6 +22,8 @@ export interface VolumeUser {
   readonly needed: number
   /** Bytes that a running save has yet to write. */
   readonly unwritten: number
+  /** Whether its state is a file of pages, which needs to know `roomStep`. */
+  readonly hasPages: boolean
   /** Bytes within its files that it can use again. */
   readonly reusable: number
   /** Whether its latest snapshot did not fit. */
@@ -34,6 +36,10 @@ export class StoreVolume {
   use: DiskUse = 0
   /** Whether the volume is full, and this node's stores rather than other files are the cause. */
   isFullOfStores = false
+  /** The free bytes that are left for a command. Free pages do not count, because a write-ahead log cannot use them. */
+  roomStep: RoomStep | undefined
+  /** Whether the volume is short only without the free pages of its states, so that its writes need no checkpoint each. */
+  hasSparePages = false
   readonly users: Set<VolumeUser> = new Set()
   readonly #clock: Clock
   readonly #logger: Logger
@@ -93,11 +99,17 @@ export class StoreVolume {
     return sum
   }
 
-  #review(): void {
-    // Room within a file is of no use to the logs, so it counts for at most half of the reserve.
-    const reusable = Math.min(this.#sum('reusable'), (this.reserve ?? 0) / 2)
+  #useWith(reusable: number): DiskUse {
     const space = this.#space && { ...this.#space, free: this.#space.free + reusable }
-    const measured = space === undefined ? 0 : diskUseOf(space, this.#needed, this.use)
+    return space === undefined ? 0 : diskUseOf(space, this.#needed, this.use)
+  }
+
+  #review(): void {
+    const reusable = this.#sum('reusable')
+    // Room within a file is of no use to the logs and snapshots, so for them it counts for at most half of the reserve.
+    const ofLogs = this.#useWith(Math.min(reusable, (this.reserve ?? 0) / 2))
+    const ofStates = this.users.values().every(({ hasPages }) => hasPages) ? this.#useWith(reusable) : ofLogs
+    const measured = ofLogs === DISK.full && ofStates < DISK.full ? DISK.short : ofLogs
     const use = this.users.values().some(({ lacksRoom }) => lacksRoom) ? DISK.exhausted : measured
     const now = this.#clock.monotonic()
     if (use > 0 || this.use > 0) this.#shortAt = now
@@ -108,10 +120,16 @@ export class StoreVolume {
       this.#logger.warn('SQLite and collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
     }
     const isFullOfStores = isOwn && use >= DISK.full
-    if (use === this.use && isFullOfStores === this.isFullOfStores) return
+    const hasSparePages = ofStates === 0 && ofLogs === DISK.short
+    // Half of what the checkpoints need is in the write-ahead logs already.
+    const roomStep = this.#space && roomStepOf(this.#space.free - this.#needed / 2)
+    const hasUseChanged = use !== this.use || isFullOfStores !== this.isFullOfStores
+    if (!hasUseChanged && roomStep === this.roomStep && hasSparePages === this.hasSparePages) return
+    this.roomStep = roomStep
+    this.hasSparePages = hasSparePages
     this.isFullOfStores = isFullOfStores
     this.use = use
-    for (const user of this.users) user.onUseChanged()
+    for (const user of this.users) if (hasUseChanged || user.hasPages) user.onUseChanged()
   }
 }
 

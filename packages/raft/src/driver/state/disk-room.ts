@@ -1,5 +1,6 @@
 import type { DiskStateMachine } from '../../disk-machine.ts'
-import { DISK, type DiskUse, nextSnapshotBytes } from '../../logic/disk-use.ts'
+import { exceedsRoom } from '../../logic/command-room.ts'
+import { DISK, type DiskUse, nextSnapshotBytes, type RoomStep } from '../../logic/disk-use.ts'
 import { storageError } from '../../storage/errors.ts'
 import type { DriverContext } from '../context.ts'
 import type { StoreVolume, VolumeUser } from '../node/volume.ts'
@@ -26,6 +27,7 @@ export class DiskRoom implements VolumeUser {
   #grown = { at: -Infinity, bytes: 0 }
   #save: { readonly bytes: number; written: number } | undefined
   #compactedAt: number
+  #hasManyChanges = false
 
   constructor(context: DriverContext, keeper: MachineFiles) {
     this.#keeper = keeper
@@ -39,6 +41,19 @@ export class DiskRoom implements VolumeUser {
 
   get reserve(): number | undefined {
     return this.#volume?.reserve
+  }
+
+  /** Whether the machine reuses the free pages of its file, and the leader limits its commands. */
+  get hasPages(): boolean {
+    return this.#context.env.machine.levelHooks !== undefined
+  }
+
+  get step(): RoomStep | undefined {
+    return this.hasPages ? this.#volume?.roomStep : undefined
+  }
+
+  get needsCheckpoints(): boolean {
+    return this.#hasManyChanges || (this.use >= DISK.short && this.#volume?.hasSparePages !== true)
   }
 
   get reusable(): number {
@@ -86,9 +101,26 @@ export class DiskRoom implements VolumeUser {
     const { store, clock } = this.#context.env
     const now = clock.monotonic()
     if (now - this.#grown.at >= PAGES_MS) this.#grown = { at: now, bytes: this.#keeper.pageUse?.grown ?? 0 }
-    const bytes = store.bytes + 2 * this.#grown.bytes
+    const changed = this.#context.env.machine.levelHooks?.changedBytes?.() ?? 0
+    const bytes = store.bytes + 2 * Math.max(this.#grown.bytes, changed)
     this.#volume?.watch(store, Math.max(0, bytes - this.#logBytes))
     this.#logBytes = bytes
+    this.#noteChanges(changed)
+  }
+
+  /** Called after commands have been applied, before their callers can send the next ones. */
+  onApplied(): void {
+    if (this.hasPages) this.onWritten()
+  }
+
+  /** A measurement comes late, and misses the pages that a machine still holds in memory. */
+  #noteChanges(changed: number): void {
+    const { state, incarnation } = this.#context
+    const hasMany = changed > 0 && state?.leading !== undefined && exceedsRoom(state, changed)
+    if (hasMany === this.#hasManyChanges) return
+    this.#hasManyChanges = hasMany
+    if (hasMany) incarnation?.runner.submit({ type: 'snapshot-due' })
+    this.onUseChanged()
   }
 
   tick(now: number): void {
@@ -159,7 +191,7 @@ export class DiskRoom implements VolumeUser {
       if (this.#context.ended !== undefined) return
       this.#volume = volume
       volume.users.add(this)
-      if (volume.use > 0) this.onUseChanged()
+      if (volume.use > 0 || this.step !== undefined) this.onUseChanged()
       volume.watch(store, 0)
     }))
   }

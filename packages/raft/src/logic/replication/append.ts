@@ -1,5 +1,5 @@
+import { commandRoomOf } from '../command-room.ts'
 import type { EntryData, RunData, Span } from '../entry.ts'
-import { shortageOf } from '../full-voters.ts'
 import { TIME_LEVEL } from '../level.ts'
 import { forgetFormerVoters } from '../membership/absence.ts'
 import { noteVacancy } from '../membership/vacancy.ts'
@@ -24,18 +24,18 @@ export function appendOwn(s: State, data: EntryData | RunData): Index {
 export function appendTime(s: State): void {
   const { leading, wallTime = 0 } = s
   if (leading === undefined || leading.timedAt === wallTime) return
-  leading.inheritsTime ??= hasTimeLevel(s)
-  if (!leading.inheritsTime && (leading.level ?? 0) < TIME_LEVEL) return
+  const level = Math.max((leading.inheritedLevel ??= levelOfLog(s)), leading.level ?? 0)
+  if (level < TIME_LEVEL) return
   leading.timedAt = wallTime
-  const shortage = s.options.limits.adoptsOwnSnapshot === true ? shortageOf(s) : undefined
-  // Changes take room until their checkpoint, which also frees the log and the room of deleted rows.
-  if (shortage !== undefined && s.lastMark <= s.applied) s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
+  const room = s.options.limits.adoptsOwnSnapshot === true ? commandRoomOf(s, level) : undefined
+  const shortage = room?.shortage
+  if (room?.isTight === true && s.lastMark <= s.applied) s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
   appendOwn(s, { kind: 'time', now: wallTime, key: s.prng.bytes(KEY_BYTES), ...(shortage && { shortage }) })
 }
 
-function hasTimeLevel({ holdings, log, applied }: State): boolean {
-  if ((holdings?.level ?? 0) >= TIME_LEVEL) return true
-  return log.spans(applied + 1, log.lastIndex).some(({ data }) => data.kind === 'upgrade' && data.level >= TIME_LEVEL)
+function levelOfLog({ holdings, log, applied }: State): number {
+  const pending = log.spans(applied + 1, log.lastIndex)
+  return pending.reduce((level, { data }) => (data.kind === 'upgrade' ? Math.max(level, data.level) : level), holdings?.level ?? 0)
 }
 
 /** Appends an entry to the log, in any role. A configuration takes effect as soon as it is appended. */
