@@ -3,7 +3,7 @@ import type { KeyNeed } from '../logic/key-clauses.ts'
 import type { StatementKind } from '../logic/sql-text.ts'
 import { QUERY, type Traits } from '../logic/traits.ts'
 import { actionRefusal, refused, untilUpgrade, writeInQuery } from './refusals.ts'
-import { finalize, sqlite } from './runtime.ts'
+import { finalize, programOf, sqlite } from './runtime.ts'
 
 const MAX_CACHED_STATEMENTS = 256
 const MAX_CACHED_LENGTH = 16_384
@@ -18,8 +18,6 @@ export interface Footprint {
   readonly written: Map<string, boolean>
   readonly writtenTemp: Set<string>
   readonly dropped: string[]
-  /** The tables and indexes that it creates. A table is listed even if it exists. */
-  readonly created: string[]
   /** The codes of all actions. */
   readonly actions: Set<number>
 }
@@ -31,8 +29,8 @@ export interface CompiledStatement {
   readonly writesVirtualTable?: boolean
   /** Whether it may take room that the digest does not count as rows. */
   readonly grows?: boolean
-  /** See `Footprint.created`. Set for a change of the schema. */
-  readonly created?: readonly string[] | undefined
+  /** Whether it `grows` only by its text, because its object exists. */
+  readonly createsNothing?: boolean
   /** Whether it drops a table or an index. */
   readonly drops?: boolean
   readonly changesStatistics?: boolean
@@ -80,7 +78,6 @@ export class StatementCompiler {
       written: new Map(),
       writtenTemp: new Set(),
       dropped: [],
-      created: [],
       actions: new Set(),
     })
     try {
@@ -97,9 +94,9 @@ export class StatementCompiler {
   compileQuery(text: string): StatementSync {
     const { statement, actions } = this.compile(text)
     if (actions.isSubsetOf(READING_ACTIONS) || /^EXPLAIN\b/i.test(text)) return statement
-    const explained = this.compile(`EXPLAIN ${text}`).statement
-    const writes = explained.all().some(({ opcode, p2 }) => opcode === 'Savepoint' || (opcode === 'Transaction' && Number(p2) !== 0))
-    finalize(explained)
+    const writes = programOf(this.#db, text).some(
+      ([, opcode, , p2]) => opcode === 'Savepoint' || (opcode === 'Transaction' && Number(p2) !== 0),
+    )
     if (!writes) return statement
     finalize(statement)
     throw writeInQuery()
@@ -130,13 +127,11 @@ export class StatementCompiler {
   }
 
   #judge(action: number, names: (string | null)[]): Error | undefined {
-    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_CREATE_TABLE, SQLITE_CREATE_INDEX, SQLITE_DROP_TABLE, SQLITE_PRAGMA } =
-      sqlite.constants
+    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_DROP_TABLE, SQLITE_PRAGMA } = sqlite.constants
     const [first, , schema, trigger] = names
     const name = `${first}`
     const footprint = this.#footprint
     footprint?.actions.add(action)
-    if (action === SQLITE_CREATE_TABLE || action === SQLITE_CREATE_INDEX) footprint?.created.push(name)
     if (action === SQLITE_DROP_TABLE) footprint?.dropped.push(name)
     if (action === SQLITE_INSERT || action === SQLITE_UPDATE || action === SQLITE_DELETE) {
       if (schema === 'temp') footprint?.writtenTemp.add(name)

@@ -1,11 +1,9 @@
-import type { DatabaseSync } from 'node:sqlite'
 import type { Traits } from '../logic/traits.ts'
 import type { CompiledStatement } from './compiler.ts'
 import { noGrowth, untilUpgrade } from './refusals.ts'
 
 /** Bytes of rows that a command may add for each table or index that it drops, so that a migration can note that in its journal. */
 const DROP_BYTES = 4_096
-const IN_SCHEMA = 'SELECT 1 FROM main.sqlite_schema WHERE name = ? COLLATE NOCASE'
 
 /** Keeps one command from adding data while the volumes are full. */
 export class FullVolumes {
@@ -20,11 +18,10 @@ export class FullVolumes {
   }
 
   /** Returns the refusal of a statement that is about to run, if it would take room that the digest does not count. */
-  admit(db: DatabaseSync, { grows, created, drops }: CompiledStatement): Error | undefined {
+  admit({ grows, createsNothing, drops }: CompiledStatement): Error | undefined {
     if (drops === true) this.#drops++
     if (grows !== true) return undefined
-    if (created === undefined || created.some((name) => db.prepare(IN_SCHEMA).get(name) === undefined)) return noGrowth()
-    return this.#refusalBelowLevel()
+    return createsNothing === true ? this.#refusalBelowLevel() : noGrowth()
   }
 
   /** Throws if the command's rows have grown. */

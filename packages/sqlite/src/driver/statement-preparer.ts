@@ -101,7 +101,7 @@ export class StatementPreparer {
     scope.defersKeys ||= defersKeys
     // SQLite would not check a hidden key.
     if (text !== given) finalize(this.#compileWatched(scope, given, kind).statement)
-    const { statement, writesVirtualTable, written, writtenTemp, virtual, created, actions } = this.#compileWatched(scope, text, kind)
+    const { statement, writesVirtualTable, written, writtenTemp, virtual, actions } = this.#compileWatched(scope, text, kind)
     this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(scanned)
     scope.usesTemp ||= writtenTemp.size > 0
     if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
@@ -115,7 +115,7 @@ export class StatementPreparer {
       keyNeed,
       writesVirtualTable,
       grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(scanned),
-      created: kind === 'schema' ? created : undefined,
+      createsNothing: scope.room !== undefined && this.#createsNothing(text),
       drops: !actions.isDisjointFrom(DROPS),
       changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
       pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,

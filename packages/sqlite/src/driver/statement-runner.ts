@@ -47,7 +47,7 @@ export class StatementRunner {
       const undoes = compiled.kind === 'savepoint' && /ROLLBACK/i.test(sql)
       let hasRun = false
       try {
-        const refusal = scope?.room?.admit(this.#db, compiled)
+        const refusal = scope?.room?.admit(compiled)
         if (scope !== undefined && refusal !== undefined) throw (scope.doom ??= refusal)
         if (undoes || compiled.changesStatistics === true) this.readAhead()
         const result = this.#step({ traits: this.traits, agreed: scope?.agreed, pure: compiled.pure }, () =>

@@ -40,5 +40,5 @@ it('ends the read of a client as soon as it cannot be sent, also in a transactio
     expect(await column(member.sql, large)).toHaveLength(17)
     using tx = await client.sql.transaction()
     for (const on of [client.sql, tx])
-      await expect(on.execute(counted(1e9, 'zeroblob(1e6)'))).rejects.toThrow(/SQLITE_TOOBIG.*first 17 rows/)
+      await expect(on.execute(counted(40, 'zeroblob(1e6)'))).rejects.toThrow(/SQLITE_TOOBIG.*first 17 rows/)
   }))
