@@ -81,3 +81,9 @@ it('at level 3, a migration checks all keys, and may rename a table to a reserve
     expect(statements.mock.calls.map(([text]) => text).join()).toMatch('foreign_key_check')
     await sql.execute('ALTER TABLE t RENAME TO _mosaik_b')
   }))
+
+it('a statement that level 4 allows is refused with the way there', () =>
+  withPods(async ({ add }) => {
+    const { sql } = await add('a', held('0.10'))
+    await expect(sql.execute('CREATE TABLE t AS SELECT $x(;)', [1])).rejects.toThrow(/run Mosaik 0.11 .* group.upgrade\(\)/)
+  }))
