@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { DatabaseFile } from '../../src/driver/database-file.ts'
+import { OpenTransaction } from '../../src/sql/driver/transaction.ts'
 import { temporary } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
@@ -43,15 +44,17 @@ async function transfer(sql, id, wait) {
 }
 
 /** Faults of one pod. A member is chosen more often if it leads. */
-async function strike({ world, wait, kill, members, pods, pick, revive }, fault) {
+async function strike({ world, wait, kill, members, pods, pick, revive, paused }, fault) {
   const pod = pick([...(fault === 'wipe' ? members : pods.slice(0, 4)), ...members.filter(({ sql }) => sql.group.isLeader)])
   const isKilled = fault === 'kill' || fault === 'wipe'
   const disk = world.disk(pod.name)
   if (isKilled) kill(pod)
   else world[fault](pod.network)
+  if (fault === 'pause') paused.add(pod)
   await wait(500 + world.prng.float() * 10_000)
   if (fault === 'wipe') for (const path of disk.paths()) disk.put(path, undefined)
   if (fault === 'pause') world.resume(pod.network)
+  paused.clear()
   world.heal()
   if (isKilled) await revive([pod])
   await wait(1_000)
@@ -104,13 +107,17 @@ const FAULTS = {
 }
 
 /** Notes the time between two commits, without the time before the current leader. `watched` rejects if one is too long. */
-function watchPauses({ world, wait, members, dead, pauses }, run) {
+function watchPauses({ world, wait, members, dead, paused, pauses }, run) {
+  const steps = vi.spyOn(OpenTransaction.prototype, 'run')
+  onTestFinished(() => steps.mockRestore())
+  // A statement at a paused member looks like a slow one, so its transaction keeps the queue.
+  const isWorking = () => members.some((pod) => paused.has(pod)) && steps.mock.settledResults.at(-1)?.type === 'incomplete'
   const last = { at: world.now, term: 0 }
   const watch = async () => {
     for (; !run.isOver; await wait(100)) {
       const leaders = members.filter((pod) => !dead.has(pod) && pod.sql.group.isLeader)
       const term = Math.max(0, ...leaders.map(({ sql }) => sql.group.term))
-      if (term === 0 || term !== last.term) Object.assign(last, { at: world.now, term })
+      if (term === 0 || term !== last.term || isWorking()) Object.assign(last, { at: world.now, term })
       if (world.now - last.at > MAX_PAUSE_MS) throw new Error(`no commit for ${MAX_PAUSE_MS} ms under one leader, during ${run.fault}`)
     }
   }
@@ -131,8 +138,9 @@ async function playBank(cluster, podCount, wrong) {
   const known = new Map()
   const run = { next: 0, isOver: false, fault: '' }
   const dead = new Set()
+  const paused = new Set()
   const pauses = []
-  const { watched, onCommit } = watchPauses({ world, wait, members, dead, pauses }, run)
+  const { watched, onCommit } = watchPauses({ world, wait, members, dead, paused, pauses }, run)
   const order = async (sql) => {
     const id = run.next++
     const code = await codeOf(transfer(sql, id, wait).then((token) => known.set(id, token)))
@@ -152,6 +160,7 @@ async function playBank(cluster, podCount, wrong) {
     ...cluster,
     pods,
     members,
+    paused,
     pauses,
     order: (sql) => Promise.resolve(sql).then(order),
     pick: (list) => list[world.prng.uint32() % list.length],

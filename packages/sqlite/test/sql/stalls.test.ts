@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
@@ -82,6 +82,30 @@ it('refuses nobody early behind one long transaction', () =>
     const calls = Array.from({ length: 20 }, () => order(x))
     for (let i = 0; i < 29; i++) await wait(1_000).then(() => tx.execute('SELECT 1'))
     await Promise.all([tx.commit(), ...calls])
+  }))
+
+it('sends new writers together and in order behind a long wait, unless the client closes', () =>
+  withClients(1, async ({ a, clients: [x], world, wait }) => {
+    const tx = await begin(a)
+    const calls = [x.sql.execute('INSERT INTO t VALUES (0)')]
+    await wait(1_100)
+    const sentAt = new Set()
+    const execute = x.sql.group.execute.bind(x.sql.group)
+    vi.spyOn(x.sql.group, 'execute').mockImplementation((command) => (sentAt.add(world.now), execute(command)))
+    for (let i = 1; i <= 100; i++) await wait(4).then(() => calls.push(x.sql.execute('INSERT INTO t VALUES (?)', [i])))
+    expect(sentAt.size).toBe(1)
+    await tx.commit()
+    await wait(20)
+    await Promise.all([...calls, x.sql.execute('INSERT INTO t VALUES (101)')])
+    expect(await column(a.sql, 'SELECT sum(v = rowid - 1) FROM t')).toEqual([102])
+
+    const held = await begin(a)
+    const refused = [codeOf(x.sql.execute(INSERT))]
+    await wait(1_100)
+    refused.push(codeOf(x.sql.execute(INSERT)))
+    x.sql.close()
+    await held.commit()
+    expect(await Promise.all(refused)).toEqual(['CLIENT_CLOSED', 'CLIENT_CLOSED'])
   }))
 
 it.each(sized([1, 8], [1, 8, 50]))('commits at its capacity under an overload from %d clients, and while it drains', (count) =>

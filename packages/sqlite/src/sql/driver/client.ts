@@ -163,6 +163,9 @@ export class SqlHandle implements SqlClient {
     const enclosing = ENCLOSING.getStore()?.transaction
     const isEnclosed = enclosing !== undefined && open?.has(enclosing) === true
     const since = clock.monotonic()
+    const batch = this.#turns.nextBatch()
+    if (batch !== undefined) await batch
+    if (open !== this.#open) throw clientClosed()
     let writer = calls.newWriter()
     try {
       do {

@@ -12,6 +12,8 @@ export const MAX_WAIT_MS = 30_000
 const PATIENCE = { min: 20_000, meanExtra: 2_000, max: 28_000 }
 /** Time for which a client counts as overloaded after it has refused a writer, ms. */
 const OVERLOAD_MS = 2 * MAX_WAIT_MS
+/** While a client's first waiter has waited for `afterMs`, its new writers join together and its refused ones leave together. */
+const BATCHING = { afterMs: 1_000, everyMs: 250 }
 
 type Turn = 'ready' | 'lost' | 'late'
 
@@ -31,10 +33,21 @@ export class Turns {
   #isPolling = false
   #isWatching = false
   #overloadedUntil = -Infinity
+  #nextShedAt = -Infinity
+  #batch: Promise<void> | undefined
 
   constructor(calls: SqlCalls) {
     this.#calls = calls
     this.#stalls = new StallWatch(calls)
+  }
+
+  /** Returns what a new writer must await before it joins. A log entry for each would slow down the transactions that are running. */
+  nextBatch(): Promise<void> | undefined {
+    const { clock } = this.#calls.endpoint
+    const first = this.#waiting.values().next().value
+    if (first !== undefined && clock.monotonic() - first.since >= BATCHING.afterMs)
+      this.#batch ??= sleep(clock, BATCHING.everyMs).finally(() => (this.#batch = undefined))
+    return this.#batch
   }
 
   /** Resolves when it is the writer's turn, when it may have lost its place, or when it has waited too long `since` its call. */
@@ -87,7 +100,8 @@ export class Turns {
 
   #shedOverload(): void {
     const now = this.#calls.endpoint.clock.monotonic()
-    if (now >= this.#overloadedUntil) return
+    if (now >= this.#overloadedUntil || now < this.#nextShedAt) return
+    this.#nextShedAt = now + BATCHING.everyMs
     for (const waiter of this.#waiting.values()) {
       if (now - waiter.since < PATIENCE.min) break
       if (now - waiter.since >= waiter.patienceMs) waiter.end('late')
