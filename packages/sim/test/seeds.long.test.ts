@@ -24,6 +24,8 @@ const KEPT = {
     5359, // a learner hears of a commit before it has the configuration that has made it
     466, // as 345, on a member that had caught up
     7413, // a member that has lost its state becomes the leader
+    7420, // a member sets its state aside between a migration and its verdict, and loses power
+    7462, // a damaged survivor replays commands that its former group has acknowledged
     1660, // a deposed leader replaces, on a learner, an entry that a later term has committed
   ],
   collections: [966], // a member follows its lineage into a child while it is fetching that child's state
@@ -76,7 +78,7 @@ const KEPT = {
 const SAMPLES = {
   releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
   // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. 7017 and 7041 use time, and the last two have bad days.
-  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422],
+  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422, 7501],
   collections: [5097], // clients
   database: [3],
   bullmq: [22, 45],

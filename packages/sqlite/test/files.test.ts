@@ -155,5 +155,5 @@ it('a damaged file is never a reply', () => {
   const path = join(machine.directory, '1.db')
   writeFileSync(path, readFileSync(path).fill(7, 12_288))
   machine.restart()
-  expect(() => machine.run('INSERT INTO t VALUES (1)')).toThrow(/malformed; move this group's store away/)
+  expect(() => machine.run('INSERT INTO t VALUES (1)')).toThrow(/malformed; if an index is stale, run REINDEX/)
 })

@@ -161,6 +161,19 @@ it.each([1, 3])('a command that meets damage on all of %d members fails its call
   await cluster.until(() => cluster.members.every(({ groups }) => groups.unready().length === 0), 'readiness')
 })
 
+it('the only voter does not reject an acknowledged command that meets damage in a replay', async () => {
+  const { cluster, leader } = await start({ members: 1 })
+  await cluster.run(leader.group.execute('acknowledged'))
+  cluster.crash(leader)
+  leader.file.damage = 'apply'
+  await cluster.restart(leader)
+  await cluster.pass('1m')
+  expect(leader.groups.unready()[0].reason).toContain('may have been acknowledged')
+  leader.file.damage = undefined
+  await cluster.restart(leader)
+  expect((await cluster.run(leader.group.query(undefined))).result.at(-1)).toBe('acknowledged')
+})
+
 it('two members that meet damage wait for the whole one, also while it is away and they lead', async () => {
   const { cluster, leader, followers } = await start()
   for (const { file } of followers) Object.assign(file, { damage: 'apply', isStale: true })

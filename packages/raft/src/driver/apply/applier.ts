@@ -68,6 +68,8 @@ export interface RulesTrial {
   readonly from: number
   readonly to: number
   readonly time: AgreedTime
+  /** Called when the machine has run the migrations, before their verdict. */
+  readonly onMigrated: () => void
   readonly settle: (stands: boolean) => void
 }
 
@@ -103,6 +105,8 @@ export class Applier {
   #time: LogTime | undefined
   #rulesVersion = 0
   #highestRulesVersion = 0
+  /** The version to which the machine has migrated, while the verdict is open. A state that is set aside then records it, or a replay would migrate twice. */
+  #migratedTo: number | undefined
 
   constructor(env: ApplierEnvironment, listener: ApplyListener) {
     this.#env = env
@@ -163,7 +167,10 @@ export class Applier {
       if (stands) this.#setRules(to)
       else this.#highestRulesVersion = from // or else this member would ask for those rules forever
     }
-    return { index, steps: listener.triesRules?.({ index, from, to, time: this.#timeAt(index, 0), settle }) }
+    const onMigrated = (): void => {
+      this.#migratedTo = to
+    }
+    return { index, steps: listener.triesRules?.({ index, from, to, time: this.#timeAt(index, 0), onMigrated, settle }) }
   }
 
   #timeAt(index: Index, offset: number): Pick<ApplyContext, 'now' | 'seed' | 'isBelowLevel' | 'level' | 'shortage'> {
@@ -255,7 +262,8 @@ export class Applier {
       sections.push(singleItem(value))
     }
     if (this.#level > 0) add(sectionOfLevel(this.#level), encodeLogTime(this.#time))
-    if (this.#rulesVersion > 0) add(RULES, canonical(this.#rulesVersion))
+    const rulesVersion = this.#migratedTo ?? this.#rulesVersion
+    if (rulesVersion > 0) add(RULES, canonical(rulesVersion))
     return sections
   }
 
@@ -312,6 +320,7 @@ export class Applier {
 
   #setRules(version: number): void {
     this.#rulesVersion = version
+    this.#migratedTo = undefined
     this.#highestRulesVersion = Math.max(this.#highestRulesVersion, version)
   }
 

@@ -48,6 +48,7 @@ export function* tryRules(context: TrialContext, trial: RulesTrial): Steps<void>
     if (found !== undefined) continue
     if (own === undefined) {
       own = runMigrations(context, trial)
+      if (own.error === undefined) trial.onMigrated()
       const failure = own.error?.message.slice(0, MAX_REPORT).toWellFormed()
       const report = { index: trial.index, term: state.log.termAt(trial.index) ?? 0, ...(failure !== undefined && { failure }) }
       incarnation.runner.submit({ type: 'migrated', report })

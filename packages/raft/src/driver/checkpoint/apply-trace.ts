@@ -49,8 +49,13 @@ export class ApplyTrace {
     return { ...restored, hardState: { ...hardState, commit: Math.max(hardState.commit, index) } }
   }
 
+  /** Whether this member has applied the entry before, in this process or an earlier one. */
+  hasApplied({ lineage, index }: Pick<EntryName, 'lineage' | 'index'>): boolean {
+    return lineage === this.#applied?.lineage && index <= this.#applied.index
+  }
+
   onApplied(name: EntryName): void {
-    if (name.lineage === this.#applied?.lineage && name.index <= this.#applied.index) return // a replay
+    if (this.hasApplied(name)) return
     this.#applied = name
     this.#write('applied', formatEntryName(name))
   }

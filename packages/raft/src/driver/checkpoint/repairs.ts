@@ -49,7 +49,9 @@ export class Repairs implements StateRepairs {
 
   get whyDamaged(): string | undefined {
     const { error } = this.#parts.damage
-    return error === undefined ? this.watch.whyHeld : `its state is damaged, and no other member has sent a whole one yet: ${error.message}`
+    const { whyHeld } = this.watch
+    if (error === undefined) return whyHeld
+    return `its state is damaged, and no other member has sent a whole one yet: ${whyHeld ?? error.message}`
   }
 
   get isRepairing(): boolean {

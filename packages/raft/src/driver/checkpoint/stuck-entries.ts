@@ -72,6 +72,8 @@ export class StuckEntries implements EntryWatch {
     if (this.fetchFrom !== undefined) return `it fetches a checkpoint that has passed ${entry}`
     const awaited = this.#awaited(this.#poll).join(', ') || 'all members'
     const damage = this.#damageAt(this.#poll.name.index)
+    if (damage !== undefined && !this.#mayReject(this.#poll.name.index))
+      return `${entry} meets damage in its state, but may have been acknowledged, so it waits for a member that has passed that entry. If none is left, restore a backup, or give the entry up with MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}: ${damage.message}`
     if (damage !== undefined)
       return `${entry} meets damage in its state, so it waits until a member has passed that entry, or ${awaited} have met the damage too; replace a lost member. Members of release 0.10 need MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}: ${damage.message}`
     return `it rejects ${entry} once ${awaited} have answered; start each with the same MOSAIK_REJECT_ENTRY, and replace a lost one`
@@ -149,14 +151,14 @@ export class StuckEntries implements EntryWatch {
       poll?.answers.set(peer, part)
     } else if (this.#rejected.some((name) => this.#isNameAt(index, name))) this.#send(peer, index, POLL_PARTS.rejected)
     else if (saved >= index) this.#send(peer, index, POLL_PARTS.passed)
-    else if (this.#suspects.some((name) => this.#isNameAt(index, name))) this.#send(peer, index, POLL_PARTS.willing)
+    else if (this.#mayReject(index)) this.#send(peer, index, POLL_PARTS.willing)
   }
 
   tick(signal: AbortSignal): void {
     const poll = this.#poll
     if (poll === undefined || poll.isDecided || this.#context.state === undefined) return
     for (const peer of this.#peers()) this.#send(peer, poll.name.index, POLL_PARTS.question)
-    const isAgreed = this.fetchFrom === undefined && this.#awaited(poll).length === 0
+    const isAgreed = this.fetchFrom === undefined && this.#awaited(poll).length === 0 && this.#mayReject(poll.name.index)
     poll.isDecided = isAgreed || [...poll.answers.values()].includes(POLL_PARTS.rejected)
     if (!poll.isDecided) return
     this.#reject(poll.name, signal).catch((cause: unknown) => {
@@ -164,10 +166,19 @@ export class StuckEntries implements EntryWatch {
     })
   }
 
-  /** The entries that this member would reject if the others agree. */
+  /** The entries before which this member stops. */
   get #suspects(): readonly EntryName[] {
     const { rejectEntries } = this.#context.env
     return this.#malformed === undefined ? rejectEntries : [...rejectEntries, this.#malformed.name]
+  }
+
+  /** Whether this member would reject the entry if the others agree. Only an operator gives up an entry that may have worked somewhere. */
+  #mayReject(index: Index): boolean {
+    const { env, state } = this.#context
+    if (env.rejectEntries.some((name) => this.#isNameAt(index, name))) return true
+    if (this.#malformed === undefined || !this.#isNameAt(index, this.#malformed.name) || state?.lineage === undefined) return false
+    const isInherited = index <= (state.lineage.fork?.index ?? 0)
+    return !isInherited && this.#trace?.hasApplied({ lineage: state.lineage.id, index }) !== true
   }
 
   #damageAt(index: Index): Error | undefined {

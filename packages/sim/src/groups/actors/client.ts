@@ -126,7 +126,9 @@ export async function read(
   const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
   // A member refuses weak queries at once while its machine on disk is empty, or is opening. In the latter case it knows no lineage.
   const isEmpty = run.isOnDisk && !run.isClient && (run.applied.index === 0 || run.group.lineage === undefined)
-  const mayRefuse = (!isStrong && isEmpty) || run.mayLackState
+  // It also opens again after it has run a migration that has failed in the group, and forgets its leader first.
+  const mayReload = !run.isClient && sim.badDays?.migrations !== undefined && run.group.leader === undefined
+  const mayRefuse = (!isStrong && (isEmpty || mayReload)) || run.mayLackState
   const began = sim.now
   // A client does not repeat a query whose replica has gone silent and then away.
   const mayEndEarly = (): boolean => {

@@ -12,6 +12,8 @@ export interface ModelFile {
   /** Set while the file is damaged. It says where that shows first. A check of the file always finds it. */
   damage?: 'at the start' | 'in commands' | 'in queries' | undefined
   wasDamaged?: boolean
+  /** Whether a fault has struck before the last install. A member that was moving has then saved its own state between two marks. */
+  isInstallCut?: boolean
 }
 
 /** A version of the program. */
@@ -132,7 +134,9 @@ export class DiskRegisterMachine implements Contract {
 
   checkpoint(note: Uint8Array): void {
     const what = this.#hasReceived ? 'an install' : 'a checkpoint'
+    if (this.#hasReceived) this.#file.isInstallCut = true
     this.#reach(`before ${what}`)
+    if (this.#hasReceived) this.#file.isInstallCut = false
     this.#file.saved = { state: this.#registers.snapshot(), rules: this.#rules, note }
     if (!this.#isOfFile) this.#file.damage = undefined
     this.#isOfFile = true

@@ -13,7 +13,8 @@ export const surprises: MemberInvariant = {
       onEvent: (run, event) => {
         if (event.type === 'failed' && run.isOpen && !run.mayFail && !isInjected(event.error))
           fail(`${run.name} has failed: ${event.error.stack ?? event.error.message}`)
-        if (event.type === 'diverged') fail(`${run.name} reports that its state differs from the majority's at index ${event.index}`)
+        if (event.type === 'diverged' && !run.mayHaveOwnRoot)
+          fail(`${run.name} reports that its state differs from the majority's at index ${event.index}`)
         if (event.type === 'superseded') gaveWay.add(run)
       },
       onReset: (run, dropped) => {

@@ -1,6 +1,6 @@
 import type { LineageId } from '@mosaik/raft'
 import type { RegisterInvariant } from '../world/groups-sim.ts'
-import { changesOnlyIn, type Holding, whyWins } from '../world/lineage-model.ts'
+import { changesOnlyIn, type HeldLog, whyWins } from '../world/lineage-model.ts'
 import type { MemberMachine, MemberRun } from '../world/members-sim.ts'
 
 /** Time for which a member may still act on what a stopped process has told it, in ms. */
@@ -15,7 +15,7 @@ export const survivors: RegisterInvariant = {
   rule: 'no member gives up commands for a lineage that its own would beat (docs/reference/partitions.md, a lineage without a leader)',
   watch: (sim, fail) => {
     if (sim.plan.onDisk?.resizes !== true) return {}
-    const holdings = new Map<MemberMachine, Holding & { readonly wiped: number }>()
+    const holdings = new Map<MemberMachine, HeldLog & { readonly wiped: number }>()
     /** For each dropped change, why a step was wrong to drop it, or undefined if all were right. */
     const dropped = new Map<number, string | undefined>()
     const drop = (ids: readonly number[], wrong: string | undefined): void => {
@@ -31,7 +31,7 @@ export const survivors: RegisterInvariant = {
       if (lineage === undefined) holdings.delete(machine)
       else holdings.set(machine, { lineage, last: log.last.index, isPruned: log.boundary.index > 0, wiped: machine.wiped })
     }
-    const judge = (run: MemberRun, own: Holding, targets: readonly LineageId[], countsCommands: boolean): void => {
+    const judge = (run: MemberRun, own: HeldLog, targets: readonly LineageId[], countsCommands: boolean): void => {
       const { oracle, name } = run
       const verdicts = targets.map((to) => {
         const lost = changesOnlyIn(oracle, own, to)

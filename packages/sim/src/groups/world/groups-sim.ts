@@ -113,6 +113,10 @@ export class RegisterRun extends MemberRun {
     return super.mayFail || (this.#sim.badDays?.migrations !== undefined && this.lacksRules)
   }
 
+  override get mayHaveOwnRoot(): boolean {
+    return this.file.isInstallCut === true
+  }
+
   override get isOnDisk(): boolean {
     return this.onDisk !== undefined
   }

@@ -3,7 +3,7 @@ import type { Index, LineageId } from '@mosaik/raft'
 import type { GroupOracle, LineageRecord, SeenEntry } from './oracle.ts'
 
 /** The part of a lineage that one member has. */
-export interface Holding {
+export interface HeldLog {
   readonly lineage: LineageId
   readonly last: Index
   /** Whether the member's log has lost its first entries. */
@@ -27,7 +27,7 @@ const commandsIn = (entries: Iterable<SeenEntry>): number =>
   Iterator.from(entries).reduce((sum, { data }) => sum + (data.kind === 'commands' ? data.payloads.length : 0), 0)
 
 /** Returns the ids of the applied changes that a member has, and that the lineage `other` lacks. */
-export function changesOnlyIn(oracle: GroupOracle, { lineage, last }: Holding, other: LineageId): number[] {
+export function changesOnlyIn(oracle: GroupOracle, { lineage, last }: HeldLog, other: LineageId): number[] {
   return [...oracle.changesOf(lineage, last)].map(({ change }) => change.id).filter((id) => !oracle.includes(other, id))
 }
 
@@ -60,7 +60,7 @@ export function mayHaveGivenUp(oracle: GroupOracle, a: LineageId, b: LineageId):
 }
 
 /** Says why a member's lineage would win a merge with `other`, if it would whatever the pruning of the other's logs. */
-export function whyWins(oracle: GroupOracle, own: Holding, other: LineageId, { countsCommands = true } = {}): string | undefined {
+export function whyWins(oracle: GroupOracle, own: HeldLog, other: LineageId, { countsCommands = true } = {}): string | undefined {
   if (continues(oracle, other, own.lineage) || mayHaveGivenUp(oracle, other, own.lineage)) return undefined
   const held = [...(oracle.lineages.get(own.lineage)?.committed.values() ?? [])].filter(({ index }) => index <= own.last)
   const [recovery] = recoveredLine(oracle, own.lineage, other)

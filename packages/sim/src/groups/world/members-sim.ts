@@ -277,6 +277,11 @@ export abstract class MemberRun {
     return this.proc.machine.plan.client !== undefined
   }
 
+  /** Whether the member may continue from a checkpoint that is not at a mark, so that its next root differs. */
+  get mayHaveOwnRoot(): boolean {
+    return false
+  }
+
   /** Whether the state machine is on disk. */
   get isOnDisk(): boolean {
     return false

@@ -2,7 +2,7 @@ import type { Draw } from '../../draw.ts'
 import { type Goal, oneLineage } from '../invariants/liveness.ts'
 import type { GroupsSim, RegisterRun } from './groups-sim.ts'
 import { crashMember, leaveMember, restartMember, startMember, wipe } from './lifecycle.ts'
-import { changesOnlyIn, type Holding, mayHaveGivenUp } from './lineage-model.ts'
+import { changesOnlyIn, type HeldLog, mayHaveGivenUp } from './lineage-model.ts'
 import { elapse, type MemberMachine } from './members-sim.ts'
 
 /** Time for which the operator watches lineages stay apart before acting, in ms. */
@@ -157,6 +157,6 @@ export class Resizes implements Goal {
   }
 }
 
-function holdingOf({ lineage, asked: { log } }: RegisterRun): Holding | undefined {
+function holdingOf({ lineage, asked: { log } }: RegisterRun): HeldLog | undefined {
   return lineage === undefined ? undefined : { lineage, last: log.last.index, isPruned: log.boundary.index > 0 }
 }
