@@ -7,6 +7,9 @@ type Name = 'open' | 'close' | 'read' | 'write' | 'fdatasync' | 'fsync' | 'ftrun
 /** Calls the function of `node:fs` with this name. */
 export type FileCall = <Result = void>(name: Name, ...args: unknown[]) => Promise<Result>
 
+// Jest's fake timers replace this function, and a lost tick would block a thread that all nodes share.
+const { nextTick } = process
+
 /** As many as libuv has by default. A further thread starts only when all are busy. */
 const MAX_THREADS = 4
 /** Size of the memory through which a thread gets the bytes of small writes. */
@@ -77,7 +80,7 @@ class FileThread {
     const outcome = Promise.withResolvers()
     if (this.pending.push(outcome) === 1) this.#worker.ref()
     const sent = args.map((each) => (each instanceof Uint8Array ? this.#copy(each) : each))
-    if (this.#calls.push([name, sent]) === 1) process.nextTick(() => this.#send())
+    if (this.#calls.push([name, sent]) === 1) nextTick(() => this.#send())
     return outcome.promise
   }
 

@@ -11,6 +11,7 @@ const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA w
   PRAGMA cache_size = -${CACHE_BYTES / 1_024}; PRAGMA temp.auto_vacuum = FULL`
 /** Most bytes that the write-ahead log keeps for its next use. On a short volume it keeps less, since they do not count as free. */
 const KEPT_WAL_BYTES = 32 * 2 ** 20
+export const OWN_TABLE = 'CREATE TABLE IF NOT EXISTS _mosaik AS SELECT NULL AS note, 0 AS rules'
 /** Most pages that one checkpoint gives back to the file system. The limit keeps it short. */
 const VACUUM_PAGES = 2_048
 // The format of the write-ahead log: https://sqlite.org/fileformat2.html#the_write_ahead_log
@@ -59,7 +60,7 @@ export class DatabaseFile {
     const db = (this.#db = resources.use(new sqlite.DatabaseSync(path, { defensive: true, readBigInts: true })))
     if (pragmaNumber(db, 'page_count') === 0) db.exec('PRAGMA auto_vacuum = INCREMENTAL')
     db.exec(SETTINGS)
-    db.exec('CREATE TABLE IF NOT EXISTS _mosaik AS SELECT NULL AS note, 0 AS rules')
+    db.exec(OWN_TABLE)
     this.note = storedNote(db)
     this.rulesVersion = Number(db.prepare('SELECT rules FROM _mosaik').get()?.['rules'])
     this.#pageSize = pragmaNumber(db, 'page_size')

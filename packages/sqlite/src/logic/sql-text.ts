@@ -65,6 +65,8 @@ export function withoutLayout(sql: string): string {
 
 export const quotedName = (name: unknown): string => `"${String(name).replaceAll('"', '""')}"`
 
+export const hasQuestionMark = (statement: string): boolean => statement.replace(COMMENT_OR_QUOTED, ' ').includes('?')
+
 /** Returns the number of `?` in a statement that has no other parameters, and otherwise 0. */
 export function anonymousParameters(statement: string): number {
   if (!statement.includes('?')) return 0

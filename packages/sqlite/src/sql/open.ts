@@ -1,7 +1,7 @@
 import { MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
 import { check, withoutContext } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
-import { SqlCalls, type SqlGroup } from './driver/calls.ts'
+import { checkedIntMode, SqlCalls, type SqlGroup } from './driver/calls.ts'
 import { SqlHandle } from './driver/client.ts'
 import { evictDeparted } from './driver/departures.ts'
 import { statementMachine } from './driver/machine.ts'
@@ -24,7 +24,7 @@ export function openSql(
   if (groups === undefined || discovery === undefined)
     throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of openSql is not a network; give the result of await createNetwork()')
   const { intMode: givenMode, copy: givenCopy, name = 'sql', ...joining } = check.options('options', options) as SqlOptions
-  const intMode = check.oneOf('intMode', givenMode ?? 'number', ['number', 'bigint', 'string'] as const)
+  const intMode = checkedIntMode(givenMode)
   const copy = check.boolean('copy', givenCopy, { default: groups.isClient !== true })
   if ('machine' in joining)
     throw new MosaikError('ERR_INVALID_OPTION', 'openSql has its own machine; remove the option machine, or use groups.join')
@@ -37,6 +37,6 @@ export function openSql(
   const { endpoint } = groups
   const group = groups.join({ ...joining, name, copy, timingInId: false, machine: statementMachine(endpoint.clock) })
   const calls = new SqlCalls(group as SqlGroup, endpoint, intMode, copy)
-  if (copy) withoutContext(() => evictDeparted(calls, (wait) => discovery.events(wait)))
-  return new SqlHandle(group, calls)
+  if (copy) withoutContext(() => evictDeparted(calls, endpoint, group, (wait) => discovery.events(wait)))
+  return new SqlHandle(() => group, calls)
 }

@@ -51,7 +51,7 @@ it('refuses mistakes, and changes nothing', () =>
       'DELETE FROM t WHERE rowid = last_insert_rowid()',
       'CREATE TABLE u AS SELECT last_insert_rowid()',
       'SELECT 1; SELECT 2',
-      'DELETE FROM _mosaik',
+      'DELETE FROM _mosaik WHERE rules = 0',
       'ALTER TABLE t RENAME TO _mosaik_b',
       'ALTER TABLE"main".[t]RENAME/**/TO`_MOSAIK b`',
     ])

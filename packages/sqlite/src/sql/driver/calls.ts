@@ -1,17 +1,27 @@
 import { type Endpoint, MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
-import type { Group } from '@mosaik/raft'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+import { positionNote, RESTORE_ADVICE } from '../logic/explanations.ts'
 import { MigrationBasis } from '../logic/migration-basis.ts'
 import type { IntMode } from '../logic/result-sets.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
-import { isRead, parseInput } from './statements.ts'
+import { type GivenStatement, isRead, parseInputs, type Place } from './statements.ts'
 import type { SqlMode } from '../types.ts'
 import { POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
 
-export type SqlGroup = Pick<Group<SqlCommand, SqlQuery, unknown, SqlReply>, 'execute' | 'query' | 'events'>
+/** What a client needs of its group. */
+export interface SqlGroup {
+  execute(command: SqlCommand): Promise<{ readonly reply: SqlReply }>
+  query(query: SqlQuery, options?: { consistency: 'weak' }): Promise<{ readonly result: unknown; readonly index: number }>
+  close(): Promise<void>
+}
+
+type SqlNode = Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: string }
+
+export const checkedIntMode = (mode: IntMode | undefined): IntMode =>
+  check.oneOf('intMode', mode ?? 'number', ['number', 'bigint', 'string'] as const)
 
 export const checkedMode = (mode: SqlMode | undefined): SqlMode => check.oneOf('mode', mode, SQL_MODES, { default: 'write' })
 
@@ -23,7 +33,7 @@ export function checkedList<Item>(statements: readonly Item[]): Item[] {
 /** Builds and sends the calls of one client and its transactions. */
 export class SqlCalls {
   readonly group: SqlGroup
-  readonly endpoint: Endpoint
+  readonly endpoint: SqlNode
   readonly intMode: IntMode
   readonly isMember: boolean
   readonly basis: MigrationBasis = new MigrationBasis()
@@ -35,7 +45,7 @@ export class SqlCalls {
   readonly #staying: Writer[] = []
   #writers = 0
 
-  constructor(group: SqlGroup, endpoint: Endpoint, intMode: IntMode, isMember: boolean) {
+  constructor(group: SqlGroup, endpoint: SqlNode, intMode: IntMode, isMember: boolean) {
     this.group = group
     this.endpoint = endpoint
     this.intMode = intMode
@@ -48,17 +58,24 @@ export class SqlCalls {
   }
 
   /** Checks the inputs, and gives each statement its time and seed. */
-  statements(inputs: readonly unknown[], mode: SqlMode | 'script'): Statement[] {
-    const now = Math.floor(this.endpoint.clock.now())
-    const given = checkedList(inputs).flatMap((input) => parseInput(input, mode === 'script'))
-    const statements = given.map(([sql, args]): Statement => [sql, args, now, this.#random(6)])
+  statements(inputs: readonly unknown[], mode: SqlMode, place: Place = 'batch'): Statement[] {
+    const statements = this.stamped(parseInputs(checkedList(inputs), place).flat())
     const write = mode === 'read' ? statements.findIndex((one) => !isRead(one) && !/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(one[0])) : -1
     if (write < 0) return statements
-    throw new SqlError(RESULT_CODES.READONLY, "attempt to write in the mode 'read'; use the mode 'write'", write)
+    const note = positionNote(statements[write]?.[0] ?? '', write, statements.length)
+    throw new SqlError(RESULT_CODES.READONLY, `attempt to write in the mode 'read'; use the mode 'write'${note}`, write)
+  }
+
+  stamped(given: readonly GivenStatement[]): Statement[] {
+    const now = Math.floor(this.endpoint.clock.now())
+    return given.map(([sql, args]): Statement => [sql, args, now, this.#random(6)])
   }
 
   send(command: SqlCommand): Promise<SqlReply> {
-    return this.group.execute(command).then(({ reply }) => reply, throwAsSql)
+    return this.group.execute(command).then(
+      ({ reply }) => reply,
+      (error: Error) => throwAsSql(error, sizeNote(command)),
+    )
   }
 
   /** Sends a command on which no outcome depends. `onEnd` learns whether it was lost for lack of a leader. */
@@ -113,9 +130,16 @@ export class SqlCalls {
   }
 }
 
-function throwAsSql(error: unknown): never {
+/** A dump can be too large although its text is not. */
+function sizeNote([type, , statements]: SqlCommand): string {
+  if (!Array.isArray(statements) || statements.length < 2) return ''
+  const note = `. It has ${statements.length} statements, and each takes about 50 bytes beside its text`
+  return type === 'script' || type === 'migrate' ? `${note}. ${RESTORE_ADVICE}` : note
+}
+
+function throwAsSql(error: unknown, noteOnSize = ''): never {
   const { code, errcode } = Object((error as Error).cause) as { code?: unknown; errcode?: number }
   if (code === 'EBADMSG' && MosaikError.is(error, 'ERR_HANDLER_FAILED')) throw new SqlError(errcode ?? RESULT_CODES.CORRUPT, error.message)
-  if (MosaikError.is(error, 'ERR_TOO_LARGE')) throw new SqlError(RESULT_CODES.TOOBIG, error.message)
+  if (MosaikError.is(error, 'ERR_TOO_LARGE')) throw new SqlError(RESULT_CODES.TOOBIG, error.message + noteOnSize)
   throw MosaikError.is(error, 'ERR_FULL') ? new SqlError(RESULT_CODES.FULL, error.message) : error
 }

@@ -1,9 +1,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { MosaikError, sleep } from '@mosaik/core'
 import { deadline } from '@mosaik/core/internal'
+import { withoutJournalTime } from '../logic/drizzle-journal.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+import { throwIfFailed } from '../logic/explanations.ts'
 import { emptyResult, resultSetsOf } from '../logic/result-sets.ts'
-import { checkSelfContained, fingerprintOf, isRead, NO_STATEMENT } from './statements.ts'
+import { checkSelfContained, fingerprintOf, isRead, NO_STATEMENT, parseInputs } from './statements.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
 import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
@@ -39,16 +41,20 @@ const clientClosed = (): SqlError =>
 
 export class SqlHandle implements SqlClient {
   readonly protocol = 'mosaik'
-  readonly group: SqlClient['group']
+  readonly #group: () => SqlClient['group']
   readonly #calls: SqlCalls
   readonly #turns: Turns
   /** The transactions that are open and not known to be evicted. Undefined while the client is closed. */
   #open: Set<OpenTransaction> | undefined = new Set()
 
-  constructor(group: SqlClient['group'], calls: SqlCalls) {
-    this.group = group
+  constructor(group: () => SqlClient['group'], calls: SqlCalls) {
+    this.#group = group
     this.#calls = calls
     this.#turns = new Turns(calls)
+  }
+
+  get group(): SqlClient['group'] {
+    return this.#group()
   }
 
   get closed(): boolean {
@@ -56,30 +62,34 @@ export class SqlHandle implements SqlClient {
   }
 
   async execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet> {
-    return (await this.batch([typeof statement === 'string' ? [statement, args] : statement]))[0] as SqlResultSet
+    const statements = this.#calls.statements([typeof statement === 'string' ? [statement, args] : statement], 'write', 'alone')
+    return (await this.#atomically(statements))[0] as SqlResultSet
   }
 
   async batch(inputs: readonly SqlStatement[], mode?: SqlMode): Promise<SqlResultSet[]> {
+    return await this.#atomically(this.#calls.statements(inputs, checkedMode(mode)), mode)
+  }
+
+  async #atomically(statements: readonly Statement[], mode?: SqlMode): Promise<SqlResultSet[]> {
     const { intMode } = this.#calls
-    const statements = this.#calls.statements(inputs, checkedMode(mode))
     const reply = await this.#run('write', statements, mode)
-    if (reply !== 'large') return resultSetsOf(reply as Outcome, intMode)
+    if (reply !== 'large') return resultSetsOf(reply as Outcome, statements, intMode)
     using transaction = await this.#begin('write')
-    const results = resultSetsOf(await transaction.run(statements), intMode)
+    const results = resultSetsOf(await transaction.run(statements), statements, intMode)
     await transaction.commit()
     return results
   }
 
   async executeMultiple(script: string): Promise<void> {
-    const { failure } = (await this.#run('script', this.#calls.statements([[script]], 'script'))) as Outcome
-    if (failure !== undefined) throw new SqlError(...failure)
+    const statements = this.#calls.statements([[script]], 'write', 'script')
+    throwIfFailed((await this.#run('script', statements)) as Outcome, statements, 'script')
   }
 
   async migrate(inputs: readonly SqlStatement[]): Promise<SqlResultSet[]> {
     if (this.closed) throw clientClosed()
     const calls = this.#calls
-    const scripts = checkedList(inputs).map((input) => calls.statements([input], 'script'))
-    const statements = scripts.flat()
+    const scripts = parseInputs(checkedList(inputs), 'script')
+    const statements = calls.stamped(scripts.flat()).map(withoutJournalTime)
     const fingerprints = statements.map(fingerprintOf)
     const since = calls.basis.sinceFor(fingerprints)
     let outcome: Outcome = { results: [] }
@@ -88,9 +98,10 @@ export class SqlHandle implements SqlClient {
     } finally {
       calls.basis.onFinished(fingerprints, since, outcome.migratedAt)
     }
+    throwIfFailed(outcome, statements, 'migration')
     let last = -1
     const results = scripts.map(({ length }) => outcome.results[(last += length)] ?? emptyResult())
-    return resultSetsOf({ ...outcome, results }, calls.intMode)
+    return resultSetsOf({ results }, statements, calls.intMode)
   }
 
   async transaction(mode?: SqlMode): Promise<SqlTransaction> {
@@ -121,7 +132,7 @@ export class SqlHandle implements SqlClient {
     await sleep(clock, 0) // the failed waiters send their commands
     const late = (): Error => new MosaikError('ERR_TIMEOUT', 'the SQL client closes before it has left the queue')
     await deadline(clock, LEAVE_MS, () => this.#calls.told(), late).catch((error: Error) => logger.debug('%s', error.message))
-    await this.group.close()
+    await this.#calls.group.close()
   }
 
   async #run(type: 'write' | 'script', statements: readonly Statement[], mode?: SqlMode): Promise<SqlReply> {

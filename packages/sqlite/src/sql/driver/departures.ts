@@ -1,5 +1,6 @@
 /** A member removes the places of nodes that have left or died, so that the other writers need not wait until those count as idle. */
-import { type PeerId, sleep, type WaitOptions } from '@mosaik/core'
+import { type Endpoint, type PeerId, sleep, type WaitOptions } from '@mosaik/core'
+import type { SqlClient } from '../types.ts'
 import type { SqlCalls } from './calls.ts'
 import { BEAT_MS } from './transaction.ts'
 
@@ -9,8 +10,12 @@ const RECONNECT_MS = BEAT_MS + 250
 type PeerEvents = (options: WaitOptions) => AsyncIterable<{ readonly type: string; readonly peerId?: PeerId }>
 
 /** Watches until the group has closed. */
-export function evictDeparted(calls: SqlCalls, peerEvents: PeerEvents): void {
-  const { endpoint, group } = calls
+export function evictDeparted(
+  calls: SqlCalls,
+  endpoint: Endpoint,
+  group: Pick<SqlClient['group'], 'events'>,
+  peerEvents: PeerEvents,
+): void {
   const ending = new AbortController()
   const { signal } = ending
   const report = (error: Error): void => endpoint.logger.debug('the places of departed SQL clients stay for now: %s', error.message)

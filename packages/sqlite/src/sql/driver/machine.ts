@@ -3,6 +3,7 @@ import type { Clock } from '@mosaik/core'
 import { timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, DiskStateMachine } from '@mosaik/raft'
 import type { GuardedConnection } from '../../driver/connection.ts'
+import type { DatabaseFile } from '../../driver/database-file.ts'
 import { MachineRunner } from '../../driver/machine-runner.ts'
 import { localTally, type RowTally } from '../../driver/rows.ts'
 import { type CommandTerms, traitsOf } from '../../logic/traits.ts'
@@ -40,9 +41,16 @@ export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, Sql
   })
 }
 
+/** What a member needs of a `MachineRunner`. */
+export interface MemberDatabase {
+  readonly queryClock: Clock | undefined
+  use<Result>(work: (files: { readonly current: Pick<DatabaseFile, 'connection' | 'openWriters'> }) => Result): Result
+  close(): void
+}
+
 /** Keeps what belongs to one member: the trial, and the queries that wait. */
-class SqlMember {
-  readonly #runner: MachineRunner
+export class SqlMember {
+  readonly #runner: MemberDatabase
   readonly #clock: Clock
   readonly #sleepers = new Set<() => void>()
   #state: SqlState | undefined
@@ -52,7 +60,7 @@ class SqlMember {
   /** The level and the limit of the last command. A trial has them too, as its commit will. */
   #terms: CommandTerms = {}
 
-  constructor(runner: MachineRunner, clock: Clock) {
+  constructor(runner: MemberDatabase, clock: Clock) {
     this.#runner = runner
     this.#clock = clock
   }

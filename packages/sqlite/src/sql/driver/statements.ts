@@ -5,6 +5,7 @@ import { isNamed } from '../../logic/parameters.ts'
 import {
   fillsNewObject,
   masked,
+  hasQuestionMark,
   parameterNames,
   scriptStepOf,
   splitStatements,
@@ -15,6 +16,8 @@ import {
 import { QUERY } from '../../logic/traits.ts'
 import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+import { positionNote } from '../logic/explanations.ts'
+import { clearsOwnTable, isDumpStep } from '../logic/ignored-statements.ts'
 
 /** Stands for a statement that is empty or ignored. */
 export const NO_STATEMENT = ''
@@ -23,6 +26,8 @@ const READ_SETTING = /(?:journal_mode|synchronous|auto_vacuum)$/i
 const EARLIER_WRITE = /\b(?:last_insert_rowid|changes)\s*\(\s*\)/i
 
 export type GivenStatement = readonly [sql: string, args: Statement[1]]
+/** Where a statement stands: `alone` in the client's `execute`, in a `batch` or a transaction, or in a `script` or a migration. */
+export type Place = 'alone' | 'batch' | 'script'
 
 const mistake = (message: string): SqlError => new SqlError(RESULT_CODES.ERROR, message)
 
@@ -33,23 +38,42 @@ export function isRead([sql]: Statement): boolean {
   return kind === 'read' || (kind === 'pragma' && !WRITING_PRAGMA.test(withoutLayout(sql)))
 }
 
-/** Returns the statements of one input, and at least one. Only a script may have several, BEGIN, or keys that are off. */
-export function parseInput(input: unknown, isScript: boolean): GivenStatement[] {
-  const given = Object(input) as { sql?: unknown; args?: unknown }
-  const [text, args] = (typeof input === 'string' ? [input] : Array.isArray(input) ? input : [given.sql, given.args]) as unknown[]
+/** Returns the statements of each input. An error names its input. */
+export function parseInputs(inputs: readonly unknown[], place: Place): GivenStatement[][] {
+  return inputs.map((input, index) => {
+    const given = Object(input) as { sql?: unknown; args?: unknown }
+    const [text, args] = (typeof input === 'string' ? [input] : Array.isArray(input) ? input : [given.sql, given.args]) as unknown[]
+    try {
+      return parseInput(text, args, place)
+    } catch (error) {
+      throw withNote(error as Error, positionNote(typeof text === 'string' ? text : typeof text, index, inputs.length))
+    }
+  })
+}
+
+function withNote(error: Error, note: string): Error {
+  const message = error.message + note
+  error.stack &&= error.stack.replace(error.message, () => message)
+  return Object.assign(error, { message })
+}
+
+/** Returns at least one statement. Only a script may have several, BEGIN, or keys that are off. */
+function parseInput(text: unknown, args: unknown, place: Place): GivenStatement[] {
   if (typeof text !== 'string') throw new TypeError(`the SQL of a statement is of the type ${typeof text}; give a string, or { sql, args }`)
   if (text.includes('\0')) throw mistake('the SQL has a NUL character; pass such a text as an argument')
   const texts = splitStatements(text.toWellFormed())
-  if (texts.length > 1 && (!isScript || Object.keys(args ?? []).length > 0))
+  if (texts.length > 1 && (place !== 'script' || Object.keys(args ?? []).length > 0))
     throw mistake(`the text has ${texts.length} statements; use batch() with one in each text, or executeMultiple()`)
-  return texts.length === 0 ? [[NO_STATEMENT, []]] : texts.map((sql) => [allowedText(sql, isScript), argumentsOf(sql, args ?? [])])
+  return texts.length === 0 ? [[NO_STATEMENT, []]] : texts.map((sql) => [allowedText(sql, place), argumentsOf(sql, args ?? [])])
 }
 
-function allowedText(sql: string, isScript: boolean): string {
+function allowedText(sql: string, place: Place): string {
+  if (clearsOwnTable(sql) || (place === 'script' && isDumpStep(sql))) return NO_STATEMENT
   const step = scriptStepOf(sql)
   if (step === 'tuning') return READ_SETTING.test(sql) ? sql : NO_STATEMENT
-  if (step === undefined || step === 'read keys' || isScript) return sql
-  if (step === 'keys on') return NO_STATEMENT
+  if (step === undefined || step === 'read keys' || place === 'script') return sql
+  // SQLite ignores the pragma within a transaction too.
+  if (step === 'keys on' || (step === 'keys off' && place === 'batch')) return NO_STATEMENT
   const instead = step === 'keys off' ? "the client's migrate() or executeMultiple()" : 'transaction(), with its commit() and rollback()'
   throw mistake(`${sql} is refused, because calls share no connection; use ${instead}`)
 }
@@ -89,7 +113,7 @@ function argumentsOf(sql: string, args: unknown): Statement[1] {
   const { length } = isList ? args : names
   if (length > MAX_PARAMETERS) throw mistake(`too many SQL variables: ${length}; give at most ${MAX_PARAMETERS} to one statement`)
   if (isList && (length === 0 || length !== names.length)) return Array.from(args, (value, i) => parameterOf(i + 1, value))
-  if (length === 0 && sql.includes('?') && Object.keys(args).length > 0)
+  if (length === 0 && Object.keys(args).length > 0 && hasQuestionMark(sql))
     throw new TypeError('the statement has no named parameters; give args as a list')
   const keyOf = (name: string): string => (Object.hasOwn(args, name) ? name : name.slice(1))
   return length === 0

@@ -2,6 +2,7 @@ import { cbor, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
 import { timeSlice } from '@mosaik/core/internal'
 import { splitStatements } from '../../logic/sql-text.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
+import { throwIfFailed } from '../logic/explanations.ts'
 import { resultSetsOf } from '../logic/result-sets.ts'
 import { isRead } from './statements.ts'
 import type { SqlArguments, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
@@ -56,12 +57,14 @@ export class OpenTransaction implements SqlTransaction {
   }
 
   async batch(inputs: readonly SqlStatement[]): Promise<SqlResultSet[]> {
-    return resultSetsOf(await this.run(this.#calls.statements(inputs, this.#mode)), this.#calls.intMode)
+    const statements = this.#calls.statements(inputs, this.#mode)
+    return resultSetsOf(await this.run(statements), statements, this.#calls.intMode)
   }
 
   async executeMultiple(script: string): Promise<void> {
     if (typeof script !== 'string') throw new TypeError(`the script is of the type ${typeof script}; give a string`)
-    resultSetsOf(await this.run(this.#calls.statements(splitStatements(script), this.#mode)), 'bigint')
+    const statements = this.#calls.statements(splitStatements(script), this.#mode)
+    throwIfFailed(await this.run(statements), statements, 'batch')
   }
 
   run(statements: readonly Statement[]): Promise<Outcome> {

@@ -1,15 +1,15 @@
 import type { SqlOptions, SqlResultSet, SqlRow, SqlValue } from '../types.ts'
-import type { Outcome, ResultCell, StatementResult } from '../wire/messages.ts'
-import { SqlError } from './errors.ts'
+import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
+import { throwIfFailed } from './explanations.ts'
 
 export type IntMode = NonNullable<SqlOptions['intMode']>
 
 export const emptyResult = (): StatementResult => [[], [], [], 0, null]
 
-/** Returns the results in libSQL's form, or throws the failure. */
-export function resultSetsOf({ results, failure }: Outcome, intMode: IntMode): SqlResultSet[] {
-  if (failure !== undefined) throw new SqlError(...failure)
-  return results.map((result) => new ResultSet(result, intMode))
+/** Returns the results of a batch in libSQL's form, or throws its failure. */
+export function resultSetsOf(outcome: Outcome, statements: readonly Statement[], intMode: IntMode): SqlResultSet[] {
+  throwIfFailed(outcome, statements, 'batch')
+  return outcome.results.map((result) => new ResultSet(result, intMode))
 }
 
 class ResultSet implements SqlResultSet {

@@ -1,0 +1,68 @@
+import { cbor, type Clock, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
+import { closedError, timeSlice } from '@mosaik/core/internal'
+import type { ApplyContext } from '@mosaik/raft'
+import { GuardedConnection } from '../driver/connection.ts'
+import { OWN_TABLE } from '../driver/database-file.ts'
+import { guardFunctions } from '../driver/row-errors.ts'
+import { localTally } from '../driver/rows.ts'
+import { sqlite } from '../driver/runtime.ts'
+import type { SqlGroup } from '../sql/driver/calls.ts'
+import { type MemberDatabase, SqlMember } from '../sql/driver/machine.ts'
+import type { SqlCommand, SqlQuery, SqlReply } from '../sql/wire/messages.ts'
+
+/** Takes the place of a group: it applies each command at once, to one member whose database is in memory. */
+export class MemoryGroup implements SqlGroup {
+  readonly #clock: Clock
+  readonly #member: SqlMember
+  #index = 0
+  #lastTurn: Promise<void> = Promise.resolve()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#member = new SqlMember(memoryDatabase(clock), clock)
+  }
+
+  async execute(command: SqlCommand): Promise<{ reply: SqlReply }> {
+    if (cbor().encode(command).length > MAX_MESSAGE_BYTES)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `the command has more than ${MAX_MESSAGE_BYTES} encoded bytes; split the data over several calls`,
+      )
+    await this.#turn()
+    return { reply: this.#member.apply(command, { index: ++this.#index, now: Math.floor(this.#clock.now()) } as ApplyContext) }
+  }
+
+  async query(query: SqlQuery): Promise<{ result: unknown; index: number }> {
+    await this.#turn()
+    return { result: this.#member.query(query, localTally()), index: this.#index }
+  }
+
+  async close(): Promise<void> {
+    this.#member.close()
+  }
+
+  /** Calls keep their order, and a program that polls the database does not starve the event loop. */
+  #turn(): Promise<void> {
+    const slice = timeSlice(this.#clock)
+    return (this.#lastTurn = this.#lastTurn.then(() => (slice.isOver ? slice.next() : undefined)))
+  }
+}
+
+/** Like a member's file, the database is always in a transaction. */
+function memoryDatabase(clock: Clock): MemberDatabase {
+  const db = new sqlite.DatabaseSync(':memory:', { defensive: true, readBigInts: true })
+  db.exec(OWN_TABLE)
+  guardFunctions(db)
+  const current = { connection: new GuardedConnection(db, ':memory:'), openWriters: () => undefined }
+  db.exec('BEGIN IMMEDIATE')
+  return {
+    queryClock: clock, // so that reads follow a test's fake `Date`, as writes do
+    use(work) {
+      if (!db.isOpen) throw closedError('the test database')
+      return work({ current })
+    },
+    close() {
+      if (db.isOpen) db.close()
+    },
+  }
+}
