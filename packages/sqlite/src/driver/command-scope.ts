@@ -2,11 +2,14 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { KeyNeed } from '../logic/key-clauses.ts'
 import { quotedName, type ScriptStep } from '../logic/sql-text.ts'
 import type { Traits } from '../logic/traits.ts'
-import { hideKeys, reloadSchema, showKeys } from './foreign-keys.ts'
+import { hideKeys, showKeys, takeViolations } from './foreign-keys.ts'
 import type { FullVolumes } from './full-volumes.ts'
 import type { AgreedValues } from './functions.ts'
-import { refused } from './refusals.ts'
+import { refused, untilUpgrade } from './refusals.ts'
+import { pragmaNumber } from './runtime.ts'
+import { reloadSchema, textsWithSingleQuotes, writeSchemaTexts } from './schema-text.ts'
 
+const CONSTRAINT_FOREIGNKEY = 787
 const TEMPORARY_OBJECTS = `SELECT type, name FROM sqlite_temp_schema WHERE type != 'index'
   AND name NOT IN ('_mosaik_rows', '_mosaik_tally', '_mosaik_reset') ORDER BY rowid DESC`
 
@@ -18,6 +21,8 @@ export interface ScopeHost {
   readonly db: DatabaseSync
   /** Drops all that was derived from the schema. */
   forgetSchema(): void
+  /** Whether the schema may have a deferred key. */
+  hasDeferredKeys(): boolean
   /** Ends the running statements, whose iterators continue from memory. */
   readAhead(): void
 }
@@ -42,8 +47,12 @@ export class CommandScope {
   /** An error that undoes the command, even if the user's code catches it. */
   doom: Error | undefined
   areKeysOff = false
+  /** Whether it stands for a batch or a transaction, and not for a script whose statements SQLite would commit one by one. */
+  isOneTransaction = false
   readonly #host: ScopeHost
   #hasBegun = false
+  /** Whether `defer_foreign_keys` was switched on since the script's BEGIN. */
+  #defersSinceBegin = false
   /** `PRAGMA foreign_keys` does nothing within a transaction, so the keys are hidden in the schema's text instead. */
   #keys: 'shown' | 'hidden' | 'mixed' = 'shown'
 
@@ -59,6 +68,7 @@ export class CommandScope {
     const { db } = this.#host
     if (step === 'begin') {
       if (this.#hasBegun) throw sqliteError('cannot start a transaction within a transaction', 1)
+      this.#checkAtBoundary()
       db.exec('SAVEPOINT _mosaik_script')
       this.#hasBegun = true
     } else if (step === 'rollback') {
@@ -68,10 +78,52 @@ export class CommandScope {
       this.onUndone()
       this.carryOut('commit')
     } else if (step === 'commit' && this.#hasBegun) {
+      this.#checkAtBoundary()
       this.#hasBegun = false
       db.exec('RELEASE _mosaik_script')
     } else if ((step === 'keys off' || step === 'keys on') && !this.#hasBegun) this.areKeysOff = step === 'keys off'
     return step === 'read keys' ? `SELECT ${Number(!this.areKeysOff)} AS foreign_keys` : 'SELECT 1 WHERE 0'
+  }
+
+  /** Throws if a COMMIT would fail for a deferred key. It ends `defer_foreign_keys`. */
+  checkDeferredKeys(): void {
+    if ((this.#host.hasDeferredKeys() || this.defersKeys) && takeViolations(this.#host.db))
+      throw sqliteError('FOREIGN KEY constraint failed', CONSTRAINT_FOREIGNKEY)
+  }
+
+  /** Checks the keys at a script's BEGIN or COMMIT, so that a later transaction cannot forget their violations. */
+  #checkAtBoundary(): void {
+    this.#defersSinceBegin = false
+    if (!this.traits.keepsViolations) return
+    const { db } = this.#host
+    this.#host.readAhead() // the check would end running statements, and members need not all make it
+    const isDeferring = this.defersKeys && pragmaNumber(db, 'defer_foreign_keys') === 1
+    this.orDoom(() => this.checkDeferredKeys())
+    if (isDeferring) db.exec('PRAGMA defer_foreign_keys = ON')
+  }
+
+  /** Returns whether `defer_foreign_keys` may be set. Switching it off forgets the violations, which only their own transaction may do. */
+  admitsDeferral(value: 'on' | 'off'): boolean {
+    this.#defersSinceBegin ||= value === 'on' && this.#hasBegun
+    return value === 'on' || !this.traits.keepsViolations || this.isOneTransaction || this.#defersSinceBegin
+  }
+
+  /** Corrects the strings in double quotes of an imported schema, after `error` was about such quotes. Returns whether it has any. */
+  correctQuotes(error: Error): boolean {
+    if (!this.traits.actsAsConnection || this.doom !== undefined) return false
+    const texts = textsWithSingleQuotes(this.#host.db)
+    if (texts.length === 0) return false
+    if (!this.traits.migratesOldSchemas) throw untilUpgrade('0.11', error)
+    this.beforeSchemaEdit()
+    this.orDoom((db) => writeSchemaTexts(db, texts))
+    return true
+  }
+
+  /** Must precede a change of the schema's text. */
+  beforeSchemaEdit(): void {
+    this.#host.readAhead()
+    this.hasEditedSchema = true
+    this.#host.forgetSchema()
   }
 
   /** Hides or shows the keys for the next statement. Returns whether that has changed the schema. */
@@ -82,10 +134,8 @@ export class CommandScope {
       if (this.#keys === 'shown') this.#keys = 'mixed'
     }
     if (wanted === 'adds' || wanted === 'either' || wanted === this.#keys) return false
-    this.#host.readAhead()
-    this.hasEditedSchema = true
-    this.#host.forgetSchema()
-    this.orDoom(wanted === 'hidden' ? hideKeys : showKeys)
+    this.beforeSchemaEdit()
+    this.orDoom((db) => (wanted === 'hidden' ? hideKeys(db, this.traits) : showKeys(db)))
     this.#keys = wanted
     return true
   }

@@ -12,11 +12,17 @@ const READING_ACTIONS = new Set(
   (['SELECT', 'READ', 'FUNCTION', 'RECURSIVE', 'PRAGMA'] as const).map((name) => sqlite.constants[`SQLITE_${name}`]),
 )
 
+const KEY_SOURCE = /^(?:pragma_foreign_key_(?:check|list)\.|sqlite_(?:master|schema)\.sql$)/i
+
 /** What the authorizer has seen of a statement, with its triggers and the actions of its keys. */
 export interface Footprint {
   /** The tables that it writes, and whether it does so outside a trigger. */
   readonly written: Map<string, boolean>
+  /** Those of them whose rows it updates or deletes. */
+  readonly changed: Set<string>
   readonly writtenTemp: Set<string>
+  /** Whether it reads the foreign keys, or the text of the schema. */
+  readsKeys: boolean
   readonly dropped: string[]
   /** The codes of all actions. */
   readonly actions: Set<number>
@@ -76,6 +82,8 @@ export class StatementCompiler {
   compile(text: string): Footprint & { readonly statement: StatementSync } {
     const footprint: Footprint = (this.#footprint = {
       written: new Map(),
+      changed: new Set(),
+      readsKeys: false,
       writtenTemp: new Set(),
       dropped: [],
       actions: new Set(),
@@ -118,7 +126,10 @@ export class StatementCompiler {
 
   putBack(sql: string, compiled: CompiledStatement): void {
     const { kind, changesStatistics = false } = compiled
-    if (kind === 'schema' || kind === 'pragma' || changesStatistics || sql.length > MAX_CACHED_LENGTH) return finalize(compiled.statement)
+    // Whether a write may see the keys is judged when it is compiled.
+    const seesKeys = kind === 'write' && compiled.keyNeed === 'shown'
+    if (kind === 'schema' || kind === 'pragma' || seesKeys || changesStatistics || sql.length > MAX_CACHED_LENGTH)
+      return finalize(compiled.statement)
     shrink(this.#cache.set(sql, compiled), MAX_CACHED_STATEMENTS)
   }
 
@@ -127,11 +138,13 @@ export class StatementCompiler {
   }
 
   #judge(action: number, names: (string | null)[]): Error | undefined {
-    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_DROP_TABLE, SQLITE_PRAGMA } = sqlite.constants
-    const [first, , schema, trigger] = names
+    const { SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_READ, SQLITE_DROP_TABLE, SQLITE_PRAGMA } = sqlite.constants
+    const [first, second, schema, trigger] = names
     const name = `${first}`
     const footprint = this.#footprint
     footprint?.actions.add(action)
+    if (footprint !== undefined && action === SQLITE_READ) footprint.readsKeys ||= KEY_SOURCE.test(`${name}.${second}`)
+    if (schema !== 'temp' && (action === SQLITE_UPDATE || action === SQLITE_DELETE)) footprint?.changed.add(name)
     if (action === SQLITE_DROP_TABLE) footprint?.dropped.push(name)
     if (action === SQLITE_INSERT || action === SQLITE_UPDATE || action === SQLITE_DELETE) {
       if (schema === 'temp') footprint?.writtenTemp.add(name)

@@ -2,18 +2,17 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { assert } from '@mosaik/core/internal'
 import { type CommandTerms, QUERY, traitsOf } from '../logic/traits.ts'
 import { ChangeDigest } from './change-digest.ts'
-import { CommandScope, type ScopeHost, sqliteError } from './command-scope.ts'
+import { CommandScope, type ScopeHost } from './command-scope.ts'
 import { StatementCompiler } from './compiler.ts'
 import { Failures } from './failures.ts'
-import { deferKeys, reloadSchema, takeViolations } from './foreign-keys.ts'
+import { deferKeys } from './foreign-keys.ts'
 import { FullVolumes } from './full-volumes.ts'
 import { ReplacedFunctions } from './functions.ts'
 import { lastIdRefusal } from './last-id.ts'
 import { addAdvice, tooManyRows } from './refusals.ts'
+import { reloadSchema } from './schema-text.ts'
 import { StatementPreparer } from './statement-preparer.ts'
 import { StatementRunner } from './statement-runner.ts'
-
-const CONSTRAINT_FOREIGNKEY = 787
 
 /** Begins and ends commands, queries and trials within a database's open transaction, which they can neither end nor leave. */
 export class GuardedConnection {
@@ -45,6 +44,7 @@ export class GuardedConnection {
     this.#host = {
       db,
       forgetSchema: () => this.#preparer.forgetSchema(this.statements.scope),
+      hasDeferredKeys: () => this.#preparer.hasDeferredKeys,
       readAhead: () => this.statements.readAhead(),
     }
     db.function('_mosaik_last_id', (table) => {
@@ -118,6 +118,7 @@ export class GuardedConnection {
   beginTrial(terms: CommandTerms): void {
     this.#trial = this.failures.orFail(() => this.#open(terms))
     this.#trial.isTrial = true
+    this.#trial.isOneTransaction = true
   }
 
   /** Reads or writes within the trial. A failed write ends it, because it may leave rows or another `changes()` behind. */
@@ -156,6 +157,11 @@ export class GuardedConnection {
     if (this.statements.scope !== undefined) this.statements.scope.agreed = { now, seed: () => seed, streams: 0 }
   }
 
+  /** See `CommandScope.isOneTransaction`. */
+  markAsTransaction(): void {
+    if (this.statements.scope !== undefined) this.statements.scope.isOneTransaction = true
+  }
+
   /** Runs several commands, and undoes them all unless `stands` accepts the result. */
   together<Result>(work: () => Result, stands: (result: Result) => boolean): Result {
     this.endTrial()
@@ -184,8 +190,7 @@ export class GuardedConnection {
   /** Does for a command what a COMMIT and the end of a connection would do. */
   #finish(scope: CommandScope): void {
     scope.end()
-    if ((this.#preparer.hasDeferredKeys || scope.defersKeys) && takeViolations(this.#db))
-      throw sqliteError('FOREIGN KEY constraint failed', CONSTRAINT_FOREIGNKEY)
+    scope.checkDeferredKeys()
     this.changes.settle(scope.checksum)
     scope.room?.checkEnd(this.changes.growth)
   }

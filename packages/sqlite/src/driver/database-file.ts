@@ -5,7 +5,7 @@ import { GuardedConnection } from './connection.ts'
 import { readAt, withFile } from './files.ts'
 import { PageView } from './page-view.ts'
 import { guardFunctions } from './row-errors.ts'
-import { sqlite } from './runtime.ts'
+import { pragmaNumber, sqlite } from './runtime.ts'
 
 const SETTINGS = `PRAGMA synchronous = FULL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;
   PRAGMA cache_size = -${CACHE_BYTES / 1_024}; PRAGMA temp.auto_vacuum = FULL`
@@ -20,8 +20,6 @@ const FRAME_HEADER_BYTES = 24
 
 /** Reads the salt, which changes whenever the log starts again at its first frame. */
 const walSalt = (wal: number): bigint => readAt(wal, 16, 8).readBigUInt64BE()
-
-export const pragmaNumber = (db: DatabaseSync, name: string): number => Number(db.prepare(`PRAGMA ${name}`).get()?.[name])
 
 export function storedNote(db: DatabaseSync): Uint8Array | undefined {
   if (db.prepare("SELECT 1 FROM sqlite_schema WHERE name = '_mosaik'").get() === undefined) return undefined

@@ -1,46 +1,80 @@
 /** Foreign keys within a transaction that spans many commands. SQLite can neither switch them off there, nor check deferred ones. */
 import type { DatabaseSync } from 'node:sqlite'
 import { HIDDEN_MARK, withDeferredKeys, withHiddenKeys, withShownKeys } from '../logic/key-clauses.ts'
-import { refused } from './refusals.ts'
+import { quotedName } from '../logic/sql-text.ts'
+import { unquotedName } from '../logic/statement-targets.ts'
+import type { Traits } from '../logic/traits.ts'
+import { refused, untilUpgrade } from './refusals.ts'
 import { finalize, scratchDatabase, sqlite } from './runtime.ts'
+import { type SchemaText, writeSchemaTexts } from './schema-text.ts'
 
 const TABLES = "SELECT rowid, name, sql FROM main.sqlite_schema WHERE type = 'table' AND rootpage > 0 AND sql LIKE ?"
 const HAS_KEY = "SELECT 1 FROM pragma_foreign_key_list(?, 'main')"
+const KEYS = `SELECT lower(child.name) AS child, lower(reference."table") AS parent
+  FROM main.sqlite_schema AS child, pragma_foreign_key_list(child.name, 'main') AS reference WHERE child.type = 'table' ORDER BY 1, 2`
 
-/** Makes SQLite read the schema and the statistics again. The savepoint makes FTS5 write what it holds in memory first. */
-export function reloadSchema(db: DatabaseSync): void {
-  db.exec('SAVEPOINT _mosaik_reload; RELEASE _mosaik_reload; PRAGMA writable_schema = RESET')
+interface StoredTable extends SchemaText {
+  readonly name: string
 }
 
-export const hideKeys = (db: DatabaseSync): void => rewriteKeys(db, 'references', withHiddenKeys, false)
-export const showKeys = (db: DatabaseSync): void => rewriteKeys(db, HIDDEN_MARK, withShownKeys, true)
-/** Gives back the deferred keys that a restore has made immediate. */
-export const deferKeys = (db: DatabaseSync): void => rewriteKeys(db, '/*_mosaik*/', withDeferredKeys, undefined)
-
-/**
- * Changes the tables whose text contains `word`, as https://sqlite.org/lang_altertable.html#otheralter allows for constraints.
- * Throws unless SQLite then finds keys in all of them, or in none, as `haveKeys` says.
- */
-function rewriteKeys(db: DatabaseSync, word: string, change: (sql: string) => string, haveKeys: boolean | undefined): void {
-  const tables = db.prepare(TABLES).all(`%${word}%`) as { rowid: bigint; name: string; sql: string }[]
-  if (tables.length === 0) return
-  const changed = tables.map(({ rowid, sql }) => ({ rowid, sql: change(sql) }))
-  // SQLite would report a wrong text in the schema as a damaged file.
-  if (haveKeys === false) for (const { sql } of changed) finalize(scratchDatabase().prepare(sql))
-  db.enableDefensive(false)
-  try {
-    db.exec('PRAGMA writable_schema = ON')
-    const update = db.prepare('UPDATE main.sqlite_schema SET sql = :sql WHERE rowid = :rowid')
-    for (const table of changed) update.run(table)
-  } finally {
-    db.enableDefensive(true)
+export function hideKeys(db: DatabaseSync, { migratesOldSchemas }: Traits): void {
+  const tables = tablesWith(db, 'references').filter(({ sql }) => !migratesOldSchemas || withHiddenKeys(sql) !== sql)
+  for (const { sql } of tables) {
+    // An imported table may need double quotes, a function or a collation that a new one would be refused for.
+    const error = compileError(withHiddenKeys(sql))
+    if (error === undefined) continue
+    if (error.message !== compileError(sql)?.message) throw error
+    if (!migratesOldSchemas) throw untilUpgrade('0.11', error)
   }
-  reloadSchema(db)
+  rewriteKeys(db, tables, withHiddenKeys, false)
+}
+
+export const showKeys = (db: DatabaseSync): void => rewriteKeys(db, tablesWith(db, HIDDEN_MARK), withShownKeys, true)
+/** Gives back the deferred keys that a restore has made immediate. */
+export const deferKeys = (db: DatabaseSync): void => rewriteKeys(db, tablesWith(db, '/*_mosaik*/'), withDeferredKeys, undefined)
+
+const tablesWith = (db: DatabaseSync, word: string): StoredTable[] => db.prepare(TABLES).all(`%${word}%`) as unknown as StoredTable[]
+
+function compileError(sql: string): Error | undefined {
+  try {
+    finalize(scratchDatabase().prepare(sql))
+    return undefined
+  } catch (error) {
+    return error as Error
+  }
+}
+
+/** Changes the texts of tables. Throws unless SQLite then finds keys in all of them, or in none, as `haveKeys` says. */
+function rewriteKeys(
+  db: DatabaseSync,
+  tables: readonly StoredTable[],
+  change: (sql: string) => string,
+  haveKeys: boolean | undefined,
+): void {
+  if (tables.length === 0) return
+  writeSchemaTexts(
+    db,
+    tables.map(({ rowid, sql }) => ({ rowid, sql: change(sql) })),
+  )
   if (haveKeys === undefined) return
   const hasKey = db.prepare(HAS_KEY)
   const wrong = tables.find(({ name }) => (hasKey.get(name) !== undefined) !== haveKeys)
   if (wrong !== undefined)
     throw refused('PRAGMA foreign_keys = OFF', `Mosaik cannot read the keys of the table ${wrong.name}; leave them on`)
+}
+
+/** Throws for a write that reads the keys while they are off, if showing them would also run their ON DELETE or ON UPDATE actions. */
+export function checkWriteWithShownKeys(db: DatabaseSync, written: Iterable<string>, changed: Iterable<string>): void {
+  const [writes, changes] = [written, changed].map((tables) => new Set(Array.from(tables, (name) => unquotedName(quotedName(name)))))
+  const keys = db.prepare(KEYS).all() as { child: string; parent: string }[]
+  const key = keys.find(
+    ({ child, parent }) => changes?.has(parent) === true || (writes?.has(parent) === true && changes?.has(child) === true),
+  )
+  if (key === undefined) return
+  throw refused(
+    `a write to ${key.parent} that reads pragma_foreign_key_check, pragma_foreign_key_list or the schema's text`,
+    'foreign keys are off, and another table refers to that one; collect the rows with CREATE TEMP TABLE … AS SELECT first',
+  )
 }
 
 /**

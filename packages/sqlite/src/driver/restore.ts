@@ -4,10 +4,10 @@ import { pathToFileURL } from 'node:url'
 import { MosaikError } from '@mosaik/core'
 import { withImmediateKeys } from '../logic/key-clauses.ts'
 import { withoutRollbacks } from '../logic/sql-text.ts'
-import { hasWriters, pragmaNumber, storedNote } from './database-file.ts'
+import { hasWriters, storedNote } from './database-file.ts'
 import { appendInSteps, fileBytes, readAt, withFile } from './files.ts'
 import { checkFile, checkPages } from './page-check.ts'
-import { sqlite } from './runtime.ts'
+import { pragmaNumber, sqlite } from './runtime.ts'
 
 /** Size up to which a backup is checked and copied synchronously, as virtual time needs it. */
 const SMALL_BYTES = 8 * 2 ** 20

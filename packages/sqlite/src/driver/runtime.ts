@@ -74,3 +74,5 @@ export function programOf(db: NodeSqlite.DatabaseSync, sql: string): string[][] 
   finalize(explained)
   return program
 }
+
+export const pragmaNumber = (db: NodeSqlite.DatabaseSync, name: string): number => Number(db.prepare(`PRAGMA ${name}`).get()?.[name])

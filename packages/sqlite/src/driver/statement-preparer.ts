@@ -1,7 +1,9 @@
 import type { DatabaseSync } from 'node:sqlite'
-import { hasDeferredKey, HIDDEN_MARK, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
+import { type ColumnChange, columnChangeOf } from '../logic/column-change.ts'
+import { deferralOf, hasDeferredKey, HIDDEN_MARK, type KeyNeed, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
 import {
   fillsNewObject,
+  isTableFromQuery,
   masked,
   scriptStepOf,
   splitStatements,
@@ -10,17 +12,21 @@ import {
   withoutParameters,
   withoutRollbacks,
 } from '../logic/sql-text.ts'
+import { changeColumn, planColumnChange } from './alter-column.ts'
 import type { ChangeDigest } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, Footprint, StatementCompiler } from './compiler.ts'
 import type { Failures } from './failures.ts'
-import { countsViolations } from './foreign-keys.ts'
+import { checkWriteWithShownKeys, countsViolations } from './foreign-keys.ts'
 import type { ReplacedFunctions } from './functions.ts'
 import { lastIdQueries } from './last-id.ts'
 import { checkDrop, checkRename, refused, untilUpgrade, writeInQuery } from './refusals.ts'
 import { finalize, programOf, sqlite } from './runtime.ts'
 
 const DROPS = new Set([sqlite.constants.SQLITE_DROP_TABLE, sqlite.constants.SQLITE_DROP_VTABLE, sqlite.constants.SQLITE_DROP_INDEX])
+
+/** Takes the place of a statement that Mosaik has carried out or ignored. */
+const NOTHING = 'SELECT 1 WHERE 0'
 
 export interface ConnectionParts {
   readonly db: DatabaseSync
@@ -64,7 +70,29 @@ export class StatementPreparer {
     }
     const kind = statementKind(text, traits)
     if (scope === undefined) return this.#compileQuery(text, kind, isRunning())
-    return traits.actsAsConnection ? this.#compileCommand(scope, text, kind) : this.#compilePlain(scope, text, kind)
+    const change = columnChangeOf(text)
+    if (change !== undefined && traits.altersColumns) return this.#alterColumn(scope, change)
+    try {
+      return traits.actsAsConnection ? this.#compileCommand(scope, text, kind) : this.#compilePlain(scope, text, kind)
+    } catch (error) {
+      throw change === undefined ? error : untilUpgrade('0.11', error as Error)
+    }
+  }
+
+  #alterColumn(scope: CommandScope, change: ColumnChange): CompiledStatement {
+    checkMarks(change.definition)
+    scope.prepareKeys('shown')
+    const plan = planColumnChange(this.#db, change)
+    scope.beforeSchemaEdit()
+    // The authorizer judges the new definition, as part of a table that is never created.
+    finalize(this.#compileWatched(scope, plan.sql.replace(/^CREATE/i, 'CREATE TEMP'), 'schema').statement)
+    this.#hasDeferredKeys ||= hasDeferredKey(plan.sql)
+    if (this.#hasDeferredKeys) this.#needViolations()
+    // The check of the rows calls the functions of CHECK, indexes and generated columns.
+    changeColumn(this.#db, plan, (sql) => {
+      this.#functions.run = { traits: scope.traits, agreed: scope.agreed, pure: this.#functions.pureCallsOf(sql) }
+    })
+    return { statement: this.#db.prepare(NOTHING), kind: 'schema' }
   }
 
   #compileQuery(text: string, kind: StatementKind, isRunning: boolean): CompiledStatement {
@@ -86,22 +114,30 @@ export class StatementPreparer {
     }
   }
 
-  #compileCommand(scope: CommandScope, given: string, kind: StatementKind): CompiledStatement {
+  #compileCommand(scope: CommandScope, given: string, kind: StatementKind, needsKeys = false): CompiledStatement {
     const step = scriptStepOf(given)
     if (step !== undefined) return { statement: this.#db.prepare(scope.carryOut(step)), kind: 'pragma' }
-    if (kind === 'schema' && given.includes(HIDDEN_MARK)) throw refused(HIDDEN_MARK, 'such comments belong to Mosaik; remove it')
+    if (kind === 'schema') checkMarks(given)
     if (kind === 'schema' && scope.traits.refusesReservedRenames) checkRename(given)
     const scanned = withoutParameters(given, scope.traits)
-    const need = keyNeedOf(scanned, kind)
-    const keyNeed = scope.areKeysOff && need === 'adds' && this.#createsNothing(given) ? 'either' : need
+    const keyNeed = needsKeys ? 'shown' : this.#keyNeedOf(scope, given, kind)
     scope.prepareKeys(keyNeed)
     const text = scope.areKeysOff && keyNeed === 'adds' ? withHiddenKeys(given) : given
     // This pragma takes effect while it is compiled, even under EXPLAIN or before a syntax error.
     const defersKeys = /^(?:EXPLAIN|PRAGMA)\b[^]*defer_foreign_keys/i.test(text)
+    const deferral = defersKeys ? deferralOf(text) : undefined
+    if (deferral !== undefined && !scope.admitsDeferral(deferral)) return { statement: this.#db.prepare(NOTHING), kind: 'pragma' }
     scope.defersKeys ||= defersKeys
     // SQLite would not check a hidden key.
     if (text !== given) finalize(this.#compileWatched(scope, given, kind).statement)
-    const { statement, writesVirtualTable, written, writtenTemp, virtual, actions } = this.#compileWatched(scope, text, kind)
+    const compiled = this.#compileWatched(scope, text, kind)
+    const { statement, writesVirtualTable, written, writtenTemp, virtual, actions } = compiled
+    // Only the authorizer sees that a statement reads the keys through a view or a trigger.
+    if (scope.traits.findsKeyReaders && compiled.readsKeys && keyNeed !== 'shown' && (kind !== 'schema' || isTableFromQuery(scanned))) {
+      finalize(statement)
+      return this.#compileCommand(scope, given, kind, true)
+    }
+    if (needsKeys && kind === 'write' && scope.areKeysOff) checkWriteWithShownKeys(this.#db, written.keys(), compiled.changed)
     this.#hasDeferredKeys ||= kind === 'schema' && hasDeferredKey(scanned)
     scope.usesTemp ||= writtenTemp.size > 0
     if (defersKeys || this.#hasDeferredKeys) this.#needViolations()
@@ -123,6 +159,13 @@ export class StatementPreparer {
         lastIdQueries(this.#db, schema, table).map((sql) => ({ table, query: this.#db.prepare(sql) })),
       ),
     }
+  }
+
+  /** Judges by the text alone. */
+  #keyNeedOf(scope: CommandScope, text: string, kind: StatementKind): KeyNeed {
+    if (kind === 'write' && scope.traits.findsKeyReaders) return 'hidden'
+    const need = keyNeedOf(withoutParameters(text, scope.traits), kind)
+    return scope.areKeysOff && need === 'adds' && this.#createsNothing(text) ? 'either' : need
   }
 
   /** Whether a statement is a `CREATE … IF NOT EXISTS` of an existing object. It leaves valid all that was derived from the schema. */
@@ -175,4 +218,8 @@ export class StatementPreparer {
     this.#compiler.clear()
     this.#changes.unwatch()
   }
+}
+
+function checkMarks(text: string): void {
+  if (text.includes(HIDDEN_MARK)) throw refused(HIDDEN_MARK, 'such comments belong to Mosaik; remove it')
 }

@@ -5,12 +5,12 @@ import { type ChangeDigest, parametersChecksum } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, StatementCompiler } from './compiler.ts'
 import type { Failures } from './failures.ts'
-import { reloadSchema } from './foreign-keys.ts'
 import type { ReplacedFunctions, StatementRun } from './functions.ts'
 import { lastIdRefusal } from './last-id.ts'
 import { checkTemporaryTables } from './refusals.ts'
 import { collectRows, OpenRows, tallyFor } from './rows.ts'
 import { finalize } from './runtime.ts'
+import { isAboutDoubleQuotes, reloadSchema } from './schema-text.ts'
 import type { ConnectionParts, StatementPreparer } from './statement-preparer.ts'
 
 /** Runs the statements of the current command or query. */
@@ -41,6 +41,17 @@ export class StatementRunner {
 
   /** Passes the compiled form of `sql` to `use`, which runs it to its end with `parameters`. */
   execute<Result>(sql: string, parameters: unknown[], use: (statement: StatementSync, kind: StatementKind) => Result): Result {
+    try {
+      return this.#execute(sql, parameters, use)
+    } catch (error) {
+      // SQLite has found the quotes before the statement has changed anything. They may be those of an imported schema.
+      const { scope } = this
+      if (scope === undefined || !isAboutDoubleQuotes(error) || !this.attempt(() => scope.correctQuotes(error as Error))) throw error
+      return this.#execute(sql, parameters, use)
+    }
+  }
+
+  #execute<Result>(sql: string, parameters: unknown[], use: (statement: StatementSync, kind: StatementKind) => Result): Result {
     return this.attempt(() => {
       const scope = this.scope
       const compiled = this.#take(sql)

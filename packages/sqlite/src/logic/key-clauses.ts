@@ -1,5 +1,5 @@
 /** Edits the foreign keys in the text of a table. */
-import { masked, replaceLastWord, type StatementKind } from './sql-text.ts'
+import { masked, replaceLastWord, type StatementKind, withoutLayout } from './sql-text.ts'
 
 const DEFERRED_CLAUSE = /\b(DEFERRABLE\s+INITIALLY\s+)DEFERRED\b/gi
 const ONCE_DEFERRED = 'IMMEDIATE/*_mosaik*/'
@@ -31,6 +31,13 @@ export function withHiddenKeys(sql: string): string {
 }
 
 export const withShownKeys = (sql: string): string => sql.replace(HIDDEN_KEY, (_, hex: string) => Buffer.from(hex, 'hex').toString())
+
+/** Returns the value that a statement gives to `defer_foreign_keys`. SQLite takes an unknown word for off, even before a syntax error. */
+export function deferralOf(statement: string): 'on' | 'off' | undefined {
+  const value = /^(?:EXPLAIN(?:QUERYPLAN)?)?PRAGMA(?:\w+\.)?defer_foreign_keys[=(]([^]*)/i.exec(withoutLayout(statement))?.[1]
+  if (value === undefined) return undefined
+  return /^(?:on|yes|true|[1-9])\)?$/i.test(value) ? 'on' : 'off'
+}
 
 /** What a statement needs while keys are off: a schema with hidden or shown keys, or either. One that `adds` keys must hide those. */
 export type KeyNeed = 'hidden' | 'shown' | 'adds' | 'either'

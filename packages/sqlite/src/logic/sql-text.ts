@@ -98,3 +98,5 @@ export function scriptStepOf(statement: string): ScriptStep | undefined {
 export function fillsNewObject(statement: string): boolean {
   return /^CREATE\s+(?:(?:UNIQUE\s+)?INDEX|TABLE[^(]*\sAS)\b/i.test(masked(statement))
 }
+
+export const isTableFromQuery = (statement: string): boolean => /^CREATE\s+(?:TEMP\w*\s+)?TABLE\b[^(]*\bAS\b/i.test(masked(statement))

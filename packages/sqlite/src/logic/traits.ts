@@ -43,6 +43,14 @@ export interface Traits {
   readonly countsRecordedRows: boolean
   /** Whether full volumes allow creating an object that exists, and a few new rows in return for a dropped one. */
   readonly judgesGrowthBySchema: boolean
+  /** Whether libSQL's `ALTER COLUMN … TO` works. */
+  readonly altersColumns: boolean
+  /** Whether a schema can be changed although an imported part of it has strings in double quotes, or lacks a function or collation. */
+  readonly migratesOldSchemas: boolean
+  /** Whether every statement that reads the foreign keys sees them while they are off. */
+  readonly findsKeyReaders: boolean
+  /** Whether `defer_foreign_keys = OFF` forgets only the violations of its own transaction. */
+  readonly keepsViolations: boolean
 }
 
 /** Commands as in release 0.9. */
@@ -62,6 +70,10 @@ const BELOW_LEVEL_3: Traits = {
   skipsUntouchedKeys: false,
   countsRecordedRows: false,
   judgesGrowthBySchema: false,
+  altersColumns: false,
+  migratesOldSchemas: false,
+  findsKeyReaders: false,
+  keepsViolations: false,
 }
 
 /** Commands as in release 0.10. */
@@ -85,6 +97,10 @@ const LEVEL_4: Traits = {
   skipsUntouchedKeys: true,
   countsRecordedRows: true,
   judgesGrowthBySchema: true,
+  altersColumns: true,
+  migratesOldSchemas: true,
+  findsKeyReaders: true,
+  keepsViolations: true,
 }
 
 /** No outcome of a query is stored, so it has the newest rules. */

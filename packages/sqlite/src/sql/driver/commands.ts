@@ -47,6 +47,7 @@ function applyWrite({ connection, writers }: SqlState, command: WriteCommand, co
   writers.leave(writer)
   if (type !== 'migrate') {
     return atomically(connection, context, () => {
+      if (type !== 'script') connection.markAsTransaction()
       const outcome = runEach(statements, (one, tally) => runOne(connection, one, type === 'write' ? tally : undefined))
       if (type !== 'write' || outcome.failure !== undefined) return { ...outcome, results: [] }
       return isLarge(outcome) ? 'large' : outcome
