@@ -157,13 +157,34 @@ test('simulated nodes', async () => {
 })`
 const REQUIRES = `const { createNetwork, defineMap } = require('mosaik')\nconst { simWorld } = require('mosaik/testing')`
 
+const FAKE_TIMERS = `${IMPORTS.replace('defineMap', 'groupKey')}
+import { jest } from '@jest/globals'
+import { openSql } from 'mosaik/sqlite'
+import { openTestSql } from 'mosaik/sqlite/testing'
+beforeEach(() => jest.useFakeTimers())
+async function write(sql) {
+  await sql.execute('CREATE TABLE t (v)')
+  for (const tx of [sql.transaction(), sql.transaction()]) {
+    await (await tx).execute('INSERT INTO t VALUES (?)', [Uint8Array.of(7)])
+    await (await tx).commit()
+  }
+  expect((await sql.execute('SELECT v FROM t')).rows.map(({ v }) => [...new Uint8Array(v)])).toEqual([[7], [7]])
+}
+test('the test database', () => write(openTestSql()))
+test('a node with a data directory', async () => {
+  const network = await createNetwork('fake', { listen: [], dataDir: 'data-fake' })
+  await write(openSql(network, { key: groupKey('fake') }))
+  await network.close()
+})`
+
 function itRunsInJest(project: Project): void {
   it('Jest runs tests that import and tests that require', async () => {
     write(project, 'import.test.mjs', `${IMPORTS}\nimport { simWorld } from 'mosaik/testing'${JEST_TESTS}`)
     write(project, 'require.test.cjs', REQUIRES + JEST_TESTS)
+    write(project, 'fake.test.mjs', FAKE_TIMERS)
     // The platform check leaves data directories in this project.
     const flags = `--modulePathIgnorePatterns='<rootDir>/data-' ${JEST_FLAGS}`
-    expect(await runDocumented(project, 'NODE_OPTIONS=', flags)).toMatch(/^Tests: +4 passed, 4 total$/m)
+    expect(await runDocumented(project, 'NODE_OPTIONS=', flags)).toMatch(/^Tests: +6 passed, 6 total$/m)
   })
 }
 

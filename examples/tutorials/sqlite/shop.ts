@@ -14,7 +14,7 @@ const app = fastify()
 const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine', listen: ['127.0.0.1:0'] } as const)
 const network = await createNetwork('shop', { ...local, env: true, closeOnSignal: { drain: () => app.close() } })
 const client = openSql(network, { key: groupKey('shop key') })
-const db = drizzle(client)
+const db = drizzle({ client })
 await network.ready()
 await migrate(db, { migrationsFolder: join(import.meta.dirname, 'drizzle') })
 

@@ -6,8 +6,9 @@ import { integer, sqliteTable } from 'drizzle-orm/sqlite-core'
 import { Kysely, sql as raw } from 'kysely'
 import { Migrator } from 'kysely/migration'
 import { expect, it } from 'vitest'
+import { openTestSql } from '../../src/testing/index.ts'
 import { temporary } from '../support.ts'
-import { migrateFromFiles, migrateWithKysely } from './migrators.ts'
+import { migrateFromPrismaFiles, migrateWithKysely, rebuildWithKysely, resetTables } from './migrators.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
 const counter = sqliteTable('counter', { n: integer() })
@@ -58,7 +59,7 @@ it('names a write on the outer handle from within a transaction', () =>
 it.each(
   Object.entries({
     Drizzle: ({ sql }, migrationsFolder) => migrate(drizzle(sql), { migrationsFolder }),
-    files: ({ sql }, folder) => migrateFromFiles(sql, folder),
+    "Prisma's files": ({ sql }, folder) => migrateFromPrismaFiles(sql, folder),
     Kysely({ sql, network }, _, steps) {
       const getMigrations = async () => Object.fromEntries(steps.map((step, i) => [i, { up: (db) => raw.raw(step).execute(db) }]))
       return migrateWithKysely(network, new Migrator({ db: kysely(sql), provider: { getMigrations } }))
@@ -70,7 +71,10 @@ it.each(
     const folder = temporary()
     mkdirSync(`${folder}/meta`)
     for (const steps of [STEPS.slice(0, 2), STEPS, STEPS]) {
-      steps.forEach((step, i) => writeFileSync(`${folder}/${i}.sql`, `-- a step\n${step};\nSELECT 1;`))
+      for (const [i, step] of steps.entries()) {
+        mkdirSync(`${folder}/${i}`, { recursive: true })
+        for (const file of [`${i}.sql`, `${i}/migration.sql`]) writeFileSync(`${folder}/${file}`, `-- a step\n${step};\nSELECT 1;`)
+      }
       writeFileSync(`${folder}/meta/_journal.json`, JSON.stringify({ entries: steps.map((_, i) => ({ tag: i, when: i + 1 })) }))
       await Promise.all([...pods, ...pods].map((pod) => run(pod, folder, steps)))
     }
@@ -114,3 +118,13 @@ it('migrates with keys off whatever the pragmas say, and fails only for new viol
     expect(await codeOf(sql.execute('DELETE FROM p'))).toBe('SQLITE_CONSTRAINT')
     expect(await column(sql, 'SELECT id FROM child')).toEqual([1, 99])
   }))
+
+it("runs the manual's lines for a rebuild in Kysely and for a reset", async () => {
+  await using sql = openTestSql()
+  await sql.executeMultiple(`CREATE TABLE users (id INTEGER PRIMARY KEY, old); INSERT INTO users VALUES (1, 1);
+    CREATE TABLE counter (n REFERENCES users); INSERT INTO counter VALUES (1)`)
+  await rebuildWithKysely(sql, kysely(sql))
+  expect((await sql.execute('SELECT * FROM users, counter')).rows).toEqual([{ id: 1, n: 1 }])
+  await resetTables(sql, { users: sqliteTable('users', { id: integer() }), counter, other: {} })
+  expect(await column(sql, 'SELECT id FROM users UNION SELECT n FROM counter')).toEqual([])
+})
