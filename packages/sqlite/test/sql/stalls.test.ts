@@ -69,11 +69,13 @@ it('gives up the places of calls that an outage has failed', () =>
 it('stops once for a forgotten transaction, although its client keeps writing during the eviction', () =>
   withClients(1, async ({ a, clients: [x], wait, timed }) => {
     await begin(x)
-    const calls = [order(x), order(a)]
-    await wait(5_900)
-    for (let i = 0; i < 300; i++) await wait(1).then(() => calls.push(i % 10 === 0 ? order(x) : x.sql.execute(INSERT)))
-    expect(await timed(Promise.all(calls))).toBeLessThan(1_500)
-    expect(await column(a.sql, 'SELECT count(*) FROM t')).toEqual([302])
+    const calls = [order(x)]
+    await wait(100)
+    const [[head, beats]] = (await a.sql.group.query(['places', ''])).result
+    // These writers get their places after the eviction, but before their client learns of it.
+    calls.push(x.sql.group.execute(['evict', head, beats]), ...Array.from({ length: 10 }, () => order(x)))
+    expect(await timed(Promise.all(calls))).toBeLessThan(500)
+    expect(await column(a.sql, 'SELECT count(*) FROM t')).toEqual([11])
   }))
 
 it('refuses nobody early behind one long transaction', () =>
