@@ -1,7 +1,8 @@
 import { hasDurableVoters } from '../configuration.ts'
+import { LEVEL_OF_RELEASE } from '../level.ts'
 import { isOfLiveLineage } from '../membership/reachability.ts'
 import type { StateOffer } from '../messages.ts'
-import type { Peer } from '../peer.ts'
+import { isOlder, type Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { bindingOf } from './binding.ts'
@@ -132,11 +133,17 @@ export function setRefused(s: State, other: LineageId, isRefused: boolean): void
   s.mustSendHello = true
 }
 
-/** Forgets a refusal when its lineage is gone, or when this one has a leader that can merge. */
+/** Forgets a refusal when its lineage is gone, or when this one has a leader that can merge. Tells older members of those that stay. */
 export function reviewRefusals(s: State): void {
   for (const other of s.merge.refused) {
     const isPresent = s.peers.values().some(({ introduction }) => introduction?.lineage === other)
     if (!isPresent || (s.leader !== undefined && s.ended === undefined)) setRefused(s, other, false)
+  }
+  // Release 0.10 does not read `refuses`, and is not ready while a peer may join. It expects that of no peer that is leaving.
+  for (const peer of s.peers.values()) {
+    const other = peer.introduction?.lineage
+    if (other !== undefined && s.merge.refused.has(other) && isOlder(peer, LEVEL_OF_RELEASE['0.11']))
+      s.out.send(peer.id.peerId, { type: 'departure', isLeaving: true }, 'nothing')
   }
 }
 
