@@ -157,11 +157,11 @@ test('simulated nodes', async () => {
 })`
 const REQUIRES = `const { createNetwork, defineMap } = require('mosaik')\nconst { simWorld } = require('mosaik/testing')`
 
-const FAKE_TIMERS = `${IMPORTS.replace('defineMap', 'groupKey')}
-import { jest } from '@jest/globals'
-import { openSql } from 'mosaik/sqlite'
-import { openTestSql } from 'mosaik/sqlite/testing'
-beforeEach(() => jest.useFakeTimers())
+const FAKE_TIMERS = `import { jest } from '@jest/globals'
+jest.useFakeTimers()
+const { createNetwork, groupKey } = await import('mosaik')
+const { openSql } = await import('mosaik/sqlite')
+const { openTestSql } = await import('mosaik/sqlite/testing')
 async function write(sql) {
   await sql.execute('CREATE TABLE t (v)')
   for (const tx of [sql.transaction(), sql.transaction()]) {

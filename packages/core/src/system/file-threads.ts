@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import { runInThisContext } from 'node:vm'
 import type { Worker as Thread } from 'node:worker_threads'
 import { withoutContext } from '../async/context.ts'
 
@@ -7,8 +8,11 @@ type Name = 'open' | 'close' | 'read' | 'write' | 'fdatasync' | 'fsync' | 'ftrun
 /** Calls the function of `node:fs` with this name. */
 export type FileCall = <Result = void>(name: Name, ...args: unknown[]) => Promise<Result>
 
-// Jest's fake timers replace this function, and a lost tick would block a thread that all nodes share.
-const { nextTick } = process
+/**
+ * Jest's fake timers replace this function in their copy of `process`, possibly before this module loads. A lost tick would block a
+ * thread that all nodes share, so the function comes from the main context.
+ */
+const { nextTick } = (runInThisContext('globalThis.process') as typeof process | undefined) ?? process
 
 /** As many as libuv has by default. A further thread starts only when all are busy. */
 const MAX_THREADS = 4
