@@ -1,5 +1,5 @@
-import { cbor, type Clock, MAX_MESSAGE_BYTES, MosaikError } from '@mosaik/core'
-import { closedError, timeSlice } from '@mosaik/core/internal'
+import { cbor, type Clock, MAX_MESSAGE_BYTES, MosaikError, sleep } from '@mosaik/core'
+import { closedError } from '@mosaik/core/internal'
 import type { ApplyContext } from '@mosaik/raft'
 import { GuardedConnection } from '../driver/connection.ts'
 import { OWN_TABLE } from '../driver/database-file.ts'
@@ -10,11 +10,15 @@ import type { SqlGroup } from '../sql/driver/calls.ts'
 import { type MemberDatabase, SqlMember } from '../sql/driver/machine.ts'
 import type { SqlCommand, SqlQuery, SqlReply } from '../sql/wire/messages.ts'
 
+/** A program that polls the database must not starve the event loop. */
+const CALLS_PER_TURN = 1_024
+
 /** Takes the place of a group: it applies each command at once, to one member whose database is in memory. */
 export class MemoryGroup implements SqlGroup {
   readonly #clock: Clock
   readonly #member: SqlMember
   #index = 0
+  #calls = 0
   #lastTurn: Promise<void> = Promise.resolve()
 
   constructor(clock: Clock) {
@@ -41,10 +45,10 @@ export class MemoryGroup implements SqlGroup {
     this.#member.close()
   }
 
-  /** Calls keep their order, and a program that polls the database does not starve the event loop. */
+  /** Calls keep their order. Their number, and not the time, decides when the event loop runs, so that a test runs alike each time. */
   #turn(): Promise<void> {
-    const slice = timeSlice(this.#clock)
-    return (this.#lastTurn = this.#lastTurn.then(() => (slice.isOver ? slice.next() : undefined)))
+    if (++this.#calls % CALLS_PER_TURN === 0) this.#lastTurn = this.#lastTurn.then(() => sleep(this.#clock, 0))
+    return this.#lastTurn
   }
 }
 

@@ -55,3 +55,11 @@ it('lets transactions take turns under fake timers, and follows the fake date', 
   await Promise.all([increment(), increment(), sql.execute('UPDATE t SET n = n + 1')])
   expect(Array.from((await sql.execute('SELECT n, day, date() FROM t')).rows[0])).toEqual([3, '2001-02-03', '2001-02-03'])
 })
+
+it('lets the event loop run while a program polls it', async () => {
+  await using sql = openTestSql()
+  let hasTurned = false
+  setImmediate(() => (hasTurned = true))
+  for (let i = 0; i < 2_000; i++) await sql.execute('SELECT 1')
+  expect(hasTurned).toBe(true)
+})
