@@ -321,7 +321,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'found !== undefined && found.index <= state.commit',
     replacement: 'found !== undefined',
     invariant: 'committed-by-a-majority',
-    seed: 7402,
+    seed: 7405,
     from: FIRST_BAD_DAY_SEED,
   },
   {
@@ -338,8 +338,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/driver/apply/rules-trial.ts',
     find: 'if (error === undefined) return trial.settle(true)',
     replacement: 'if (trial.to > 0) return trial.settle(true)',
-    invariant: 'machines-keep-their-contract',
-    seed: 7408,
+    invariant: 'nobody-fails',
+    seed: 7419,
     from: FIRST_BAD_DAY_SEED,
   },
 ]
