@@ -268,7 +268,7 @@ describe('reader', () => {
 describe('close reasons on the wire', () => {
   it('are truncated at a character boundary, lose their control characters, and round-trip', () => {
     fc.assert(
-      fc.property(fc.nat(70_000), unicodeText({ maxLength: 90 }), anyText({ maxLength: 1500 }), (code, name, detail) => {
+      fc.property(fc.nat(70_000), unicodeText({ maxLength: 90 }), unicodeText({ maxLength: 1500 }), (code, name, detail) => {
         const reason = boundedReason({ code, name, detail })
         expect(Buffer.byteLength(reason.name)).toBeLessThanOrEqual(64)
         expect(Buffer.byteLength(reason.detail ?? '')).toBeLessThanOrEqual(1024)
