@@ -20,10 +20,16 @@ describeInLab('two nodes that connect through a relay', () => {
     const sites = Object.fromEntries([1, 2].flatMap((n) => KINDS.map((kind) => [`${kind}${n}`, kind])))
     await using lab = await makeLab({ relay: 'public', ...sites })
     const relay = await startRelay(lab)
-    const peers = await startBehind(lab, relay, Object.keys(sites))
-    const reachable = peers.filter((_, i) => ['cloud', 'docker'].includes(KINDS[i % KINDS.length]!))
-    const isReachable = (line: string): boolean => line.startsWith('this node is reachable at')
-    await Promise.all(reachable.map((peer) => peer.until('its public address', ({ lines }) => lines.some(isReachable))))
+    const peers: Peer[] = []
+    // The hosts start one at a time, because a dial-back has only 2 s. A port that misses it is not announced.
+    for (const [host, kind] of Object.entries(sites)) {
+      const [peer] = (await startBehind(lab, relay, [host])) as [Peer]
+      peers.push(peer)
+      for (const transport of ['cloud', 'docker'].includes(kind) ? ['/udp/', '/tcp/'] : []) {
+        const isReachable = (line: string): boolean => line.startsWith('this node is reachable at') && line.includes(transport)
+        await peer.until(`its public address with ${transport}`, ({ lines }) => lines.some(isReachable))
+      }
+    }
     // Each host meets one other at a time, because a direct dial has only 2 s and all hosts share this machine.
     for (let round = 0; round < KINDS.length; round++) {
       const pairs = KINDS.map((_, i) => ({ i, j: (i + round) % KINDS.length }))
