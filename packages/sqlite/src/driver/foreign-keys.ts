@@ -65,11 +65,11 @@ function rewriteKeys(
 
 /** Throws for a write that reads the keys while they are off, if showing them would also run their ON DELETE or ON UPDATE actions. */
 export function checkWriteWithShownKeys(db: DatabaseSync, written: Iterable<string>, changed: Iterable<string>): void {
-  const [writes, changes] = [written, changed].map((tables) => new Set(Array.from(tables, (name) => unquotedName(quotedName(name)))))
+  const namesOf = (tables: Iterable<string>): Set<string> => new Set(Array.from(tables, (name) => unquotedName(quotedName(name))))
+  const writes = namesOf(written)
+  const changes = namesOf(changed)
   const keys = db.prepare(KEYS).all() as { child: string; parent: string }[]
-  const key = keys.find(
-    ({ child, parent }) => changes?.has(parent) === true || (writes?.has(parent) === true && changes?.has(child) === true),
-  )
+  const key = keys.find(({ child, parent }) => changes.has(parent) || (writes.has(parent) && changes.has(child)))
   if (key === undefined) return
   throw refused(
     `a write to ${key.parent} that reads pragma_foreign_key_check, pragma_foreign_key_list or the schema's text`,

@@ -106,7 +106,8 @@ export class Resizes implements Goal {
   /** Whether each side has commands that the other lacks, and no recovery has decided. Any other wait must end by itself. */
   #needsChoice(leader: RegisterRun, stray: RegisterRun): boolean {
     const { oracle } = leader
-    const [serving, own] = [leader, stray].map(holdingOf)
+    const serving = holdingOf(leader)
+    const own = holdingOf(stray)
     if (serving === undefined || own === undefined || own.lineage === serving.lineage) return false
     const hasRecovered = mayHaveGivenUp(oracle, own.lineage, serving.lineage) && !mayHaveGivenUp(oracle, serving.lineage, own.lineage)
     const isAcknowledged = changesOnlyIn(oracle, own, serving.lineage).length > 0
