@@ -143,6 +143,7 @@ export const PARTS: readonly Part[] = [
   { name: 'memory-cap', least: 120, weight: 0, command: () => node('packages/node/test/memory/cap.ts'), covered: /^(held .+)$/m },
   { name: 'large-merge', least: 90, weight: 0, command: () => node('packages/node/test/large-merge/main.ts'), covered: /^(merged .+)$/m },
   { name: 'platforms', least: 300, weight: 0, command: () => node('tools/platforms/main.ts'), covered: /^(passed on .+)$/m },
+  { name: 'oldest-node', least: 420, weight: 0, command: () => node('tools/oldest-node.ts'), covered: /^testing on (.+)$/m },
   { name: 'both-forms', least: 60, weight: 0, command: () => vitest('database'), covered: TESTS },
   { name: 'on-clients', least: 120, weight: 0, command: () => vitest('client'), covered: TESTS },
   { name: 'suites', least: 780, weight: 0, command: () => vitest('campaign'), covered: TESTS },

@@ -6,6 +6,10 @@ import { format } from 'node:util'
 import fc from 'fast-check'
 import { afterAll, afterEach } from 'vitest'
 
+// tools/oldest-node.ts sets this variable, so that its run cannot pass on the Node that the workspace pins.
+const wanted = process.env['TEST_NODE'] ?? process.versions.node
+if (wanted !== process.versions.node) throw new Error(`TEST_NODE is ${wanted}, but this file runs on Node ${process.versions.node}`)
+
 // Every run checks the same cases of each property. The campaign sets `FC_SEED` to check others.
 fc.configureGlobal({ seed: Number(process.env['FC_SEED'] ?? 1) })
 

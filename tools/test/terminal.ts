@@ -31,7 +31,7 @@ process.once('exit', killAll)
  * and install nothing.
  */
 export function type(command: string, env: NodeJS.ProcessEnv = {}): Terminal {
-  const path = [SHIMS, join(root, 'node_modules/.bin'), dirname(process.execPath), process.env['PATH']].join(delimiter)
+  const path = [SHIMS, dirname(process.execPath), join(root, 'node_modules/.bin'), process.env['PATH']].join(delimiter)
   // The command gets its own process group, so that its children can be killed with it.
   const child = spawn('sh', ['-c', command], { cwd: root, detached: true, env: { ...process.env, ...env, PATH: path } })
   open.add(child)
