@@ -20,13 +20,13 @@ describe('the examples', () => {
   it('connect through a bootstrap node over TCP', async () => {
     const bootstrap = start('apps/bootstrap/src/main.ts', '--network-id', 'my-app', '--listen', '/ip4/127.0.0.1/tcp/0')
     const address = await addressOf(bootstrap)
-    const [one, other] = [start('examples/ticks.ts', address), start('examples/ticks.ts', address)]
+    const [one, other] = [start('examples/tutorials/bootstrap/ticks.ts', address), start('examples/tutorials/bootstrap/ticks.ts', address)]
     const [here, there] = await Promise.all([one.next(/^(\S+) says \d+/m), other.next(/^(\S+) says \d+/m)])
     expect(here).not.toBe(there)
   })
 
   it('leave on Ctrl+C', async () => {
-    const terminal = start('examples/prices.ts')
+    const terminal = start('examples/tutorials/collections/prices.ts')
     await terminal.first(/ sells at /)
     // Runners such as pnpm forward a signal that the terminal has already sent. The second signal must not abort the shutdown.
     terminal.interrupt()

@@ -64,7 +64,7 @@ const imageA = { rtmr1: 'a1'.repeat(48) }
 const a = await startGuest(imageA, signList(1, [imageA]))
 await a.secrets.set('signing key', 'kept only in guests')
 
-// A release: accept both images, replace the guests, and then accept only the new one.
+// A rollout: accept both images, replace the guests, and then accept only the new one.
 const imageB = { rtmr1: 'b2'.repeat(48) }
 const both = signList(2, [imageA, imageB])
 await a.publish(both)

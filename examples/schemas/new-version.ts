@@ -15,9 +15,9 @@ async function deposit(name: string, euros: number, { move }: { move: boolean })
   })
 }
 
-await deposit('ada', 5, { move: false }) // release 1
+await deposit('ada', 5, { move: false }) // rollout 1
 await deposit('bob', 7, { move: false })
-await deposit('ada', 1, { move: true }) // release 2
+await deposit('ada', 1, { move: true }) // rollout 2
 
 await inEuros.when.current()
 for (const name of inEuros.keys()) await deposit(name, 0, { move: true }) // moves the rest

@@ -1,7 +1,7 @@
 import { defineMap, defineWorkQueue } from 'mosaik'
 import { z } from 'zod'
 
-// A loose object keeps the fields that a later release adds.
+// A loose object keeps the fields that a later version adds.
 export const Order = z.looseObject({
   item: z.string(),
   quantity: z.number().int().positive(),

@@ -8,7 +8,7 @@ import { entryPoints, PAGES, ROOT, writePage } from './paths.ts'
 const INTRODUCTION = `# API reference
 
 These pages are generated from the docstrings, one for each entry point. Most programs import only from \`mosaik\`.
-Exports that are marked as internal exist for Mosaik's own packages. They keep working, but are deprecated for programs.
+Exports that are marked as internal exist for Mosaik's own packages. They keep working, but are [deprecated for programs](../docs/stability.md#internal-names).
 `
 
 /** Writes the API reference. Throws if TypeDoc reports a problem, such as a `{@link}` to a name that does not exist. */

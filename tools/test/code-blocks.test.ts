@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { COMMANDS } from './commands.ts'
 import { blocks, exampleOf, linkedPrograms, pages, programs } from './markdown.ts'
@@ -78,6 +78,15 @@ describe('programs', () => {
       others.map(({ at }) => at),
       'add each to examples, or copy the example into the page again',
     ).toEqual([])
+  })
+
+  it('in tutorials follow a paragraph that names their file', () => {
+    const unnamed = programs.filter((block) => {
+      if (!block.page.startsWith('docs/tutorials/') || block.page.includes('sql')) return false
+      const paragraph = read(block.page).split(`\n\n\`\`\`ts\n${block.code}`)[0].split('\n\n').at(-1)
+      return !paragraph.includes(`\`${basename(exampleOf(block) ?? '')}\``)
+    })
+    expect(unnamed.map(({ at }) => at)).toEqual([])
   })
 
   it('in examples are all shown unchanged in a page, or linked from one', () => {

@@ -61,7 +61,9 @@ it.concurrent.each(started.map(({ at, all }) => [at, all] as const))('the comman
   for (const { terminal } of terminals) terminal.kill()
 })
 
-function run(line: string, { smaller = [] }: Command, env: NodeJS.ProcessEnv): Terminal {
+function run(line: string, { smaller = [], folder }: Command, env: NodeJS.ProcessEnv): Terminal {
   const typed = smaller.reduce((all, [page, test]) => all.replaceAll(page, test), line)
-  return type(typed, { ...env, SMALLER: JSON.stringify(smaller) })
+  // In the reader's project, `node` finds the installed package. Here, the condition leads it to the sources.
+  const inProject = `cd examples/${folder} && export NODE_OPTIONS="$NODE_OPTIONS --conditions=@mosaik/source" && ${typed}`
+  return type(folder === undefined ? typed : inProject, { ...env, SMALLER: JSON.stringify(smaller) })
 }

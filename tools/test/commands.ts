@@ -2,6 +2,8 @@
 export interface Command {
   /** The command as the page shows it, without comments. For a here-document, one of its lines. */
   readonly command: string
+  /** The folder below `examples` that stands for the reader's project. Default: the command runs in the repository's root. */
+  readonly folder?: string
   /** Output that the command must eventually print. */
   readonly prints?: RegExp
   /** Set if the command must end by itself, with exit code 0. */
@@ -21,6 +23,7 @@ export interface Command {
 /** Every command in the `sh` blocks of all pages. */
 export const COMMANDS: readonly Command[] = [
   { command: 'npm install --allow-git=root git+<URL of this repository>', elsewhere: 'tools/test/install.process.test.ts' },
+  { command: 'npm pkg set type=module', elsewhere: 'it only edits package.json' },
   { command: 'npm pack --allow-git=all git+<URL of this repository>', elsewhere: 'tools/check-install.ts' },
   { command: 'npm install ./mosaik-0.10.0.tgz', elsewhere: 'tools/test/install.process.test.ts' },
   {
@@ -43,18 +46,18 @@ export const COMMANDS: readonly Command[] = [
     elsewhere: 'examples/express.process.test.ts',
   })),
   { command: 'npx -y pnpm@12 test', elsewhere: 'it runs this' },
-  { command: 'npx -y pnpm@12 start examples/shop.ts', elsewhere: 'examples/readme.smoke.test.ts' },
-  { command: 'npx -y pnpm@12 bootstrap --network-id my-app --listen 127.0.0.1:0', prints: /^address +\/ip4\//m },
-  { command: 'npx -y pnpm@12 start examples/ticks.ts <one of them>', times: 2, prints: / says \d+/ },
-  { command: 'npx -y pnpm@12 start examples/tutorials/discovery/events.ts', elsewhere: 'examples/examples.process.test.ts' },
-  { command: 'npx -y pnpm@12 start examples/tutorials/streams/display.ts', prints: /(\w+): 2\d °C\n[^]*^(?!\1)\w+: 2\d °C$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/streams/sensor.ts', times: 2, prints: /^sensor / },
-  { command: 'npx -y pnpm@12 start examples/tutorials/functions/handler.ts', times: 2, prints: / is ready$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/functions/caller.ts', prints: /^order \d+ was charged by \w{6}$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/groups/member.ts ann', prints: /^ann.* counted to \d+$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/groups/member.ts bob', prints: /^bob.* counted to \d+$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/groups/member.ts eve', prints: /^eve.* counted to \d+$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/groups/client.ts', prints: /^a client counted to \d{3,}$/m, ends: true },
+  { command: 'npx -y pnpm@12 start examples/first.ts', prints: /^bob received 7\nbob reads 3200$/m, ends: true },
+  { command: 'npx mosaik-bootstrap --network-id my-app --listen 127.0.0.1:0', prints: /^address +\/ip4\//m },
+  { command: 'node ticks.ts <one of them>', folder: 'tutorials/bootstrap', times: 2, prints: / says \d+/ },
+  { command: 'node events.ts', folder: 'tutorials/discovery', elsewhere: 'examples/examples.process.test.ts' },
+  { command: 'node display.ts', folder: 'tutorials/streams', prints: /(\w+): 2\d °C\n[^]*^(?!\1)\w+: 2\d °C$/m },
+  { command: 'node sensor.ts', folder: 'tutorials/streams', times: 2, prints: /^sensor / },
+  { command: 'node handler.ts', folder: 'tutorials/functions', times: 2, prints: / is ready$/m },
+  { command: 'node caller.ts', folder: 'tutorials/functions', prints: /^order \d+ was charged by \w{6}$/m },
+  { command: 'node member.ts ann', folder: 'tutorials/groups', prints: /^ann.* counted to \d+$/m },
+  { command: 'node member.ts bob', folder: 'tutorials/groups', prints: /^bob.* counted to \d+$/m },
+  { command: 'node member.ts eve', folder: 'tutorials/groups', prints: /^eve.* counted to \d+$/m },
+  { command: 'node script.ts', folder: 'tutorials/groups', prints: /^a client counted to \d{3,}$/m, ends: true },
   ...[
     ...['member.ts a', 'member.ts b', 'member.ts c', 'client.ts'].map((program) => `start examples/tutorials/sqlite/${program}`),
     ...['group bank upgrade', 'backup bank.db'].map((verb) => `mosaik ${verb} --network-id bank --group-secret 'first key'`),
@@ -66,20 +69,21 @@ export const COMMANDS: readonly Command[] = [
     'curl -X POST http://127.0.0.1:3001/orders/hat',
     "npx -y pnpm@12 mosaik sql 'SELECT * FROM orders' --network-id shop --group-secret 'shop key'",
   ].map((command) => ({ command, elsewhere: 'examples/sqlite.process.test.ts' })),
-  { command: 'npx -y pnpm@12 start examples/recipes/one-task.ts', times: 3, prints: / is ready$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/queue/worker.ts', times: 2, prints: / does \w+/ },
-  { command: "npx -y pnpm@12 start examples/tutorials/queue/add.ts sweep cook 'wash up'", ends: true },
-  { command: 'npx -y pnpm@12 start examples/tutorials/orderbook/matcher.ts', times: 3, prints: /leads$|^leader: 12D3/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/orderbook/ticker.ts', prints: / bought \d of / },
-  { command: 'npx -y pnpm@12 start examples/tutorials/orderbook/trader.ts ann', prints: /[1-9] fills$/m },
-  { command: 'npx -y pnpm@12 start examples/tutorials/orderbook/trader.ts bob', prints: /\d fills$/m },
+  { command: 'node one-task.ts', folder: 'recipes', times: 3, prints: / is ready$/m },
+  { command: 'node worker.ts', folder: 'tutorials/queue', times: 2, prints: / does \w+/ },
+  { command: "node add.ts sweep cook 'wash up'", folder: 'tutorials/queue', ends: true },
+  { command: 'node matcher.ts', folder: 'tutorials/orderbook', times: 3, prints: /leads$|^leader: 12D3/m },
+  { command: 'node ticker.ts', folder: 'tutorials/orderbook', prints: / bought \d of / },
+  { command: 'node trader.ts ann', folder: 'tutorials/orderbook', prints: /[1-9] fills$/m },
+  { command: 'node trader.ts bob', folder: 'tutorials/orderbook', prints: /\d fills$/m },
   {
-    command: "SECRET='a long text that nobody guesses' npx -y pnpm@12 start examples/tutorials/bootstrap/node.ts 4001",
+    command: "SECRET='a long text that nobody guesses' node bootstrap.ts 4001",
+    folder: 'tutorials/bootstrap',
     smaller: [['4001', '0']],
     prints: /^joined 12D3[^]*^joined 12D3/m,
   },
-  { command: 'npx -y pnpm@12 start examples/ticks.ts <that address>', times: 2, prints: / says \d+/ },
-  { command: 'npx -y pnpm@12 start examples/prices.ts', times: 3, prints: /(?: sells at \d+.*){3}$/m },
+  { command: 'node ticks.ts <that address>', folder: 'tutorials/bootstrap', times: 2, prints: / says \d+/ },
+  { command: 'node prices.ts', folder: 'tutorials/collections', times: 3, prints: /(?: sells at \d+.*){3}$/m },
   {
     command: "npx -y pnpm@12 bootstrap --network-id my-app --secret 'a long seed text' --metrics 9090",
     smaller: [['9090', '0']],

@@ -3,6 +3,7 @@ import {
   appendFileSync,
   chmodSync,
   cpSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -154,6 +155,12 @@ it.each([0o700, 0o777])('an executable caches its compiled code only where no ot
   chmodSync(join(home, 'mosaik'), mode)
   await run(process.execPath, [join(fromArchive.path, 'node_modules/.bin/mosaik'), '--version'], { env: { XDG_CACHE_HOME: home } })
   expect(readdirSync(join(home, 'mosaik'))).toHaveLength(mode === 0o700 ? 1 : 0)
+})
+
+it('the links and pictures of the installed README lead to installed files', () => {
+  const installed = join(fromArchive.path, 'node_modules/mosaik')
+  const targets = readFileSync(join(installed, 'README.md'), 'utf8').match(/(?<=\]\()[^)#]+/g)
+  expect(targets.filter((target) => !existsSync(join(installed, target)))).toEqual([])
 })
 
 it('the executables load their programs', async () => {

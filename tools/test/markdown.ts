@@ -1,4 +1,5 @@
 import { COMMANDS } from './commands.ts'
+import type { Command } from './commands.ts'
 import { files, read } from './workspace.ts'
 
 /** A fenced block of a page. */
@@ -43,7 +44,11 @@ export function exampleOf({ code }: Block): string | undefined {
 /** Whether the block is an example that a test or a page's command starts. Such a program need not end by itself. */
 export function hasTestOfItsOwn(block: Block): boolean {
   const example = exampleOf(block)
-  return example !== undefined && (TESTS.includes(`'${example}'`) || COMMANDS.some(({ command }) => command.includes(example)))
+  return example !== undefined && (TESTS.includes(`'${example}'`) || COMMANDS.some((command) => starts(command, example)))
+}
+
+function starts({ command, folder }: Command, example: string): boolean {
+  return command.split(' ').some((word) => (folder === undefined ? word : `examples/${folder}/${word}`) === example)
 }
 
 const TESTS = files('examples/**/*.test.ts', 'tools/test/toolchains.ts').map(read).join('\n')

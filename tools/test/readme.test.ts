@@ -10,7 +10,9 @@ const ROWS = [
   ['Map writes on disk', 'etcd', '`set` on disk ÷ etcd'],
   ['Map writes on disk', 'Redis', '`set` on disk ÷ Redis + 2'],
   ['transactions in memory', 'Redis', 'transactions in memory ÷ Redis + 2'],
-  ['SQL inserts with `sqliteMachine`', 'dqlite at its best, with one writer', "inserts of 1 kB, 64 in flight ÷ dqlite's best"],
+  ['SQL inserts with Drizzle on `openSql`', 'PostgreSQL', 'inserts of 1 kB, 64 callers ÷ PostgreSQL'],
+  ['the same, one call at a time', 'PostgreSQL', 'inserts of 1 kB, one caller ÷ PostgreSQL'],
+  ['SQL transactions of five statements', 'PostgreSQL', 'transactions of five statements, 64 callers ÷ PostgreSQL'],
 ]
 
 /** Spells a rate such as `18.7 k/s` as `18 700`. */
@@ -31,4 +33,10 @@ it('the README has the rates of bench/README.md; `pnpm test tools/test/readme -u
   const table = /(?<=^\| operation \|.*\n.*\n)(?:\|.*\n)*/m
   expect(read('README.md')).toMatch(table)
   await expect(read('README.md').replace(table, rows.join(''))).toMatchFileSnapshot(join(root, 'README.md'))
+})
+
+it('the README names the versions that docs/moving.md gives as tested', () => {
+  const named = Array.from(read('README.md').matchAll(/([\w-]+) \(tested with ([\d.]+)\)/g), ([, name, version]) => `${name} ${version}`)
+  expect(named).toHaveLength(2)
+  for (const each of named) expect(read('docs/moving.md')).toContain(each)
 })

@@ -121,6 +121,7 @@ describe('the package mosaik', () => {
       Array.from(read(path).matchAll(/mosaik-([\d.]+)\.tgz/g)).some(([, version]) => version !== about.version),
     )
     expect([...programs, ...archives]).toEqual([])
+    expect(read('README.md')).toContain(`This is version ${about.version}`)
     expect(/^## (?!Unreleased$)(.*)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(about.version)
   })
 
