@@ -147,6 +147,12 @@ describe('time and random values', () => {
     for (const zone of ['localtime', 'utc']) expect(machine.apply(select(`date('now', '${zone}')`), TIME).code).toBe('ERR_UNSUPPORTED')
   })
 
+  it('are not blamed for the time zone, except at a level whose commands may have stored that text', () => {
+    const refusal = (level) => opened().apply(select("date('now', 'localtime')"), { ...TIME, level }).message
+    expect(refusal(4)).toMatch(/^date\(\) with the time zone is refused/)
+    expect(refusal(3)).toMatch(/^date\(\) with the current time or the time zone is refused/)
+  })
+
   it("differ for each draw, and the user's seed does not give them", () => {
     const draw = (db, { seed }) => [seed, ...[1, 2].flatMap(() => select('random(), hex(randomblob(8))')(db))]
     const drawn = opened().apply(draw, TIME)

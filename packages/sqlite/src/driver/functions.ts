@@ -143,12 +143,14 @@ export class ReplacedFunctions {
     const { run } = this
     const { agreed } = run
     const name = CURRENT[called] ?? called
-    const { findsEveryNow } = run.traits
+    const { findsEveryNow, tellsZoneFromTime } = run.traits
     const values = findsEveryNow ? given.map(asText) : given
     const readsSecond = findsEveryNow && name === 'timediff' && readsClock(name, values.slice(1))
     if (name === called && !readsSecond && !readsClock(name, values)) return callBuiltIn(name, values)
-    const what = name === called ? `${name}() with the current time or the time zone` : `${called}()`
-    if (agreed !== undefined && readsClock(name, withTime(name, values, 0))) throw differing(what)
+    const readsZone = agreed !== undefined && readsClock(name, withTime(name, values, 0))
+    const cause = readsZone ? 'the time zone' : 'the current time'
+    const what = name === called ? `${name}() with ${tellsZoneFromTime ? cause : 'the current time or the time zone'}` : `${called}()`
+    if (readsZone) throw differing(what)
     if (agreed !== undefined && agreed.now === undefined) throw lacking(what, run.traits)
     if (run.pure?.has(called) === true)
       throw refused(what, 'this statement also calls it for an index, a CHECK or a generated column; take the time from another function')

@@ -51,6 +51,8 @@ export interface Traits {
   readonly findsKeyReaders: boolean
   /** Whether `defer_foreign_keys = OFF` forgets only the violations of its own transaction. */
   readonly keepsViolations: boolean
+  /** Whether the refusal of a date function tells the time zone from the current time. A command may store that text. */
+  readonly tellsZoneFromTime: boolean
 }
 
 /** Commands as in release 0.9. */
@@ -74,6 +76,7 @@ const BELOW_LEVEL_3: Traits = {
   migratesOldSchemas: false,
   findsKeyReaders: false,
   keepsViolations: false,
+  tellsZoneFromTime: false,
 }
 
 /** Commands as in release 0.10. */
@@ -101,6 +104,7 @@ const LEVEL_4: Traits = {
   migratesOldSchemas: true,
   findsKeyReaders: true,
   keepsViolations: true,
+  tellsZoneFromTime: true,
 }
 
 /** No outcome of a query is stored, so it has the newest rules. */

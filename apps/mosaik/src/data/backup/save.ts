@@ -9,6 +9,7 @@ import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, op
 import { calledIn, isCalled } from '../collections/find.ts'
 import { isWrongKey, retryEarlyTicket, withTicketAdvice } from '../collections/tickets.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedGroup, type SavedKind } from './file.ts'
+import type { LeftOut } from './left-out.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, refreshGroups, select, withoutSlash } from './selection.ts'
 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
@@ -22,8 +23,8 @@ export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProg
   readonly onCopied: (saved: SavedCollection | SavedGroup, staleFrom: string | undefined) => void
   /** Writes the file of a group whose state is on disk. Such a group must be all that is selected. */
   readonly save?: ReadStateOptions['save']
-  /** Called with the titles of the groups that are not saved, because no key was given. */
-  readonly onLeftOut?: (titles: readonly string[]) => void
+  /** Called with the groups that are not saved, because no key was given. */
+  readonly onLeftOut?: (leftOut: LeftOut) => void
 }
 
 /** Copies the selected collections into memory, one after the other, and each database at one version. Those that cannot be read are listed as missing. */
@@ -103,9 +104,16 @@ function ownGroups(
   const all = overview.groups
     .filter(({ id, kind }) => !taken.has(id) && kind !== 'locks')
     .map((state) => [{ name: state.name, kind: 'group', group: state.id }, state] as const)
-  const wanted = all.flatMap(([each]) => (exclude.some((word) => matches(each, word)) ? [] : collectionTitle(each)))
-  if (groupSecrets.length + only.length === 0 && wanted.length > 0) onLeftOut?.(wanted)
+  const wanted = all.filter(([each]) => !exclude.some((word) => matches(each, word)))
+  if (groupSecrets.length + only.length === 0 && wanted.length > 0) {
+    const onDisk = wanted.filter(([, state]) => isOnDisk(state)).map(([each]) => each)
+    onLeftOut?.({ onDisk, inMemory: wanted.map(([each]) => each).filter((each) => !onDisk.includes(each)), others })
+  }
   return new Map(all.filter(([each]) => groupSecrets.length > 0 || unmatched.some((word) => matches(each, word))))
+}
+
+function isOnDisk({ members }: GroupState): boolean {
+  return members.some(({ stateBytes }) => stateBytes !== undefined)
 }
 
 /** Copies groups one after the other. Adds those that cannot be read to `missing`. */
@@ -121,9 +129,9 @@ async function saveGroups(
     const title = collectionTitle(candidate)
     try {
       const onProgress = (done: number, total: number): void => options.onProgress(title, done, total)
-      const isOnDisk = state.members.some(({ stateBytes }) => stateBytes !== undefined)
-      const save = isOnDisk ? options.save : undefined
-      if (isOnDisk && save === undefined) throw new Error('its state is on disk, and needs a file of its own; save it alone with --only')
+      const save = isOnDisk(state) ? options.save : undefined
+      if (isOnDisk(state) && save === undefined)
+        throw new Error('its state is on disk, and needs a file of its own; save it alone with --only')
       const { saved, staleFrom } = await copyGroup(client, state, { secrets, stale, signal, onProgress, save })
       all.push(saved)
       options.onCopied(saved, staleFrom)
