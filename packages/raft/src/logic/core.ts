@@ -25,6 +25,7 @@ import { onBondDown, onBondUp, onPeerGone, onPeerRefused, onPeerStatus, prefer, 
 import { onLeadership, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
+import { commitPromised, isPromiseAwaited } from './replication/early-commit.ts'
 import { broadcastAppend } from './replication/replication.ts'
 import { resetElectionTimer, setElectionTimeout } from './election/election-timeout.ts'
 import { noteSnapshotSize, onSnapshotTaken, proposeMark, pruneLog, startFromCheckpoint } from './snapshot/snapshot.ts'
@@ -214,7 +215,9 @@ function onStored(s: State, write: number): void {
   }
   s.storedAt = s.now
   s.isStoreHung = false
+  if (s.leading === undefined) return commitPromised(s)
   advanceCommit(s)
+  if (isPromiseAwaited(s)) s.mustReplicate = true
 }
 
 function onFetch(s: State, event: Extract<Event, { type: `snapshot-${'chosen' | 'installed' | 'failed'}` }>): void {

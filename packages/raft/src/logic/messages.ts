@@ -171,6 +171,8 @@ export interface HeartbeatRequest {
   readonly leading: boolean
   /** Whether the leader proposes to quiesce, because all followers are up to date. */
   readonly idle: boolean
+  /** The index up to which the leader has stored its log. The receiver may commit as much of that as it has stored too. */
+  readonly stored?: Index
 }
 
 export interface HeartbeatResponse {

@@ -10,6 +10,7 @@ import { endsAtLastMark } from './membership/last-mark.ts'
 import { isShuttingDown } from './membership/successors.ts'
 import type { ForwardResponse, Proposal } from './messages.ts'
 import type { Peer } from './peer.ts'
+import { noteForwarded } from './replication/early-commit.ts'
 import type { Leadership, State } from './state.ts'
 import type { Index } from './types.ts'
 
@@ -126,6 +127,7 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
     if (typeof fate === 'number') accepted.push({ id, index: fate })
     else refused.push(id)
   })
+  if (accepted.length > 0) noteForwarded(s, peer)
   s.out.send(peer.id.peerId, { type: 'forward-answer', accepted, refused })
 }
 

@@ -10,6 +10,7 @@ export function setTerm(s: State, term: Term): void {
   if (term === s.term) return
   s.term = term
   s.vote = undefined
+  s.leaderStored = 0
   s.silentLeader = undefined
   s.out.hardStateChanged()
 }
@@ -21,6 +22,7 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   s.leaderCommit = 0
+  s.leaderStored = 0
   s.remindAt = 0
   s.silentLeader = undefined
   if (leader !== undefined) s.fastElectionsLeft = 0

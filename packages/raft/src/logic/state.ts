@@ -20,7 +20,7 @@ export interface Leadership {
   quiescentUntil?: number
   /** Index of the last entry of this term that holds no commands. */
   controlIndex?: Index
-  /** The highest index that a follower may have committed ahead of this leader. See `commitsOnReceipt`. */
+  /** The highest index that a follower may have committed ahead of this leader. See `early-commit.ts`. */
   promised?: Index
   readonly since: number
   /** Index of this leader's first entry in its term: a `no-op` entry, or the `founding` entry of a new lineage. */
@@ -132,6 +132,8 @@ export interface State {
   commit: Index
   /** The commit index in the leader's last append. It is `Infinity` from a snapshot offer until the next append. */
   leaderCommit: Index
+  /** The last `HeartbeatRequest.stored` of the present leader in this term, if any. */
+  leaderStored?: Index
   /** Highest log index that has been passed to the state machine. */
   applying: Index
   applied: Index

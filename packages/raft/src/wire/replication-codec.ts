@@ -76,6 +76,7 @@ const ANSWER = 1
 const LEADING = 2
 const IDLE = 4
 const HASH = 8
+const STORED = 16
 
 /** Whether `decodeReplication` reads frames of this kind. */
 export function isReplicationKind(kind: number | undefined): boolean {
@@ -205,13 +206,14 @@ function encodedAt(data: EntryData | RunData, i: number): Uint8Array {
 }
 
 function encodeHeartbeat(message: Envelope & HeartbeatRequest): Uint8Array {
-  const { commit, round, answer, hash, leading, idle } = message
+  const { commit, round, answer, hash, leading, idle, stored } = message
   const flags = (answer ? ANSWER : 0) | (leading ? LEADING : 0) | (idle ? IDLE : 0) | (hash === undefined ? 0 : HASH)
-  const to = begin(message, 1 + 3 * 8)
-    .u8(flags)
+  const to = begin(message, 1 + 4 * 8)
+    .u8(flags | (stored === undefined ? 0 : STORED))
     .count(commit)
     .count(round)
-  return (hash === undefined ? to : to.count(hash)).done()
+  if (hash !== undefined) to.count(hash)
+  return (stored === undefined ? to : to.count(stored)).done()
 }
 
 function encodeForward(message: Envelope & ForwardRequest): Uint8Array {
@@ -283,7 +285,8 @@ function decodeHeartbeat(from: FieldReader): HeartbeatRequest {
   const commit = position(from, type)
   const round = position(from, type)
   const hash = has(HASH) ? position(from, type) : undefined
-  return { type, commit, round, answer: has(ANSWER), hash, leading: has(LEADING), idle: has(IDLE) }
+  const heartbeat = { type, commit, round, answer: has(ANSWER), hash, leading: has(LEADING), idle: has(IDLE) } as const
+  return has(STORED) ? { ...heartbeat, stored: position(from, type) } : heartbeat
 }
 
 function decodeForward(from: FieldReader, frame: Uint8Array): ForwardRequest {

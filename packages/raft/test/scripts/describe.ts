@@ -86,6 +86,7 @@ function detail(m: Message, lineages: Lineages): string {
     case 'append-answer':
       return m.hint === undefined ? ` has ${m.index}` : ` not ${m.index}, try ${at(m.hint)}`
     case 'heartbeat':
+      if (m.stored !== undefined) return ` commit ${m.commit} stored ${m.stored}`
       return m.leading ? ` commit ${m.commit}${m.round > 0 ? ` round ${m.round}` : ''}` : ' resigned'
     case 'heartbeat-answer':
       return m.round > 0 ? ` round ${m.round}` : ''

@@ -336,7 +336,7 @@ export class CommitNotifier {
     if (message.type === 'append') this.#held.delete(to)
     if (message.type !== 'heartbeat') return false
     this.#held.delete(to)
-    if (message.answer || !message.leading) return false
+    if (message.answer || !message.leading || message.stored !== undefined) return false
     if (this.#calls.size === 0) return false // the caller is on a follower, and waits for this message
     if (this.#held.size === 0) this.#flushAfter(NOTIFY_ITERATIONS)
     this.#held.set(to, effect)

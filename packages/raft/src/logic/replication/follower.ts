@@ -1,5 +1,6 @@
 import { announceConfiguration, appendEntry } from './append.ts'
 import { applyCommitted, commitTo } from './commit.ts'
+import { commitPromised } from './early-commit.ts'
 import { compareHash } from '../snapshot/divergence.ts'
 import { entriesOf, type Entry, lastIndexOf } from '../entry.ts'
 import type { AppendRequest, HeartbeatRequest, SnapshotOffer } from '../messages.ts'
@@ -106,6 +107,9 @@ export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))
   compareHash(s, m.commit, m.hash)
+  if (m.stored === undefined) return
+  s.leaderStored = m.stored
+  commitPromised(s)
 }
 
 /** Handles the leader's offer of a snapshot, which it sends when it has pruned entries that this follower needs. */

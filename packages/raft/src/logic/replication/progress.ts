@@ -145,8 +145,10 @@ export class Progress {
   match: Index = 0
   /** Index of the next entry to send. */
   next: Index
-  /** The commit index that was last sent to the follower. */
+  /** The commit index that was last sent or promised to the follower. */
   commitSent: Index = 0
+  /** Index of the last entry that the follower has forwarded, if the leader's sync precedes its promise. See `early-commit.ts`. */
+  awaited: Index = 0
   /** Index of the snapshot that was last offered to the follower. */
   snapshotIndex: Index = 0
   /**

@@ -1,15 +1,13 @@
 import { advanceCommit } from './commit.ts'
-import { countDurable } from '../configuration.ts'
+import { promiseOnReceipt, promiseStored } from './early-commit.ts'
 import { tryQuiesce, isFullyReplicated, unquiesce } from '../quiescence.ts'
 import type { AppendResponse, HeartbeatResponse } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import type { Progress } from './progress.ts'
 import { confirmRound, currentRound } from '../read-index.ts'
-import { isMajorityWith, type Leadership, type State } from '../state.ts'
+import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 
-/** Most entries that a follower commits on receipt. Applying more would delay its response, and with that the leader. */
-const MAX_EARLY = 16
 /** Longest silence of a bond without a queue, in heartbeat intervals. A response to a heartbeat may take two intervals. */
 const CLEAR_INTERVALS = 2.5
 
@@ -52,10 +50,13 @@ function sendAppends(s: State, peer: Peer, progress: Progress): void {
     if (progress.mayGather(s.now) && s.log.bytesBetween(progress.next - 1, s.log.lastIndex) < s.options.limits.gatherBytes) break
     sendAppend(s, peer, progress)
   }
-  const news = Math.min(s.commit, progress.match)
-  if (progress.state !== 'replicate' || progress.commitSent >= news) return
-  progress.commitSent = news
-  s.out.send(peer.id.peerId, { type: 'heartbeat', commit: news, round: 0, answer: false, hash: undefined, leading: true, idle: false })
+  if (progress.state !== 'replicate') return
+  const commit = Math.min(s.commit, progress.match)
+  const stored = promiseStored(s, peer, progress)
+  if (stored === undefined && progress.commitSent >= commit) return
+  progress.commitSent = stored ?? commit
+  const heartbeat = { type: 'heartbeat', commit, round: 0, answer: false, hash: undefined, leading: true, idle: false } as const
+  s.out.send(peer.id.peerId, stored === undefined ? heartbeat : { ...heartbeat, stored })
 }
 
 function sendAppend(s: State, peer: Peer, progress: Progress): void {
@@ -64,22 +65,11 @@ function sendAppend(s: State, peer: Peer, progress: Progress): void {
   const index = next - 1
   const term = s.log.termAt(index) as number
   const end = next > s.log.lastIndex ? index : s.log.frameEnd(next, frameEntries, Math.min(frameBytes, progress.room))
-  const leading = s.leading as Leadership
-  const commit = end > s.commit && end - s.commit <= MAX_EARLY && commitsOnReceipt(s, leading, peer) ? end : s.commit
-  if (commit > s.commit) leading.promised = Math.max(commit, leading.promised ?? 0)
+  const commit = promiseOnReceipt(s, peer, end) ?? s.commit
   s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.spans(next, end), commit })
   progress.sent(end, s.log.bytesBetween(index, end), s.now)
   if (end >= s.commit) progress.sentCurrent(end, s.now)
   progress.commitSent = Math.min(commit, end)
-}
-
-/**
- * Whether the uncommitted entries are committed as soon as `peer` accepts them, so that it needs no second message. They
- * must all be commands of this term, and the two members a majority that waits for no disk.
- */
-function commitsOnReceipt(s: State, { start, controlIndex = 0 }: Leadership, peer: Peer): boolean {
-  const isSettled = s.commit >= Math.max(start, controlIndex) && s.log.yieldIndex === undefined
-  return isSettled && countDurable(s.log.configuration) === 0 && isMajorityWith(s, peer)
 }
 
 /**

@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest'
+import { current, journal, MixedGroup, previous } from './mixed.ts'
+
+const HOP = 10
+const SYNC = 100
+
+/** Runs `work` on voters on disk, of which the first leads. A message takes `HOP` ms, and a sync `SYNC` ms. */
+async function withVoters(programs, work) {
+  await using group = new MixedGroup('hops', 'disk', journal)
+  const { world, places } = group
+  await world.run(async () => {
+    for (const program of programs) await group.add(program)
+    await (await group.settled()).group.transferLeadership(places[0].endpoint.id)
+    await group.settled()
+    for (const place of places) await place.run.write(`the session of ${place.name}`)
+    for (const [i, { endpoint, disk }] of places.entries()) {
+      disk.shape({ writeLatency: SYNC })
+      for (const other of places.slice(0, i)) world.shapePath(endpoint, other.endpoint, { latency: HOP })
+    }
+    await world.run(1_000)
+    await work(places, world)
+  })
+}
+
+/** Returns the syncs and hops that a write waits for. */
+async function costOf({ run }, world) {
+  const began = world.now
+  await run.write('a line')
+  const ms = world.now - began
+  return { syncs: Math.floor(ms / SYNC), hops: Math.floor((ms % SYNC) / HOP) }
+}
+
+it.each([
+  ['three voters', 2, [current, current, current]],
+  ['three voters, of which the third runs 0.10.0', 2, [current, current, previous]],
+  ['a follower of 0.10.0', 4, [current, previous, current]],
+  ['a leader of 0.10.0', 4, [previous, current, current]],
+  ['five voters', 4, [current, current, current, current, current]],
+])("with %s, a follower's write takes one sync and %d hops", (_, hops, programs) =>
+  withVoters(programs, async ([, follower], world) => expect(await costOf(follower, world)).toEqual({ syncs: 1, hops })),
+)
+
+it("a follower's write takes two hops while the leader has calls of its own", () =>
+  withVoters([current, current, current], async ([leader, follower], world) => {
+    const own = world.run(HOP + SYNC / 2).then(() => leader.run.write('its own line'))
+    expect(await costOf(follower, world)).toEqual({ syncs: 1, hops: 2 })
+    await own
+  }))
+
+it.each([
+  ['the leader', 0],
+  ['a follower of 0.10.0', 2],
+])('a strong read at %s sees a write that only a distant follower knows to be committed', (_, reader) =>
+  withVoters([current, current, previous], async (places, world) => {
+    const [leader, far, near] = places
+    world.shapePath(leader.endpoint, far.endpoint, { latency: 8 * HOP })
+    near.disk.shape({ writeLatency: 10 * SYNC })
+    await far.run.write('a line')
+    expect(leader.run.lines()).not.toContain('a line')
+    expect((await places[reader].run.group.query('all')).result).toContain('a line')
+  }),
+)
