@@ -77,7 +77,10 @@ export function machineOn(
     source: () => runner.use((files) => files.view()),
     receiver: () => runner.receiver(),
     openBackup: (path) => runner.openBackup(resolve(path)),
-    verifyFiles: (what, how) => checkFile(typeof what === 'object' ? what.path : runner.use((files) => files.pathOf(what)), how),
+    verifyFiles(what, how) {
+      const path = typeof what === 'object' ? what.path : runner.use((files) => files.pathOf(what))
+      return checkFile(path, { ...how, isCopy: what !== 'checkpoint' })
+    },
     keepCheckpoint: (path) => runner.use((files) => files.keep(path)),
     close: () => runner.close(),
   }

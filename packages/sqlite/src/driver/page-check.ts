@@ -10,12 +10,33 @@ import { CORRUPT_VTAB, DAMAGED, damageError, localFailure, sqlite } from './runt
 /** Size up to which a check takes less time than the start of a thread. */
 const AT_ONCE_BYTES = 2 ** 20
 const CHECK = 'PRAGMA quick_check(1)'
-/** The thread's program is text, so that bundlers need not find a file. */
+/**
+ * The thread's program is text, so that bundlers need not find a file.
+ *
+ * SQLite checks single pages, the last ones first, and the kernel does not read ahead of that. So the program first reads a copy
+ * in order. It reads only the end of a copy that would fill more than half of the memory that is left for the page cache.
+ */
 const PROGRAM = `
-  const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads')
+  const { parentPort, workerData: { path, isCopy } } = process.getBuiltinModule('node:worker_threads')
+  const fs = process.getBuiltinModule('node:fs')
+  function readAhead() {
+    const free = process.getBuiltinModule('node:os').freemem()
+    const room = Math.min(free, (process.constrainedMemory?.() || Infinity) - process.memoryUsage().rss) / 2
+    const block = Buffer.allocUnsafe(2 ** 20)
+    const fd = fs.openSync(path, 'r')
+    try {
+      const { size } = fs.fstatSync(fd)
+      for (let at = Math.max(0, Math.ceil(size - room)); at < size; at += block.length) fs.readSync(fd, block, 0, block.length, at)
+    } finally {
+      fs.closeSync(fd)
+    }
+  }
+  try {
+    if (isCopy) readAhead()
+  } catch {} // the check reports what is wrong with the file
   let db, finding
   try {
-    db = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(workerData, { readOnly: true, timeout: 5000 })
+    db = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(path, { readOnly: true, timeout: 5000 })
     finding = { message: db.prepare('${CHECK}').get().quick_check }
   } catch ({ message, code, errcode }) {
     finding = { message, code, errcode }
@@ -29,13 +50,21 @@ interface Finding {
   readonly errcode?: number
 }
 
+interface CheckOptions {
+  readonly signal: AbortSignal
+  readonly mustBlock?: boolean
+  /** Whether this process has no connection to the file. Closing any descriptor of a file drops all of the process's locks on it. */
+  readonly isCopy?: boolean
+}
+
 /** Rejects with a `damageError` if the file is malformed. */
-export async function checkFile(path: string, { signal, mustBlock = false }: { signal: AbortSignal; mustBlock?: boolean }): Promise<void> {
+export async function checkFile(path: string, { signal, mustBlock = false, isCopy = false }: CheckOptions): Promise<void> {
   if (mustBlock || fileBytes(path) <= AT_ONCE_BYTES) {
     using db = new sqlite.DatabaseSync(path, { readOnly: true })
     return checkPages(db, path)
   }
-  const thread = withoutContext(() => new Worker(PROGRAM, { eval: true, workerData: path, execArgv: [], env: { NODE_NO_WARNINGS: '1' } }))
+  const workerData = { path, isCopy }
+  const thread = withoutContext(() => new Worker(PROGRAM, { eval: true, workerData, execArgv: [], env: { NODE_NO_WARNINGS: '1' } }))
   thread.on('error', () => {}) // `once` reports it, unless the caller has given up
   const [finding] = (await once(thread, 'message', { signal }).finally(() => thread.unref())) as [Finding]
   judge(finding, path)

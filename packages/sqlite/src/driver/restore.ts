@@ -52,7 +52,7 @@ export async function copyBackup(from: string, to: string, signal: AbortSignal):
     using source = openUnchanged(from)
     source.exec('BEGIN; SELECT 1 FROM sqlite_schema LIMIT 1')
     await sqlite.backup(source, to, { rate: 1024, progress: () => signal.throwIfAborted() })
-    await checkFile(to, { signal }).catch((cause: unknown) => Promise.reject(unusable(from, cause)))
+    await checkFile(to, { signal, isCopy: true }).catch((cause: unknown) => Promise.reject(unusable(from, cause)))
   }
   signal.throwIfAborted()
   using db = new sqlite.DatabaseSync(to, { defensive: false })
