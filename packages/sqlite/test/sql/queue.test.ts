@@ -30,6 +30,25 @@ it('evicts an idle transaction only for a waiter, which may share its client', (
     expect(await column(x.sql, 'SELECT v FROM t')).toEqual([1])
   }))
 
+it('commits a transaction without writes at once, also after its eviction, and frees its place', () =>
+  whileHeld(async ({ a, x, tx, timed }) => {
+    await tx.commit()
+    for (const { sql } of [a, x]) {
+      const reader = await sql.transaction()
+      await reader.execute('SELECT * FROM t')
+      expect(await timed(reader.commit())).toBe(0)
+      expect(await timed(sql.execute(INSERT))).toBeLessThan(100)
+    }
+    const evicted = await x.sql.transaction()
+    await evicted.execute('SELECT * FROM t')
+    await a.sql.execute(INSERT)
+    await evicted.commit()
+    using late = await x.sql.transaction()
+    await a.sql.execute(INSERT)
+    expect(await codeOf(late.execute('SELECT * FROM t'))).toBe('SQLITE_BUSY')
+    expect(await codeOf(late.commit())).toBe('SQLITE_BUSY')
+  }))
+
 it('lets a working transaction continue, and ends a wait after 30 s', () =>
   whileHeld(async ({ a, tx, wait, timed }) => {
     const waited = timed(expect(a.sql.transaction()).rejects.toThrow(/SQLITE_BUSY.*30000 ms/))
@@ -90,6 +109,7 @@ it('keeps a transaction and a wait through a broken connection, and while each r
       for (const { network } of pods.slice(0, 3)) {
         const next = x.sql.transaction()
         await wait(100)
+        if (fault === 'pause') await held.execute(INSERT)
         world[fault](network)
         if (fault === 'partition') await held.execute(INSERT)
         await held.commit()
@@ -99,7 +119,7 @@ it('keeps a transaction and a wait through a broken connection, and while each r
         world.heal()
         await wait(5_000)
       }
-    expect(await column(x.sql, 'SELECT count(*) FROM t')).toEqual([4])
+    expect(await column(x.sql, 'SELECT count(*) FROM t')).toEqual([7])
   }, 3))
 
 it('does not commit after a ROLLBACK TO that got no answer', () =>

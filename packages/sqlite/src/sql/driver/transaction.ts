@@ -6,7 +6,7 @@ import { throwIfFailed } from '../logic/explanations.ts'
 import { resultSetsOf } from '../logic/result-sets.ts'
 import { isRead } from './statements.ts'
 import type { SqlArguments, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
-import type { Outcome, SqlAnswers, Statement, TrialQuery, Writer } from '../wire/messages.ts'
+import type { Outcome, SqlAnswers, SqlReply, Statement, TrialQuery, Writer } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
 import { IDLE_MS } from './stalls.ts'
 
@@ -83,7 +83,7 @@ export class OpenTransaction implements SqlTransaction {
   }
 
   async commit(): Promise<void> {
-    const sent = this.#inOrder(() => this.#calls.send(['commit', this.#writer, this.#writes]))
+    const sent = this.#inOrder(() => this.#sendWrites())
     this.#phase = 'committing'
     this.#onClosed()
     const reply = await sent
@@ -94,6 +94,13 @@ export class OpenTransaction implements SqlTransaction {
       })
     if (typeof reply === 'string') throw new SqlError(RESULT_CODES.BUSY, EVICTED)
     if (reply.failure !== undefined) throw new SqlError(reply.failure[0], reply.failure[1])
+  }
+
+  /** Without writes there is nothing to wait for: all reads have seen one committed state, which was current after the start. */
+  async #sendWrites(): Promise<SqlReply> {
+    if (this.#writes.length > 0) return this.#calls.send(['commit', this.#writer, this.#writes])
+    this.#calls.leave(this.#writer)
+    return { results: [] }
   }
 
   rollback(): Promise<void> {
