@@ -5,6 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { cpus, loadavg, totalmem } from 'node:os'
 import { parseArgs } from 'node:util'
+import manifest from '../../package.json' with { type: 'json' }
 import { startNats, type NatsServer } from './nats-server.ts'
 import { versionsOf } from './peers/server.ts'
 import { quick } from './quick/quick.ts'
@@ -84,7 +85,7 @@ if (nats === undefined) progress('nats-server is not installed: its columns stay
 const tables = await measured(nats).finally(() => nats?.stop())
 
 const versions = versionsOf(values.quick ? [] : benches.flatMap(({ servers = [] }) => servers))
-const conditions = `${[machine, ...versions, code].join(', ')}; \`--runs ${settings.runs} --seconds ${settings.ms / 1_000}\`; load average before the start: ${load.toFixed(2)}.`
+const conditions = `${[`Mosaik ${manifest.version}`, machine, ...versions, code].join(', ')}; \`--runs ${settings.runs} --seconds ${settings.ms / 1_000}\`; load average before the start: ${load.toFixed(2)}.`
 process.stdout.write(`\n${tables.map(markdown).join('')}${conditions}\n`)
 if (values.json !== '') await writeFile(values.json, `${JSON.stringify({ machine, code, settings, load, tables }, undefined, 2)}\n`)
 if (values.write && process.exitCode === undefined) {
