@@ -3,13 +3,16 @@ import { expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 
 const read = (name: string): string => readFileSync(new URL(`service/${name}`, import.meta.url), 'utf8')
+const all = (name: string) => parseAllDocuments(read(`${name}.yaml`)).map((document) => document.toJS())
+const SQL = '../tutorials/sqlite'
 const [runAsUser, runAsGroup] = /^USER (\d+):(\d+)$/m.exec(read('Dockerfile'))!.slice(1).map(Number)
 
 it.each([
-  ['deployment', ['pod-template-hash'], {}],
-  ['statefulset', undefined, { fsGroup: runAsGroup }],
-])('the pods of %s.yaml spread, have their memory set, and meet Pod Security restricted', (name, matchLabelKeys, volume) => {
-  const { metadata, spec } = parse(read(`kubernetes/${name}.yaml`)).spec.template
+  ['kubernetes/deployment', ['pod-template-hash'], {}, '512Mi'],
+  ['kubernetes/statefulset', undefined, { fsGroup: runAsGroup }, '512Mi'],
+  [`${SQL}/kubernetes/statefulset`, undefined, { fsGroup: runAsGroup }, '1Gi'],
+])('the pods of %s.yaml spread, have their memory set, and meet Pod Security restricted', (name, matchLabelKeys, volume, memory) => {
+  const { metadata, spec } = parse(read(`${name}.yaml`)).spec.template
   const spread = { maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyway', labelSelector: { matchLabels: metadata.labels }, matchLabelKeys }
   expect(spec.topologySpreadConstraints).toEqual(
     ['topology.kubernetes.io/zone', 'kubernetes.io/hostname'].map((topologyKey) => ({ ...spread, topologyKey })),
@@ -24,7 +27,7 @@ it.each([
   expect(spec.containers).toMatchObject([
     {
       securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
-      resources: { requests: { memory: '512Mi' }, limits: { memory: '512Mi' } },
+      resources: { requests: { memory }, limits: { memory } },
       env: expect.arrayContaining([
         { name: 'MOSAIK_ZONE', valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } },
       ]),
@@ -33,16 +36,41 @@ it.each([
 })
 
 it('the clients meet Pod Security restricted, and only the web pods get requests', () => {
-  const all = (name: string) => parseAllDocuments(read(`kubernetes/${name}.yaml`)).map((document) => document.toJS())
-  const [replica, ...clients] = ['deployment', 'clients', 'job'].flatMap(all).map(({ spec }) => spec.template)
+  const [replica, ...clients] = ['deployment', 'clients', 'job']
+    .flatMap((name) => all(`kubernetes/${name}`))
+    .map(({ spec }) => spec.template)
   for (const { spec } of clients)
     expect(spec).toMatchObject({
       securityContext: replica.spec.securityContext,
       containers: [{ securityContext: replica.spec.containers[0].securityContext }],
     })
-  const [peers, web] = all('services')
+  const [peers, web] = all('kubernetes/services')
   expect([peers.spec.selector, web.spec.selector]).toEqual([replica.metadata.labels, clients[0].metadata.labels])
   expect(clients[0].spec.containers[0].env).toContainEqual({ name: 'MOSAIK_CLIENT', value: 'true' })
+})
+
+it('the manifests for SQLite fit their image and each other', () => {
+  const [[replicas], [peers, web], [claim, cron], [patch]] = ['statefulset', 'services', 'backup', 'restore'].map((name) =>
+    all(`${SQL}/kubernetes/${name}`),
+  )
+  const { metadata, spec } = replicas.spec.template
+  const [replica] = spec.containers
+  const backup = cron.spec.jobTemplate.spec.template
+  expect(read(`${SQL}/Dockerfile`)).toContain(`USER ${runAsUser}:${runAsGroup}`)
+  expect(replicas.spec).toMatchObject({ serviceName: peers.metadata.name, podManagementPolicy: 'Parallel' })
+  expect([peers.spec.selector, web.spec.selector]).toEqual([metadata.labels, metadata.labels])
+  expect(replica.ports.map(({ name }) => name)).toContain(web.spec.ports[0].targetPort)
+  expect(replica.env).toContainEqual({ name: 'HEALTH_PORT', value: `${replica.ports.find(({ name }) => name === 'health').containerPort}` })
+  expect(backup.spec).toMatchObject({
+    securityContext: spec.securityContext,
+    containers: [{ image: replica.image, securityContext: replica.securityContext }],
+  })
+  expect(replica.env).toEqual(expect.arrayContaining(backup.spec.containers[0].env))
+  expect(patch.spec).toMatchObject({ replicas: replicas.spec.replicas, template: { spec: { containers: [{ name: replica.name }] } } })
+  for (const { spec: pod } of [backup, patch.spec.template]) {
+    expect(pod.volumes).toMatchObject([{ name: 'backups', persistentVolumeClaim: { claimName: claim.metadata.name } }])
+    expect(pod.containers[0].volumeMounts).toMatchObject([{ name: 'backups', mountPath: backup.spec.containers[0].workingDir }])
+  }
 })
 
 it('Compose gives each role the network of the replicas', () => {

@@ -1,11 +1,16 @@
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { globSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { get } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterEach, expect, it } from 'vitest'
+import { parseAllDocuments } from 'yaml'
 import { killAll, type } from '../tools/test/terminal.ts'
 import { TIME_FACTOR } from '../tools/test/time.ts'
+import { root } from '../tools/test/workspace.ts'
 
+// The programs also load 'examples/tutorials/sqlite/schema.ts'.
 afterEach(killAll)
 
 it(
@@ -34,18 +39,94 @@ it(
   60_000 * TIME_FACTOR,
 )
 
+const manifest = (name) =>
+  parseAllDocuments(readFileSync(join(root, `examples/tutorials/sqlite/kubernetes/${name}.yaml`), 'utf8'))
+    .at(-1)
+    .toJS().spec
+
+/** The variables of a container. Without `MOSAIK_BOOTSTRAP`, the processes find each other on this machine. */
+const variablesOf = ({ env }, secret) =>
+  Object.fromEntries(
+    env
+      .filter(({ name }) => name !== 'MOSAIK_BOOTSTRAP')
+      .map(({ name, value, valueFrom }) => [name, value ?? secret[valueFrom.secretKeyRef?.key]]),
+  )
+
+it(
+  "the shop grows from one replica to three, and 'examples/tutorials/sqlite/server.ts' restores its scheduled backup after all disks are lost",
+  async () => {
+    using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
+    const [pod] = manifest('statefulset').template.spec.containers
+    const [job] = manifest('backup').jobTemplate.spec.template.spec.containers
+    const secret = { 'network-secret': 'a'.repeat(64), 'sql-key': 'shop key' }
+    const shared = { MOSAIK_MACHINE_DIR: room.path, NODE_OPTIONS: '--conditions=@mosaik/source' }
+    const start = (command, n, env) =>
+      type(`cd examples/tutorials/sqlite && exec ${command}`, {
+        ...shared,
+        ...env,
+        MOSAIK_DATA_DIR: join(room.path, 'data', `${n}`),
+        HEALTH_PORT: join(room.path, `health-${n}`), // a Unix socket
+        HOST: '127.0.0.1',
+        PORT: '0',
+      })
+    const urlOf = (replica) => replica.first(/^http:.*/m)
+    const order = async (replica, item) => (await fetch(`${await urlOf(replica)}/orders/${item}`, { method: 'POST' })).json()
+    const stop = (replicas) => Promise.all(replicas.map((replica) => (replica.interrupt(), replica.ended)))
+    const inJob = (script) =>
+      type(`mosaik() { node ${root}/apps/mosaik/src/main.ts "$@"; }; set -e; cd ${room.path}; ${script}`, {
+        ...shared,
+        ...variablesOf(job, secret),
+        MOSAIK_NETWORK_ID: 'shop',
+        MOSAIK_LISTEN: '127.0.0.1:0',
+      })
+
+    const alone = start('node shop.ts', 1)
+    await order(alone, 'hat')
+    const added = [2, 3].map((n) => start('node shop.ts', n, { MOSAIK_REPLICAS: '3', MOSAIK_EXISTING: 'true' }))
+    await Promise.all(added.map(urlOf))
+    await stop([alone])
+    const restarted = start('node shop.ts', 1, { MOSAIK_REPLICAS: '3' })
+    expect(await order(restarted, 'hat')).toMatchObject({ id: 2 })
+    await stop([restarted, ...added])
+
+    const deploy = async (env) => {
+      const pods = [1, 2, 3].map((n) => start(pod.command.join(' '), n, { ...variablesOf(pod, secret), ...env }))
+      await Promise.all(pods.map(urlOf))
+      return pods
+    }
+    const first = await deploy()
+    for (const { httpGet } of [pod.readinessProbe, pod.livenessProbe]) {
+      const [response] = await once(get({ socketPath: join(room.path, 'health-1'), path: httpGet.path, agent: false }), 'response')
+      expect(response.resume().statusCode).toBe(200)
+    }
+    expect(await order(first[0], 'cap')).toMatchObject({ id: 3 })
+    expect(await inJob(job.command.at(-1)).ended).toBe(0)
+    killAll()
+    await Promise.all(first.map(({ ended }) => ended))
+    for (const lost of globSync(join(room.path, '{data,health-*}'))) rmSync(lost, { recursive: true })
+
+    secret['sql-key'] = 'second key'
+    const [{ name }] = manifest('restore').template.spec.containers[0].env
+    const second = await deploy({ [name]: globSync(join(room.path, 'shop-*.db'))[0] })
+    await inJob('mosaik restore shop-*.gz --replace; mosaik jobs reminders ls --json').first(/"order":3/)
+    expect(await order(second[1], 'cap')).toMatchObject({ id: 4 })
+    await stop(second)
+  },
+  200_000 * TIME_FACTOR,
+)
+
 it(
   'the bank of the tutorial goes through a kill of all members, a new column, a backup and a restore',
   async () => {
     using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const run = (command, env) => type(`npx -y pnpm@12 ${command}`, { TMPDIR: room.path, MOSAIK_MACHINE_DIR: room.path, ...env })
     const mosaik = (command) => run(`mosaik ${command} --network-id bank --group-secret 'first key'`)
-    const pay = (env) => run('start examples/tutorials/sqlite/client.ts', env).first(/^CHECK constraint failed.*\n(\{.*\})$/m)
+    const pay = (env) => run('start examples/tutorials/sqlite-machine/client.ts', env).first(/^CHECK constraint failed.*\n(\{.*\})$/m)
     let members = []
     const stop = () => Promise.all(members.map((member) => (member.kill(), member.ended)))
     const release = async (env) => {
       await stop()
-      members = ['a', 'b', 'c'].map((name) => run(`start examples/tutorials/sqlite/member.ts ${name}`, env))
+      members = ['a', 'b', 'c'].map((name) => run(`start examples/tutorials/sqlite-machine/member.ts ${name}`, env))
       await Promise.all(members.map((member) => member.first(/^ready$/m)))
     }
     await release()

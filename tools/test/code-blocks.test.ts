@@ -82,7 +82,7 @@ describe('programs', () => {
 
   it('in tutorials follow a paragraph that names their file', () => {
     const unnamed = programs.filter((block) => {
-      if (!block.page.startsWith('docs/tutorials/') || block.page.includes('sql')) return false
+      if (!block.page.startsWith('docs/tutorials/')) return false
       const paragraph = read(block.page).split(`\n\n\`\`\`ts\n${block.code}`)[0].split('\n\n').at(-1)
       return !paragraph.includes(`\`${basename(exampleOf(block) ?? '')}\``)
     })

@@ -1,13 +1,12 @@
 import { join } from 'node:path'
-import { eq, sql } from 'drizzle-orm'
+import { eq } from 'drizzle-orm'
 import { drizzle } from 'drizzle-orm/libsql'
 import { migrate } from 'drizzle-orm/libsql/migrator'
-import { integer, sqliteTable, text } from 'drizzle-orm/sqlite-core'
 import { fastify } from 'fastify'
 import { createNetwork, groupKey } from 'mosaik'
 import { openSql } from 'mosaik/sqlite'
+import { orders } from './schema.ts'
 
-const orders = sqliteTable('orders', { id: integer().primaryKey(), item: text().notNull(), at: text().default(sql`CURRENT_TIMESTAMP`) })
 const app = fastify()
 
 // Without MOSAIK_BOOTSTRAP, the replicas run on this machine.

@@ -10,7 +10,7 @@ import { type Logger, ownLogger } from '../log/logger.ts'
  * Each component has one namespace per log level. For example, discovery uses `mosaik:discovery` for info. It appends
  * `:trace` to that name for debug messages, `:warn` for warnings and `:error` for errors.
  *
- * - `DEBUG=mosaik:*` shows everything except debug messages.
+ * - `DEBUG='mosaik*'` shows everything except debug messages.
  * - To see debug messages, name `:trace` explicitly, as in `DEBUG='mosaik:discovery*,mosaik:*:trace'`.
  * - `DEBUG='-mosaik:*'` silences everything, even warnings and errors.
  */
