@@ -24,3 +24,11 @@ it('release 0.10.0 reads the entries of this version, and writes them the same',
     }),
   )
 })
+
+it.each([undefined, 7])("release 0.10.0 ignores a heartbeat's promise, which this version reads (hash: %s)", (hash) => {
+  const envelope = { lineage: undefined, term: 3, incarnation: '0011223344556677' }
+  const heartbeat = { ...envelope, type: 'heartbeat', commit: 4, round: 0, answer: false, hash, leading: true, idle: false }
+  const bytes = current.messages.encodeMessage({ ...heartbeat, stored: 5 })
+  expect(previous.messages.decodeMessage(bytes)).toEqual(heartbeat)
+  expect(current.messages.decodeMessage(bytes)).toEqual({ ...heartbeat, stored: 5 })
+})
