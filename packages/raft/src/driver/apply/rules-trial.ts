@@ -27,6 +27,7 @@ interface TrialContext extends DriverContext {
   readonly gate: UpgradeGate
   readonly executor: { readonly queue: ApplyQueue }
   readonly life: { reload(why: string): void }
+  readonly shutdown: { end(): void }
 }
 
 /** The outcome of this member's own run. */
@@ -45,6 +46,11 @@ export function* tryRules(context: TrialContext, trial: RulesTrial): Steps<void>
     const { state } = incarnation.core
     const found = verdictOn(state, trial.index)
     if (found !== undefined && found.index <= state.commit) return yield* follow(context, trial, found.data, own)
+    if (state.halted === 'left') {
+      // A member that has left learns of no verdict, so its close has nothing more to wait for.
+      context.shutdown.end()
+      return yield* abandon(executor.queue)
+    }
     if (found !== undefined) continue
     if (own === undefined) {
       own = runMigrations(context, trial)
