@@ -26,6 +26,8 @@ const KEPT = {
     7413, // a member that has lost its state becomes the leader
     7420, // a member sets its state aside between a migration and its verdict, and loses power
     7462, // a damaged survivor replays commands that its former group has acknowledged
+    8099, // a member leaves between a migration and its verdict
+    8128, // a recovered member without a leader gets only the first hello of its former lineage
     1660, // a deposed leader replaces, on a learner, an entry that a later term has committed
   ],
   collections: [966], // a member follows its lineage into a child while it is fetching that child's state

@@ -11,7 +11,7 @@
 import type { PeerId } from '@mosaik/core'
 import { factsOf } from '../hello.ts'
 import { LEVEL_OF_RELEASE, MAX_LEVEL } from '../level.ts'
-import { isOlder } from '../peer.ts'
+import { isOlder, type Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { winsMerge } from './claim.ts'
@@ -36,6 +36,7 @@ export function longerLineage(s: State): Lineage | undefined {
   if (lineage === undefined || s.options.preference === 'observer') return undefined
   if (canContinueAlone(s) || !hasQuorumOf(s, () => true) || !isRecoveryDue(s, 0)) return undefined
   const contents = discardsCommands(s) ? contentsOf(s) : undefined
+  if (contents !== undefined && s.peers.values().some(owesContents)) return undefined
   const all: Candidate[] = [{ peerId: s.options.me.peerId, lineage, lastIndex: s.log.lastIndex, contents }]
   for (const [peerId, { introduction, mayVote }] of s.peers) {
     if (mayVote && introduction?.origin !== undefined)
@@ -44,6 +45,12 @@ export function longerLineage(s: State): Lineage | undefined {
   // A member that goes by the length and one that compares could each wait for the other.
   const next = all.every((each) => each.contents !== undefined) ? bestLineage(s, all as Described[]) : longestLineage(s, all)
   return next?.id === lineage.id ? undefined : next
+}
+
+/** Whether a peer has sent only its first `hello`, which lacks the contents. It sends the whole one as soon as it knows this member's version. */
+function owesContents(peer: Peer): boolean {
+  const { introduction, mayVote } = peer
+  return mayVote && introduction?.origin !== undefined && introduction.roundTrips === undefined && !isOlder(peer, LEVEL_OF_RELEASE['0.11'])
 }
 
 /** Returns the lineage that contains the others or would win against them, unless this member's lineage is to be preferred to it. */
