@@ -7,6 +7,8 @@ export const FAULT_COUNTS = ['pauses', 'cuts', 'broken connections', 'slow paths
 
 /** Errors of a wall clock, both smaller and larger than discovery tolerates. */
 export const CLOCK_STEPS_MS: readonly number[] = [-30_000, -3_000, 3_000, 30_000]
+/** The default of discovery's `maxTimeDrift`. */
+const MAX_TIME_DRIFT_MS = 10_000
 
 /** A simulated process, as far as faults concern it. */
 export interface FaultTarget {
@@ -31,6 +33,8 @@ export class NodeFaults {
   /** For each active cut, the peers on one side. */
   readonly #cuts = new Set<readonly string[]>()
   readonly #brokenAt = new Map<FaultTarget, number>()
+  /** The peers whose wall clocks are further off than discovery tolerates. */
+  readonly #misdated = new Set<string>()
   #slowPaths = 0
 
   constructor(run: FaultRun) {
@@ -40,6 +44,10 @@ export class NodeFaults {
 
   get hasSlowPath(): boolean {
     return this.#slowPaths > 0
+  }
+
+  isMisdated(target: FaultTarget): boolean {
+    return this.#misdated.has(target.endpoint.id)
   }
 
   /** Whether a cut is between two processes, in either direction. */
@@ -106,7 +114,10 @@ export class NodeFaults {
     run.log(`step the clock of ${target.name} by ${byMs} ms`)
     run.count('clock steps')
     run.world.stepClock(target.endpoint, byMs)
+    const isTooFar = Math.abs(byMs) > MAX_TIME_DRIFT_MS
+    if (isTooFar) this.#misdated.add(target.endpoint.id)
     this.#active.after(ms, () => {
+      if (isTooFar) this.#misdated.delete(target.endpoint.id)
       // A restart with the same identity keeps the wrong clock, and one with a new identity is on another machine.
       const { endpoint } = newest()
       if (endpoint.id === target.endpoint.id) run.world.stepClock(endpoint, -byMs)

@@ -5,6 +5,8 @@ import type { CoordinationRun } from './run.ts'
 const WAIT_MS = 3_500
 /** Time without a leader after which a client accepts another lineage, in ms. */
 const LINEAGE_MS = 30_000
+/** The default of discovery's `announceInterval`. */
+const SYNC_MS = 15_000
 
 /**
  * Checks that a client is online and that its calls end, whenever the replicas could serve it. `Interruptions` cannot tell that,
@@ -18,6 +20,8 @@ export class ClientServiceOracle {
   #offlineSince = Infinity
   /** Virtual time of the last broken connection during this client's own large write. Such a write starts over, and later calls wait behind it. */
   #resentAt = 0
+  /** Virtual time at which this client's clock was last further off than discovery tolerates. */
+  #misdatedAt = -Infinity
 
   constructor(run: CoordinationRun, client: CoordinationMember) {
     this.#run = run
@@ -28,6 +32,7 @@ export class ClientServiceOracle {
     const { now, faults, interruptions } = this.#run
     const client = this.#client
     this.#offlineSince = client.handle.isOnline ? Infinity : Math.min(this.#offlineSince, now)
+    if (faults.isMisdated(client)) this.#misdatedAt = now
     if (interruptions.hadLargeWriteAt(faults.brokenAt(client), client.name)) this.#resentAt = faults.brokenAt(client)
     const leader = this.#reachableLeader(running)
     if (leader === undefined) return void (this.#offer = undefined)
@@ -43,9 +48,11 @@ export class ClientServiceOracle {
 
   /** Returns a leader that the client can reach together with a majority of its voters, if no path is slow. */
   #reachableLeader(running: readonly CoordinationMember[]): CoordinationMember | undefined {
-    const { faults } = this.#run
+    const { now, faults } = this.#run
     const client = this.#client
     if (client.hasStoodStill || faults.hasSlowPath) return undefined
+    // A client that starts with a wrong clock refuses the replicas' entries, and gets them again at its next sync.
+    if (this.#misdatedAt >= this.#offlineSince && now < this.#misdatedAt + SYNC_MS) return undefined
     const near = running.filter((each) => !each.isClient && !each.hasStoodStill && each.handle.isOnline && !faults.separates(client, each))
     // A lineage that has ended takes no calls. If the faults have taken its successor's leader, no replica can serve the client.
     if (near.every(({ handle, yields, lineage }) => !handle.group.isLeader || yields.hasEnded(lineage))) return undefined

@@ -34,7 +34,9 @@ export function changesOnlyIn(oracle: GroupOracle, { lineage, last }: HeldLog, o
 /** Whether `heir` descends from `former`, or may have absorbed it. */
 export function continues(oracle: GroupOracle, heir: LineageId, former: LineageId): boolean {
   const line = lineOf(oracle, heir)
-  return line.some(({ id }) => id === former) || entriesOf(line).some(({ data }) => data.kind === 'meet' && data.other === former)
+  // What an ancestor has absorbed after the fork is not its child's.
+  const inherited = line.flatMap((record, i) => entriesOf([record]).filter(({ index }) => index <= (line[i + 1]?.fork?.index ?? Infinity)))
+  return line.some(({ id }) => id === former) || inherited.some(({ data }) => data.kind === 'meet' && data.other === former)
 }
 
 /** Returns the lineages of `a`'s line from the first forced recovery that has left the line of `b`. */
