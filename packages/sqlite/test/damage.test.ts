@@ -120,6 +120,7 @@ it('a large file is checked while the event loop runs, also for a restore', asyn
   await expect(machine.openBackup(path).load(signal)).rejects.toMatchObject({ code: 'ERR_INVALID_DATUM' })
 })
 
+// SQLite 3.51 survives the loss of that lock, so only the run on Node 24.12 can fail.
 it("the check of the member's own file keeps SQLite's lock on it", async () => {
   const machine = opened('CREATE TABLE t (v)')
   machine.run(manyRows(10_000))

@@ -51,6 +51,11 @@ describe('a commit notification', () => {
     expect(held.takes(news(a, 1))).toBe(false)
   })
 
+  it('is not delayed if it carries a promise, which no later append would repeat', () => {
+    const promise = news(a, 1)
+    expect(rig().held.takes({ ...promise, message: { ...promise.message, stored: 2 } })).toBe(false)
+  })
+
   it('waits for as long as calls wait for their turn, and then three iterations', () => {
     const { held, calls, sent, turn } = rig()
     held.takes(news(a, 1))

@@ -22,12 +22,16 @@ async function withVoters(programs, work) {
   })
 }
 
-/** Returns the syncs and hops that a write waits for. */
+/** Returns the syncs and hops of the slowest of some writes. They begin at different times, since a heartbeat may help one. */
 async function costOf({ run }, world) {
-  const began = world.now
-  await run.write('a line')
-  const ms = world.now - began
-  return { syncs: Math.floor(ms / SYNC), hops: Math.floor((ms % SYNC) / HOP) }
+  let slowest = 0
+  for (let i = 0; i < 5; i++) {
+    const began = world.now
+    await run.write(`line ${i}`)
+    slowest = Math.max(slowest, world.now - began)
+    await world.run(1_000 + 23 * i)
+  }
+  return { syncs: Math.floor(slowest / SYNC), hops: Math.floor((slowest % SYNC) / HOP) }
 }
 
 it.each([
@@ -39,13 +43,6 @@ it.each([
 ])("with %s, a follower's write takes one sync and %d hops", (_, hops, programs) =>
   withVoters(programs, async ([, follower], world) => expect(await costOf(follower, world)).toEqual({ syncs: 1, hops })),
 )
-
-it("a follower's write takes two hops while the leader has calls of its own", () =>
-  withVoters([current, current, current], async ([leader, follower], world) => {
-    const own = world.run(HOP + SYNC / 2).then(() => leader.run.write('its own line'))
-    expect(await costOf(follower, world)).toEqual({ syncs: 1, hops: 2 })
-    await own
-  }))
 
 it.each([
   ['the leader', 0],
