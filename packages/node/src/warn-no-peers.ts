@@ -10,5 +10,5 @@ export function warnIfNoPeers({ discovery }: Network, { dht }: DiscoveryOptions 
   const { clock, logger } = endpoint
   const isAlone = (): boolean => catalog.value.size === 0
   const stop = warnWhenLate({ clock, logger, bootstrap, isAlone, what: () => (isAlone() ? '' : undefined) })
-  catalog.until(() => false).catch(stop) // The promise rejects when the network closes, which cancels the warning.
+  catalog.until(({ size }) => size > 0).then(stop, stop) // The promise rejects when the network closes.
 }

@@ -350,3 +350,15 @@ it.each([0, 1])('a send whose only consumer is on the same node warns once, and 
     await sends
   })
 })
+
+it('does not warn that it has found no other node, if that node has left again', async () => {
+  await stage('met and left', async ({ node, pass }) => {
+    const { logger, warnings } = listener()
+    warnIfNoPeers(await node({ logger }))
+    const other = await node()
+    await pass(2_000)
+    await other.close()
+    await pass(10_000)
+    expect(warnings).toEqual([])
+  })
+})
