@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path'
 import type { Disk } from '@mosaik/core'
 
-/** Bytes after which a file is synced. One large sync at its end would hold up the log's writes. */
+/** Bytes after which a file is synced, while the next ones are written. One large sync at its end would hold up the log's writes. */
 const SYNC_BYTES = 8 * 1024 * 1024
 const PART_ENDING = /\.[\da-f]{16}\.part$/
 
@@ -48,15 +48,19 @@ async function writePieces(files: Files, path: string, pieces: Iterable<Uint8Arr
   const file = await files.open(path, 'create')
   let bytes = 0
   let synced = 0
+  let syncing: Promise<void> | undefined
   try {
     for (const piece of pieces) {
       signal?.throwIfAborted()
       await file.write(bytes, piece)
       bytes += piece.length
       if (bytes - synced < SYNC_BYTES) continue
-      await file.datasync()
+      await syncing
+      syncing = file.datasync()
+      syncing.catch(() => {}) // it is awaited before the next sync, which would not report the failure again
       synced = bytes
     }
+    await syncing
     await file.datasync()
     return bytes
   } finally {
