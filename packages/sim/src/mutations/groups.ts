@@ -68,8 +68,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'leading.promised = Math.max(index, leading.promised ?? 0)',
     replacement: '',
     invariant: 'strong-reads-are-current',
-    seed: 7401,
-    from: FIRST_BAD_DAY_SEED,
+    seed: 6,
   },
   {
     name: 'strong-read-without-quorum',
@@ -93,7 +92,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'read.index <= s.applied',
     replacement: 'true',
     invariant: 'strong-reads-are-current',
-    seed: 3,
+    seed: 2,
   },
   {
     name: 'commit-quorum-of-connected-voters',
@@ -142,7 +141,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: ' && s.log.termAt(index) === s.term',
     replacement: '',
     invariant: 'own-term-commits',
-    seed: 11,
+    seed: 4,
   },
   {
     name: 'conflicting-entries-kept',
@@ -167,7 +166,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    emitApply(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
-    seed: 5,
+    seed: 4,
   },
   {
     name: 'snapshot-without-sessions',
@@ -365,7 +364,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'if (to > machine.rulesVersion) return',
     replacement: 'if (to < 0) return',
     invariant: 'machines-keep-their-contract',
-    seed: 7422,
+    seed: 7408,
     from: FIRST_BAD_DAY_SEED,
   },
   {

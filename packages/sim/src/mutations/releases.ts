@@ -24,7 +24,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     find: 'if (isScalingDown || ',
     replacement: 'if (true || ',
     invariant: 'majority-writes',
-    seed: 9,
+    seed: 31,
   },
   {
     name: 'disks-never-hand-over-to-memory',
