@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -118,20 +117,6 @@ it('a large file is checked while the event loop runs, also for a restore', asyn
   spoil(path)
   await expect(machine.verifyFiles({ path }, { signal })).rejects.toMatchObject({ cause: { code: 'EBADMSG' } })
   await expect(machine.openBackup(path).load(signal)).rejects.toMatchObject({ code: 'ERR_INVALID_DATUM' })
-})
-
-// SQLite 3.51 survives the loss of that lock, so only the run on Node 24.12 can fail.
-it("the check of the member's own file keeps SQLite's lock on it", async () => {
-  const machine = opened('CREATE TABLE t (v)')
-  machine.run(manyRows(10_000))
-  machine.save()
-  const file = join(
-    machine.directory,
-    readdirSync(machine.directory).find((name) => name.endsWith('.db')),
-  )
-  await machine.verifyFiles('checkpoint', { signal })
-  const program = `new (require('node:sqlite').DatabaseSync)(process.argv[1]).exec('PRAGMA journal_mode = DELETE')`
-  expect(spawnSync(process.execPath, ['--eval', program, file], { encoding: 'utf8' }).stderr).toContain('database is locked')
 })
 
 it('an index of FTS5 that commands have spoiled on all members is not damage', async () => {

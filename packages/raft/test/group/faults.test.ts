@@ -67,6 +67,7 @@ describe.each(['leader', 'follower'] as const)('the disk of a %s', (role) => {
         acknowledged.push(line)
       }
       for (let i = 0; i < 20; i++) await world.run(write(nodes[i % 3]!, `before ${i}`))
+      await world.pass(100) // the fault must meet the log, because a snapshot may fail for lack of room
 
       disk.plan({ call, error })
       const during = nodes.flatMap((node) => Array.from({ length: 20 }, (_, i) => outcome(write(node, `during ${i} of ${node.id}`))))
