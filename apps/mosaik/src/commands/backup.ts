@@ -4,7 +4,7 @@ import { streamBytes } from '@mosaik/cli/files'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { type Backup, encodeBackup, readBackup, type SavedCollection, type SavedGroup } from '../data/backup/file.ts'
-import { leftOutWarning } from '../data/backup/left-out.ts'
+import { adviceOn, titlesOf } from '../data/backup/left-out.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
 import { saveCollections } from '../data/backup/save.ts'
 import { type CollectionFilter, collectionTitle, matches, select } from '../data/backup/selection.ts'
@@ -86,7 +86,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     stale: options.stale === true,
     signal,
     onProgress: progress.show,
-    onLeftOut: (leftOut) => logger.warn('%s', leftOutWarning(leftOut)),
+    onLeftOut: (leftOut) => logger.warn('the backup leaves out %s%s', titlesOf(leftOut), adviceOn(leftOut)),
     onCopied: (each, staleFrom) => {
       if (streamed.where === undefined) progress.finish(each, formatBytes(each.items.length))
       else progress[Symbol.dispose]()

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { sqliteMachine } from '../../../../packages/sqlite/src/index.ts'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
 import { decodeBackup } from '../../src/data/backup/file.ts'
-import { leftOutWarning } from '../../src/data/backup/left-out.ts'
+import { adviceOn } from '../../src/data/backup/left-out.ts'
 import { writeOutput } from '../../src/data/files/output.ts'
 import { createScene } from './scene.ts'
 import { simulate, sqlMember } from './simulated.ts'
@@ -72,7 +72,7 @@ it('a backup that leaves out SQLite prints the commands that save everything', (
 
 it('those commands name a group by its id if its name is ambiguous or needs quotes', () => {
   const group = (name, digit) => ({ name, kind: 'group', group: digit.repeat(64) })
-  const commands = (onDisk, inMemory) => leftOutWarning({ onDisk, inMemory, others: [] }).split('\n  mosaik backup ').slice(1)
+  const commands = (onDisk, inMemory) => adviceOn({ onDisk, inMemory, others: [] }).split('\n  mosaik backup ').slice(1)
   expect(commands([group('a b', '1')], [])).toEqual(['1111111111.db --only 1111111111 --group-secret KEY'])
   expect(commands([group('sql', '1')], [group('sql', '2')])[1]).toBe('collections.gz --exclude 1111111111 --group-secret KEY')
   expect(commands([], [group('counter', '2')])).toEqual([])

@@ -11,16 +11,19 @@ export interface LeftOut {
 /** Names that need no quotes in a shell, and do not look like a flag. */
 const PLAIN_NAME = /^\w[\w.-]*$/
 
-/** Returns the warning about these groups. If one has its state on disk, it lists the commands that save everything. */
-export function leftOutWarning({ onDisk, inMemory, others }: LeftOut): string {
+export function titlesOf({ onDisk, inMemory }: LeftOut): string {
+  return [...onDisk, ...inMemory].map(collectionTitle).join(', ')
+}
+
+/** Returns the text that follows the titles in the warning. If a group has its state on disk, it lists the commands that save everything. */
+export function adviceOn({ onDisk, inMemory, others }: LeftOut): string {
   const groups = [...onDisk, ...inMemory]
-  const what = `the backup leaves out ${groups.map(collectionTitle).join(', ')}`
-  if (onDisk.length === 0) return `${what}; save a group with --group-secret, or skip it with --exclude`
+  if (onDisk.length === 0) return '; save a group with --group-secret, or skip it with --exclude'
   const isUnique = (name: string): boolean => [...groups, ...others].filter((each) => matches(each, name)).length === 1
   const words = onDisk.map(({ name = '', group }) => (PLAIN_NAME.test(name) && isUnique(name) ? name : group.slice(0, 10)))
   const commands = words.map((word) => `mosaik backup ${word}.db --only ${word} --group-secret KEY`)
   const flags = [...words.map((word) => `--exclude ${word}`), ...(inMemory.length > 0 ? ['--group-secret KEY'] : [])]
   if (inMemory.length > 0 || others.some(({ kind }) => kind !== 'locks')) commands.push(`mosaik backup collections.gz ${flags.join(' ')}`)
   const how = 'To save everything, add your other flags to these commands, where KEY is the text that the members pass to groupKey():'
-  return [`${what}. A state on disk, such as SQLite, needs a file of its own. ${how}`, ...commands].join('\n  ')
+  return [`. A state on disk, such as SQLite, needs a file of its own. ${how}`, ...commands].join('\n  ')
 }
