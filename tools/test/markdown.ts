@@ -44,7 +44,10 @@ export function exampleOf({ code }: Block): string | undefined {
 /** Whether the block is an example that a test or a page's command starts. Such a program need not end by itself. */
 export function hasTestOfItsOwn(block: Block): boolean {
   const example = exampleOf(block)
-  return example !== undefined && (TESTS.includes(`'${example}'`) || COMMANDS.some((command) => starts(command, example)))
+  return (
+    example !== undefined &&
+    ([`'${example}'`, `start ${example}`].some((text) => TESTS.includes(text)) || COMMANDS.some((command) => starts(command, example)))
+  )
 }
 
 function starts({ command, folder }: Command, example: string): boolean {
