@@ -202,7 +202,10 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
         if (job.completedAt !== Infinity && job.retries === 0 && job.adds === 1 && !run.interruptions.hasForkedSince(job.calledAt))
           fail('says that a completed job has failed')
       } else if (MosaikError.is(error, 'ERR_NOT_FOUND')) {
-        if (job.removingAt === Infinity && !run.interruptions.mayHaveLost(job.addedAt)) fail('does not find a job that nobody removed')
+        // A job that was added during a fork is only in one lineage until the merge, and a client may move to the other.
+        const mayLack =
+          run.interruptions.mayHaveLost(job.addedAt) || (member.isClient && run.interruptions.hasForkedBetween(job.addedAt, job.addedAt))
+        if (job.removingAt === Infinity && !mayLack) fail('does not find a job that nobody removed')
       } else if (member.isRunning || !MosaikError.is(error, 'ERR_CLOSED')) throw error
     } finally {
       this.#waits.delete(wait)
