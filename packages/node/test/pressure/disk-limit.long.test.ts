@@ -64,7 +64,8 @@ it.each([true, false])('full volumes refuse growth, survive overwrites and resta
     expect(refusal).toMatchObject({ code: 'ERR_FULL', message: expect.stringContaining('disk') })
     if (hasSpace) expect(all[0].warnings[0]).toContain('will soon reject')
     // The overwrites are larger than the volume. They may continue only while snapshots fit.
-    expect((await fill(world, (_, value) => db.writer(Files).insert(0, value), 100))?.code).toBe(hasSpace ? undefined : 'ERR_FULL')
+    // Each is small beside the 90 kB between the steps full and exhausted.
+    expect((await fill(world, () => db.writer(Files).insert(0, kB(2)), 600))?.code).toBe(hasSpace ? undefined : 'ERR_FULL')
     expect(all.map((each) => failures(each))).toEqual([false, false, false])
     expect(all.filter((each) => failures(each, 'snapshots_failed')).length).toBeOneOf(hasSpace ? [0] : [2, 3])
 
