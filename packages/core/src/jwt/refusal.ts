@@ -8,6 +8,11 @@ export function jwtRefusal(reason: JwtRefusalReason, message: string, claim?: st
 
 /** Formats an untrusted value for one line of a log: quoted, escaped and truncated to 80 characters. */
 export function quoteForLog(value: unknown): string {
-  const text = JSON.stringify(value) ?? 'nothing'
+  let text: string
+  try {
+    text = JSON.stringify(value) ?? 'nothing'
+  } catch {
+    return 'a deeply nested value' // on Node 24, it overflows the stack
+  }
   return text.length > 80 ? `${text.slice(0, 80)}…` : text
 }
