@@ -53,7 +53,8 @@ it('finds the parameters that SQLite finds', () => {
   fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), (values) => {
       const sql = `SELECT ${values.join(', ')}`
-      const statement = db.prepare(sql, { allowBareNamedParameters: false })
+      const statement = db.prepare(sql)
+      statement.setAllowBareNamedParameters(false)
       statement.get(Object.fromEntries(parameterNames(sql).map((name) => [name, 1])))
       expect(statement.expandedSQL).not.toContain('NULL')
     }),
