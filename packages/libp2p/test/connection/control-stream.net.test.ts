@@ -190,26 +190,6 @@ describe.concurrent('the control stream', () => {
     expect([...center.connections.value]).toEqual([second.id])
   })
 
-  it('says goodbye: the other side knows at once, and what was sent arrives', async (t) => {
-    const [a, b] = [await startEndpoint(t), await startEndpoint(t)]
-    let bytes = 0
-    b.handle(ECHO, (stream) =>
-      stream.attach({
-        onData: (chunk) => void (bytes += chunk.byteLength),
-        onDrain: () => undefined,
-        onEnd: () => undefined,
-        onClose: () => undefined,
-      }),
-    )
-    const stream = await a.open(b.addresses[0]!, ECHO)
-    for (let i = 0; i < 32; i++) stream.send(new Uint8Array(64 * 1024))
-    const began = performance.now()
-    await a.close()
-    latencyBound(performance.now() - began, 2500)
-    expect(bytes).toBe(32 * 64 * 1024)
-    await until(() => !b.connections.value.has(a.id), 500)
-  })
-
   it('ends in time when a reader is stopped for ever', async (t) => {
     const [a, b] = [await startEndpoint(t), await startEndpoint(t)]
     b.handle(ECHO, (stream) => {
@@ -251,4 +231,25 @@ describe.concurrent('the control stream', () => {
     await until(() => resets === 8)
     expect(metrics.text()).toMatch(/mosaik_network_streams_refused\{[^}]*reason="peer-limit"[^}]*\} 8/)
   })
+})
+
+// A goodbye has 1.5 s of real time to deliver what was sent, so this test does not share the event loop with the others.
+it('the control stream says goodbye: the other side knows at once, and what was sent arrives', async (t) => {
+  const [a, b] = [await startEndpoint(t), await startEndpoint(t)]
+  let bytes = 0
+  b.handle(ECHO, (stream) =>
+    stream.attach({
+      onData: (chunk) => void (bytes += chunk.byteLength),
+      onDrain: () => undefined,
+      onEnd: () => undefined,
+      onClose: () => undefined,
+    }),
+  )
+  const stream = await a.open(b.addresses[0]!, ECHO)
+  for (let i = 0; i < 32; i++) stream.send(new Uint8Array(64 * 1024))
+  const began = performance.now()
+  await a.close()
+  latencyBound(performance.now() - began, 2500)
+  expect(bytes).toBe(32 * 64 * 1024)
+  await until(() => !b.connections.value.has(a.id), 500)
 })
