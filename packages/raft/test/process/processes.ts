@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { randomId } from '@mosaik/core'
 import type { Duration } from '@mosaik/core'
+import { freePorts, freeUdpPorts } from '../../../../bench/src/ports.ts'
 import { MemberProcess as ReportingProcess } from '../../../collections/test/process/processes.ts'
 import type { ConsensusOptions } from '../../src/group-id.ts'
 
@@ -147,7 +148,11 @@ type Character = Pick<MemberArguments, 'inMemory' | 'isObserver'>
 interface Home {
   readonly directory: string
   character: Character
-  /** The member's address. It stays the same across restarts, so that other members find it again. */
+  /**
+   * It stays the same across restarts, so that other members find the member again. The port is no ephemeral one, which the system
+   * could give away while the member is down.
+   */
+  readonly listen: string
   address: string | undefined
 }
 
@@ -171,8 +176,10 @@ export class ProcessGroup implements AsyncDisposable {
 
   async add(character: Character = {}): Promise<MemberProcess> {
     if (this.#root === '') this.#root = await mkdtemp(join(tmpdir(), 'mosaik-group-'))
+    const [port] = await (this.#common.listen.includes('/udp/') ? freeUdpPorts : freePorts)(1)
+    const listen = this.#common.listen.replace(/\/(tcp|udp)\/0\b/, `/$1/${port}`)
     const i = this.#homes.length
-    this.#homes.push({ directory: join(this.#root, String(i)), character, address: undefined })
+    this.#homes.push({ directory: join(this.#root, String(i)), character, listen, address: undefined })
     return this.launch(i)
   }
 
@@ -186,10 +193,9 @@ export class ProcessGroup implements AsyncDisposable {
 
   /** Like `launch`, but does not wait until the member has started. */
   spawn(i: number): MemberProcess {
-    const home = this.#homes[i] as Home
+    const { character, directory, listen } = this.#homes[i] as Home
     const bootstrap = this.#homes.flatMap(({ address }, at) => (at === i || address === undefined ? [] : [address]))
-    const listen = home.address?.replace(/\/p2p\/.*$/, '') ?? this.#common.listen
-    const member = new MemberProcess({ ...this.#common, ...home.character, name: `m${i}`, directory: home.directory, listen, bootstrap })
+    const member = new MemberProcess({ ...this.#common, ...character, name: `m${i}`, directory, listen, bootstrap })
     this.members[i] = member
     return member
   }
