@@ -66,6 +66,9 @@ let scratch: NodeSqlite.DatabaseSync | undefined
 /** Returns an empty database, on which no function is replaced. */
 export const scratchDatabase = (): NodeSqlite.DatabaseSync => (scratch ??= new sqlite.DatabaseSync(':memory:', { readBigInts: true }))
 
+/** Returns whether this runtime reads a text only up to its first NUL, as Deno does, and Node before 24.16. The stored text is whole. */
+export const cutsTextAtNul = (): boolean => scratchDatabase().prepare('SELECT char(0) AS text').get()?.['text'] === ''
+
 /** Returns the instructions of a statement, as the rows of EXPLAIN. */
 export function programOf(db: NodeSqlite.DatabaseSync, sql: string): string[][] {
   const explained = db.prepare(`EXPLAIN ${sql}`)

@@ -17,9 +17,15 @@ it('gives exact values in the forms of libSQL', () =>
   onBoth(async (sql, network) => {
     const values = async (on, ...call) => Array.from((await on.execute(...call)).rows[0])
     const big = openSql(network, { key, intMode: 'bigint' })
-    expect(
-      await values(big, 'SELECT ?, ?, ?, ?, ?, 1e999, 1e300, ?', [2n ** 62n + 1n, 2, true, new Date(5), Buffer.of(1), 'a\0b']),
-    ).toEqual([2n ** 62n + 1n, 2, 1n, 5, Uint8Array.of(1).buffer, Infinity, 1e300, 'a\0b'])
+    expect(await values(big, 'SELECT ?, ?, ?, ?, ?, 1e999, 1e300', [2n ** 62n + 1n, 2, true, new Date(5), Buffer.of(1)])).toEqual([
+      2n ** 62n + 1n,
+      2,
+      1n,
+      5,
+      Uint8Array.of(1).buffer,
+      Infinity,
+      1e300,
+    ])
     expect(await values(sql, "SELECT :a, @b, ':c'", { a: 1, '@b': 2, unused: 3 })).toEqual([1, 2, ':c'])
     expect(await values(sql, 'SELECT $1, $2, $1', [1, 2])).toEqual([1, 2, 1])
     expect(Object.entries((await sql.execute('SELECT 1 AS a, 2 AS a, 3 AS __proto__')).rows[0]).join()).toBe('a,1,__proto__,3')
@@ -32,6 +38,22 @@ it('gives exact values in the forms of libSQL', () =>
     expect(await sql.execute('INSERT INTO t VALUES (8), (9)')).toMatchObject({ rowsAffected: 2, lastInsertRowid: 3n })
     expect((await sql.execute('SELECT v, 1 FROM t')).columnTypes).toEqual(['INT', ''])
     await expect(sql.execute('SELECT 1 << 60')).rejects.toThrow('intMode')
+  }))
+
+it('stores a text with a NUL whole, and reads it whole unless it warns once that Node cannot', () =>
+  withPods(async ({ start, logged }) => {
+    using plain = new DatabaseSync(':memory:')
+    const isCut = plain.prepare('SELECT ? AS text').get('a\0b').text === 'a'
+    const [, { sql }] = await start(1)
+    await sql.execute('CREATE TABLE t (v TEXT)')
+    await sql.execute('INSERT INTO t VALUES (?)', ['plain'])
+    const warnings = () => logged.filter((line) => line.includes('NUL character'))
+    expect(warnings()).toEqual([])
+    await sql.execute('UPDATE t SET v = :v', { v: 'a\0b' })
+    expect(await column(sql, 'SELECT hex(v) FROM t')).toEqual(['610062'])
+    expect(await column(sql, 'SELECT v FROM t')).toEqual([isCut ? 'a' : 'a\0b'])
+    expect((await sql.execute('SELECT ?', ['a\0b'])).rows[0][0]).toBe(isCut ? 'a' : 'a\0b')
+    expect(warnings()).toEqual(isCut ? [expect.stringContaining('Node 24.16 or newer')] : [])
   }))
 
 it('refuses mistakes, and changes nothing', () =>

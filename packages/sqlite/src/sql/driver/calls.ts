@@ -1,5 +1,6 @@
 import { type Endpoint, MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
+import { cutsTextAtNul } from '../../driver/runtime.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { positionNote, RESTORE_ADVICE } from '../logic/explanations.ts'
 import { MigrationBasis } from '../logic/migration-basis.ts'
@@ -19,6 +20,12 @@ export interface SqlGroup {
 }
 
 type SqlNode = Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: string }
+
+const CUT_TEXT =
+  'an SQL argument has a NUL character. The whole text is stored, but this runtime reads it only up to that character; ' +
+  'run the replicas on Node 24.16 or newer'
+
+const hasNul = ([, args]: GivenStatement): boolean => Object.values(args).some((value) => typeof value === 'string' && value.includes('\0'))
 
 export const checkedIntMode = (mode: IntMode | undefined): IntMode =>
   check.oneOf('intMode', mode ?? 'number', ['number', 'bigint', 'string'] as const)
@@ -44,6 +51,8 @@ export class SqlCalls {
   /** The writers whose `leave` was lost. */
   readonly #staying: Writer[] = []
   #writers = 0
+  /** Whether a warning is still due at the first text with a NUL. */
+  #warnsOfNul = cutsTextAtNul()
 
   constructor(group: SqlGroup, endpoint: SqlNode, intMode: IntMode, isMember: boolean) {
     this.group = group
@@ -67,6 +76,10 @@ export class SqlCalls {
   }
 
   stamped(given: readonly GivenStatement[]): Statement[] {
+    if (this.#warnsOfNul && given.some(hasNul)) {
+      this.#warnsOfNul = false
+      this.endpoint.logger.warn(CUT_TEXT)
+    }
     const now = Math.floor(this.endpoint.clock.now())
     return given.map(([sql, args]): Statement => [sql, args, now, this.#random(6)])
   }
