@@ -46,6 +46,7 @@ export function checkOwnPorts({ discovery, local }: Network): Finding {
   const reach = isOnline
     ? 'has a public address or a relay, but a firewall may block it; to test a node, run mosaik doctor ADDRESS from outside'
     : 'has no known public address and no relay'
-  const text = `listens on ${kinds.map((kind) => (kind === '/tcp/' ? 'TCP' : 'UDP (QUIC)')).join(' and ')}; ${reach}`
+  const transports = kinds.map((kind) => (kind === '/tcp/' ? 'TCP' : 'UDP (QUIC)')).join(' and ')
+  const text = `the node of this command listens on ${transports}; it ${reach}`
   return { check: 'ports', verdict: 'ok', text }
 }

@@ -431,7 +431,7 @@ export class GroupMember implements DriverContext {
     if (isObserver || quorum === settings.quorum || this.#otherQuorums.has(quorum)) return
     this.#otherQuorums.add(quorum)
     const message =
-      'member %s has quorum %d and this node has %d; the group can only guarantee the lowest quorum among its members. Give all members the same quorum'
+      'member %s has quorum %d and this node has %d; the group can only guarantee the lowest quorum among its members. Give all members the same quorum, or the same replicas'
     logger.warn(message, peer, quorum, settings.quorum)
   }
 
