@@ -160,6 +160,24 @@ describe('a job that crashes its process', () => {
     expect(crashes).toEqual([1, 1, 1])
   })
 
+  // The seeds choose the victim, and whether the new member leads afterwards.
+  it.each([1, 3, 18, 19])('waits for a voter that it has crashed just after a new member had joined, seed %i', async (seed) => {
+    await using world = new Service(`newcomer ${seed}`, 'memory')
+    const [leader, , lost] = await world.start()
+    world.kill(lost)
+    await world.pass(30_000)
+    let crashes = 0
+    world.onPoison = (replica) => {
+      crashes++
+      world.sim.clock.after(1, () => world.kill(replica))
+    }
+    const { queue } = await world.revive(lost)
+    await world.wait(() => queue.group.members.value.filter(({ standing }) => standing === 'voter').length === 3)
+    leader.queue.add(0, { id: 'poison' }).catch(() => {})
+    await world.pass(60_000)
+    expect(crashes).toBe(1)
+  })
+
   it('waits for a leader that it has crashed before the others learnt of its start', async () => {
     await using world = new Service('poisoned leader', 'disk')
     const [leader, ...followers] = await world.start()

@@ -46,8 +46,11 @@ export class AbsentVoters {
   lastAt: number = -Infinity
   readonly #replica: MemberCopy<WorkQueueState<unknown, unknown>>
   readonly #absences = new Map<PeerId, Absence>()
-  /** The voters and learners that have a bond with this member. A learner leaves the group's members with its bond. */
-  readonly #bonded = new Set<PeerId>()
+  /**
+   * The voters and learners that have a bond with this member, and the monotonic time since which they have it. A learner leaves the
+   * group's members with its bond.
+   */
+  readonly #bonded = new Map<PeerId, number>()
   /** Monotonic time since which each peer has been among the group's members. A voter stays one while it reconnects. */
   #memberSince = new Map<PeerId, number>()
   /** By worker id. */
@@ -93,19 +96,26 @@ export class AbsentVoters {
     const { group, clock, host } = this.#replica
     const now = clock.monotonic()
     const bonded = new Set(group.bonds.value.map(({ peerId }) => peerId))
-    for (const { peerId, standing } of group.members.value) if (standing !== 'observer' && bonded.has(peerId)) this.#bonded.add(peerId)
+    for (const { peerId, standing } of group.members.value)
+      if (standing !== 'observer' && bonded.has(peerId) && !this.#bonded.has(peerId)) this.#bonded.set(peerId, now)
     this.#memberSince = new Map(group.members.value.map(({ peerId }) => [peerId, this.#memberSince.get(peerId) ?? now]))
     const before = this.#bonded.size + 1
-    for (const peer of this.#bonded.difference(bonded)) {
+    for (const [peer, bondedAt] of this.#bonded) {
+      if (bonded.has(peer)) continue
       this.#bonded.delete(peer)
       this.#absences.delete(peer)
       const { hasDeparted, silence } = group.leadership.contactWith(peer)
       if (hasDeparted) continue
-      // A replacement may connect before the bond of the dead process ends.
-      const isLater = (other: PeerId): boolean => now - (this.#memberSince.get(other) ?? now) < silence && silence < Infinity
-      const electors = before - [...this.#bonded.intersection(bonded)].filter(isLater).length
+      // A process can die before its first heartbeat.
+      const heardAt = Math.max(now - silence, bondedAt)
+      const start = this.#startBeforeSilence(peer, heardAt)
+      // A replacement may connect before the bond of the dead process ends. A member that has joined before the job's start is none.
+      const aliveAt = start?.isInherited === false ? Math.max(heardAt, start.at) : heardAt
+      const isLater = (other: PeerId): boolean => bonded.has(other) && (this.#memberSince.get(other) ?? now) > aliveAt
+      const electors = before - [...this.#bonded.keys()].filter(isLater).length
       const seated = group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)
-      const [hadSeat, followsStart] = [seated.includes(peer), this.#followsStart(peer)]
+      const hadSeat = seated.includes(peer)
+      const followsStart = start !== undefined
       this.#absences.set(peer, { since: now, seats: seated.length, electors, hadSeat, followsStart, hasDied: false })
       this.lastAt = now
     }
@@ -117,13 +127,14 @@ export class AbsentVoters {
     }
   }
 
-  #followsStart(peer: PeerId): boolean {
-    const { group, clock, machine } = this.#replica
-    const { silence, match = Infinity } = group.leadership.contactWith(peer)
-    const heardAt = clock.monotonic() - silence
-    return this.#starts.entries().some(([id, { at, aloneAfter = Infinity, isInherited }]) => {
+  /** Returns the start of a job at which the peer's process has fallen silent, if that job has started alone. */
+  #startBeforeSilence(peer: PeerId, heardAt: number): Start | undefined {
+    const { group, machine } = this.#replica
+    const { match = Infinity } = group.leadership.contactWith(peer)
+    const found = this.#starts.entries().find(([id, { at, aloneAfter = Infinity, isInherited }]) => {
       const wasDeadBefore = match <= aloneAfter || (!isInherited && at - heardAt > SILENT_INTERVALS * group.leadership.heartbeatInterval)
       return !wasDeadBefore && heardAt < at + SURVIVED_MS && machine.state.queue.workers.byId.get(id)?.peer === peer
     })
+    return found?.[1]
   }
 }
