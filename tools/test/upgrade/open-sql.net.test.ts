@@ -17,63 +17,72 @@ const previous = createRequire(import.meta.url)(unpackPrevious(unpacked.path))
 const current = { ...node, ...sqlite }
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
-it('members of both releases run one group of openSql, which is upgraded, rolled back, and at last raised', async () => {
-  const directory = temporary()
-  const members = []
-  const problems = []
-  async function start(release, place?) {
-    const network = await release.createNetwork('mixed', {
-      listen: [LOOPBACK.tls],
-      zeroConfig: 'off',
-      bootstrap: members.filter((_, i) => i !== place).flatMap(({ addresses }) => addresses),
-      logger: { debug() {}, info() {}, warn() {}, error: (...words) => problems.push(format(...words)) },
-      ...(place === undefined ? { client: true } : { dataDir: join(directory, String(place)), replicas: 3 }),
-    })
-    onTestFinished(() => network.close())
-    const sql = release.openSql(network, { key: release.groupKey('mixed') })
-    return { network, sql, addresses: network.local.addresses, events: Array.fromAsync(sql.group.events()) }
-  }
-  async function stop({ network, events }) {
-    await network.close()
-    problems.push(...(await events).filter(({ type }) => ['diverged', 'superseded', 'failed'].includes(type)))
-  }
-  const ready = () => Promise.all(members.map(({ network }) => network.ready()))
+it.each([
+  { compatibleWith: undefined, level: 4 },
+  { compatibleWith: '0.10', level: 3 },
+])(
+  'members of both releases run one group of openSql, which is upgraded and rolled back, with compatibleWith $compatibleWith',
+  async ({ compatibleWith, level }) => {
+    let groups = { compatibleWith }
+    const directory = temporary()
+    const members = []
+    const problems = []
+    async function start(release, place?) {
+      const network = await release.createNetwork('mixed', {
+        listen: [LOOPBACK.tls],
+        zeroConfig: 'off',
+        bootstrap: members.filter((_, i) => i !== place).flatMap(({ addresses }) => addresses),
+        logger: { debug() {}, info() {}, warn() {}, error: (...words) => problems.push(format(...words)) },
+        ...(place === undefined ? { client: true } : { dataDir: join(directory, String(place)), replicas: 3, groups }),
+      })
+      onTestFinished(() => network.close())
+      const sql = release.openSql(network, { key: release.groupKey('mixed') })
+      return { network, sql, addresses: network.local.addresses, events: Array.fromAsync(sql.group.events()) }
+    }
+    async function stop({ network, events }) {
+      await network.close()
+      problems.push(...(await events).filter(({ type }) => ['diverged', 'superseded', 'failed'].includes(type)))
+    }
+    const ready = () => Promise.all(members.map(({ network }) => network.ready()))
 
-  for (const [place, release] of [previous, current, current].entries()) members[place] = await start(release, place)
-  await ready()
-  const client = await start(previous)
-  await client.sql.migrate(['CREATE TABLE t (id INTEGER PRIMARY KEY, v DEFAULT (random()), at DEFAULT CURRENT_TIMESTAMP)'])
-  const acknowledged = []
-  async function works(level) {
-    for (const { sql } of [...members, client]) {
-      using tx = await sql.transaction()
-      const { rows } = await tx.execute('INSERT INTO t DEFAULT VALUES RETURNING id || v || at')
-      await tx.commit()
-      acknowledged.push(rows[0][0])
+    for (const [place, release] of [previous, current, current].entries()) members[place] = await start(release, place)
+    await ready()
+    const client = await start(previous)
+    await client.sql.migrate(['CREATE TABLE t (id INTEGER PRIMARY KEY, v DEFAULT (random()), at DEFAULT CURRENT_TIMESTAMP)'])
+    const acknowledged = []
+    async function works(expectedLevel) {
+      for (const { sql } of [...members, client]) {
+        using tx = await sql.transaction()
+        const { rows } = await tx.execute('INSERT INTO t DEFAULT VALUES RETURNING id || v || at')
+        await tx.commit()
+        acknowledged.push(rows[0][0])
+      }
+      await members[0].sql.group.backup({ to: join(temporary(), 'backup.db') }) // members compare their digests at its checkpoint
+      for (const { sql } of members) {
+        const { rows } = await sql.execute('SELECT id || v || at FROM t')
+        expect([rows.map((row) => row[0]), sql.group.level]).toEqual([acknowledged, expectedLevel])
+      }
     }
-    await members[0].sql.group.backup({ to: join(temporary(), 'backup.db') }) // members compare their digests at its checkpoint
-    for (const { sql } of members) {
-      const { rows } = await sql.execute('SELECT id || v || at FROM t')
-      expect([rows.map((row) => row[0]), sql.group.level]).toEqual([acknowledged, level])
+    async function replace(release, ...places) {
+      for (const place of places) {
+        await stop(members[place])
+        members[place] = await start(release, place)
+        await ready()
+      }
+      await client.sql.migrate([`CREATE TABLE after_${acknowledged.length} (v)`])
+      await works(level)
     }
-  }
-  async function replace(release, ...places) {
-    for (const place of places) {
-      await stop(members[place])
-      members[place] = await start(release, place)
-      await ready()
-    }
-    await works(3)
-  }
 
-  await members[1].sql.group.upgrade() // the older member keeps the new group at level 3
-  await works(3)
-  await replace(current, 0)
-  await replace(previous, 0, 1)
-  await replace(previous, 2)
-  await replace(current, 0, 1, 2)
-  await members[0].sql.group.upgrade()
-  await works(4)
-  await Promise.all([client, ...members].map(stop))
-  expect(problems).toEqual([])
-})
+    await members[1].sql.group.upgrade()
+    await works(level)
+    await replace(current, 0)
+    await replace(previous, 0, 1)
+    await replace(previous, 2)
+    groups = {}
+    await replace(current, 0, 1, 2)
+    await members[0].sql.group.upgrade()
+    await works(4)
+    await Promise.all([client, ...members].map(stop))
+    expect(problems).toEqual([])
+  },
+)

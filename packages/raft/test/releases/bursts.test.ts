@@ -24,8 +24,8 @@ async function burst(place: Place, round: string): Promise<number[]> {
 }
 
 describe.each([
-  ['0.10.0', previous, current],
-  ['this version, beside 0.10.0,', current, previous],
+  ['0.11.0', previous, current],
+  ['this version, beside 0.11.0,', current, previous],
 ])('a member of %s leads members of both versions', (what, leading, other) => {
   it('each call of a burst has its own index and reply, also if the leader is killed', () =>
     play<Part>(what, 'disk', journal, async (group) => {
@@ -65,7 +65,7 @@ describe.each([
   )
 })
 
-it('members of 0.10.0 apply a trim like this version, and continue in the trimmed session', () =>
+it('members of 0.11.0 apply a trim like this version, and continue in the trimmed session', () =>
   play<Part>('trim', 'disk', journal, async (group) => {
     const [leader, client] = [await group.add(current), await group.add(previous), await group.add(previous)]
     await (await group.settled()).group.transferLeadership(leader.endpoint.id)

@@ -60,6 +60,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   '0.8.0': 'a727d969',
   '0.9.0': '344bdd8f',
   '0.10.0': '960b1ee9',
+  '0.11.0': '66a0e450',
 }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */

@@ -5,13 +5,18 @@ import { expect, it } from 'vitest'
 import * as sqlite from '../../src/index.ts'
 import { unpackStores } from '../stores.ts'
 import { contents, temporary } from '../support.ts'
-import { startMembers, STORES } from './program.ts'
+import { startMembers } from './program.ts'
 
 const current = { ...node, ...sqlite }
 
-function unpack() {
+const RELEASES = [
+  { version: '0.10.0', format: 8, levels: [3, 3, 3] },
+  { version: '0.11.0', format: 9, levels: [4, 4, 3] },
+]
+
+function unpack({ version, format }) {
   const directory = temporary()
-  unpackStores(STORES, directory)
+  unpackStores(join(import.meta.dirname, `../format-${format}/${version}.json`), directory)
   return { directory, ...JSON.parse(readFileSync(join(directory, 'data.json'), 'utf8')) }
 }
 
@@ -23,17 +28,17 @@ async function expectWritesWithTime({ machine, sql, diary, groups }, levels) {
   expect(groups.map(({ level }) => level)).toEqual(levels)
 }
 
-it('the stores of 0.10.0 open with the ids, data, times and random values that it had', async () => {
-  const { directory, ids, last } = unpack()
+it.each(RELEASES)('the stores of $version open with the ids, data, times and random values that it had', async (release) => {
+  const { directory, ids, last } = unpack(release)
   const files = globSync(join(directory, 'a/**/state/*.db')).map(contents)
   expect(files.map(({ outcomes, notes }) => (outcomes ?? notes).length)).toEqual([1, 1]) // the other writes are only in the logs
   await using members = await startMembers(current, directory)
   expect([members.groups.map(({ id }) => id), ...(await members.dataOfAll())]).toEqual([ids, last, last, last])
-  await expectWritesWithTime(members, [3, 3, 3])
+  await expectWritesWithTime(members, release.levels)
 })
 
-it('groups start from the backups of 0.10.0', async () => {
-  const { directory, backedUp } = unpack()
+it.each(RELEASES)('groups start from the backups of $version', async (release) => {
+  const { directory, backedUp } = unpack(release)
   await using members = await startMembers(current, temporary(), directory)
   expect([...(await members.dataOfAll()), members.machine.rulesVersion]).toEqual([backedUp, backedUp, backedUp, 1])
   await expectWritesWithTime(members, [4, 4, 3])

@@ -1,11 +1,15 @@
-/** Writes `0.10.0.json`. The argument is the directory `dist` of an installed release 0.10.0. */
+/**
+ * Writes the stores of format 8 or 9. DIST is the directory `dist` of an installed release 0.10.0 or 0.11.0.
+ *
+ *     node make.ts DIST FILE.json
+ */
 import { spawnSync } from 'node:child_process'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { COMMANDS, type Release } from '../format-7/program.ts'
 import { packStores } from '../stores.ts'
-import { BACKUPS, startMembers, STORES } from './program.ts'
+import { BACKUPS, startMembers } from './program.ts'
 
 const SCHEMA = 'CREATE TABLE notes (id INTEGER PRIMARY KEY, text UNIQUE, at DEFAULT CURRENT_TIMESTAMP, token DEFAULT (hex(randomblob(4))))'
 const note = (text: string) => ({ sql: 'INSERT INTO notes (text) VALUES (?)', args: [text] })
@@ -31,15 +35,19 @@ async function runUntilKilled(dist: string, directory: string): Promise<void> {
   await sql.batch([note('undone'), note('commit')]).catch(() => {})
   await sql.executeMultiple("INSERT INTO notes (text) VALUES ('script')")
   await sql.migrate(['ALTER TABLE notes ADD COLUMN score DEFAULT 0.5'])
+  if (sql.group.level === 4) {
+    await sql.migrate(['ALTER TABLE notes ALTER COLUMN score TO score DEFAULT 1.5'])
+    await sql.execute(note('level 4'))
+  }
   await (await sql.transaction('write')).execute(note('never committed'))
   const [last] = await dataOfAll()
   writeFileSync(join(directory, 'data.json'), JSON.stringify({ ids: groups.map(({ id }) => id), backedUp, last }))
   process.kill(process.pid, 'SIGKILL')
 }
 
-const [dist, ofChild] = process.argv.slice(2)
-if (dist === undefined) throw new Error('name the directory dist of release 0.10.0')
+const [dist, file, ofChild] = process.argv.slice(2)
+if (dist === undefined || file === undefined) throw new Error('name the directory dist of the release, and the file to write')
 if (ofChild !== undefined) await runUntilKilled(dist, ofChild)
 using directory = mkdtempDisposableSync(join(tmpdir(), 'format-8-'))
-spawnSync(process.execPath, [import.meta.filename, dist, directory.path], { stdio: 'inherit' })
-packStores(directory.path, STORES)
+spawnSync(process.execPath, [import.meta.filename, dist, file, directory.path], { stdio: 'inherit' })
+packStores(directory.path, file)

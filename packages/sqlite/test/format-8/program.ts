@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import type * as Node from '@mosaik/node'
 import { type Release, rules } from '../format-7/program.ts'
 
-export const STORES: string = join(import.meta.dirname, '0.10.0.json')
 export const BACKUPS = { machine: 'machine.db', sql: 'sql.db', diary: 'diary.backup' } as const
 
 function diaryMachine() {
