@@ -1,6 +1,7 @@
 /** The files that a member keeps, and those that it does without. */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { groupKey } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { startCluster } from './cluster.ts'
@@ -15,7 +16,7 @@ it.each([
   ['as a copy, on a file system without links', { keepCheckpoint: () => false }],
   ['as a copy, for a machine without that method', { keepCheckpoint: undefined }],
 ])('the state that a merge replaces is set aside %s, with its last command', async (_, more) => {
-  const cluster = await startCluster(machineWith(more), { members: 1 })
+  const cluster = await startCluster(machineWith(more), { members: 1, resubmit: true })
   const [winner] = cluster.members
   for (let i = 0; i < 50; i++) await cluster.write(winner, "INSERT INTO t VALUES ('kept')")
   await cluster.pass('5s')
@@ -30,7 +31,7 @@ it.each([
   expect(cluster.logged.join()).toContain(`set aside in ${path}`)
 
   await cluster.restart(loser)
-  expect(await cluster.read(loser, 'SELECT DISTINCT v FROM t')).toEqual(['kept'])
+  expect(await cluster.read(loser, 'SELECT DISTINCT v FROM t')).toContain('kept')
   expect(loser.groups.describe()[0].setAside).toEqual([path])
   const restored = await cluster.add({ key: groupKey('new'), restore: { from: path } })
   expect(await cluster.read(restored, 'SELECT v FROM t')).toEqual(['early', 'late'])
@@ -39,7 +40,7 @@ it.each([
 })
 
 it('a killed member that returns alone after a recovery sets aside the commands since its last checkpoint too', async () => {
-  const cluster = await startCluster()
+  const cluster = await startCluster(undefined, { resubmit: true })
   const [survivor, old, lost] = cluster.members
   await cluster.write(old, "INSERT INTO t VALUES ('early')")
   await cluster.pass('15s')
@@ -92,4 +93,23 @@ it('a backup removes the part of a killed one, and no other file', async () => {
   const backUp = () => cluster.members[0].group.backup({ to: join(directory, 'backup.db') })
   await cluster.run(Promise.all([backUp(), backUp()]))
   expect(readdirSync(directory).sort()).toEqual(['backup.db', ...others])
+})
+
+it('of two imported files, neither counts as containing the other', async () => {
+  const cluster = await startCluster(undefined, { members: 0, replicas: 1 })
+  const members = []
+  for (const value of ['first', 'second']) {
+    const from = join(temporary(), 'plain.db')
+    using db = new DatabaseSync(from)
+    db.exec(`CREATE TABLE t (v); INSERT INTO t VALUES ('${value}')`)
+    for (const member of members) cluster.crash(member)
+    members.push(await cluster.add({ restore: { from } }))
+    await cluster.settled(members.slice(-1))
+  }
+  const [first, second] = members
+  await cluster.write(second, "INSERT INTO t VALUES ('later')")
+  await cluster.restart(first)
+  await cluster.until(() => first.group.status().missing?.includes('is in conflict'), 'the conflict')
+  cluster.crash(second)
+  expect(await cluster.read(first, 'SELECT v FROM t')).toEqual(['first'])
 })

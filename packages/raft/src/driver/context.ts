@@ -116,6 +116,8 @@ export interface Incarnation {
   tickIn(ms: number): void
   /** Returns why this member cannot complete calls even with a leader: its store hangs, or it is far behind. */
   whyStuck(): string | undefined
+  /** Whether this member has met another one of its lineage, or has looked for others as long as a founder must. */
+  hasLookedForOthers(): boolean
   /** Adds to an explanation the refusals of tickets that keep this member and others apart. */
   withRefusals(why: string | undefined): string | undefined
   /** Whether the group is idle and its bonds are healthy, so that this member needs only infrequent ticks. */

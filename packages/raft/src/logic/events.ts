@@ -109,6 +109,8 @@ export type Event =
   | { readonly type: 'upgrade'; readonly rulesVersion: number }
   /** An operator declares that the missing voters will not return, even those with a log on disk. */
   | { readonly type: 'recover' }
+  /** The member has the group's current state, and is about to report that it is ready. See `hold.ts`. */
+  | { readonly type: 'serve' }
   /** Start a linearizable read. It ends in a `read-ready` or `read-refused` effect. */
   | { readonly type: 'read'; readonly id: number }
   | { readonly type: 'cancel-read'; readonly id: number }

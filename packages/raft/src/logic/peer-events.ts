@@ -39,7 +39,7 @@ export function onBondUp(s: State, member: MemberId): void {
 export function onPeerStatus(
   s: State,
   peerId: PeerId,
-  { version, mayLackWrites, isCalm = false, memoryUse = 0, diskUse = 0, diskRoom }: PeerStatus,
+  { version, mayLackWrites, quorum = 0, isCalm = false, memoryUse = 0, diskUse = 0, diskRoom }: PeerStatus,
 ): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
@@ -47,6 +47,7 @@ export function onPeerStatus(
   peer.version = version
   if (isFirst) sendHello(s, peerId)
   peer.mayLackWrites = mayLackWrites
+  peer.quorum = quorum
   peer.isCalm = isCalm
   peer.diskRoom = diskRoom
   setMemoryUse(s, peer, memoryUse, diskUse)

@@ -14,6 +14,8 @@ export interface PeerStatus {
    * its lineage before it had met all members.
    */
   readonly mayLackWrites: boolean
+  /** The peer's `quorum` option, or 0 for an observer. */
+  readonly quorum?: number
   /** Whether the peer's event loop runs without stalls. */
   readonly isCalm?: boolean
   /** Releases up to 0.6 say only whether they are full. A member with a full disk also counts as full. */
@@ -78,6 +80,7 @@ export class Peer {
   /** The peer's protocol version. It is known before the peer's first message arrives. */
   version: number | undefined
   mayLackWrites = false
+  quorum = 0
   isCalm = false
   memoryUse: MemoryUse = 0
   diskUse: DiskUse = 0

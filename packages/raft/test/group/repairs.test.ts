@@ -254,13 +254,14 @@ it('a leader that has lost its state appends no command, because it does not kno
 })
 
 it('members that are killed while they set their state aside still know that their lineage has ended', async () => {
-  const { cluster, leader, followers, write } = await start({ quorum: 1 })
-  const [winner, other] = followers
-  const losers = [leader, other]
-  const heal = cluster.partition(winner)
+  // Only with resubmit does a machine on disk leave a lineage that has commands of its own.
+  const { cluster, followers, write } = await start({ members: 5, quorum: 1, resubmit: true })
+  const losers = followers.slice(0, 2)
+  const heal = cluster.partition(losers)
   await cluster.pass('10s')
-  await cluster.run(winner.group.recover())
-  await write(winner, 3)
+  await cluster.run(losers[0].group.recover())
+  const leader = await cluster.settled(losers)
+  await write(leader, 3)
   for (const member of losers) {
     member.file.onCheckpoint = () => {
       if (member.group.leader !== undefined) return
@@ -273,7 +274,7 @@ it('members that are killed while they set their state aside still know that the
   while (leader.group.status().missing === undefined) await cluster.run(leader.group.execute('lost').catch(() => {}))
   await cluster.until(() => losers.every(({ state }) => state === 'gone'), 'the merge')
 
-  cluster.partition(winner)
+  cluster.partition(losers)
   for (const member of losers) await cluster.restart(member)
   await cluster.leader(losers)
   expect(leader.group.status().missing).toContain('has ended in a merge')

@@ -44,12 +44,16 @@ it('a stray that would win keeps its data beside older members, which can restar
     await group.until('explained', () => running(stray).groups.unready()[0].reason.includes('keeps its Raft log'))
   }))
 
-it.each([
-  ['current', current, previous],
-  ['older', previous, current],
-])('a stray of the %s release that would lose joins the members of the other', (_, strayRuns, servingRuns) =>
-  withStray(strayRuns, 30, servingRuns, 60, async (group, stray) => {
+it('a stray of the older release that would lose joins the members of the other', () =>
+  withStray(previous, 30, current, 60, async (group, stray) => {
     await group.until('joined', () => wordsOf(stray).includes('serving'))
     expect(group.places.map(wordsOf)).toEqual(Array(4).fill(['serving']))
-  }),
-)
+  }))
+
+it('a stray of the current release keeps its data beside older members, although it would lose', () =>
+  withStray(current, 30, previous, 60, async (group, stray, serving) => {
+    await group.until('explained', () => running(stray).groups.unready()[0]?.reason.includes('is in conflict'))
+    await group.world.run(60_000)
+    await group.write(serving[0], 'later', 1)
+    expect([wordsOf(stray), wordsOf(serving[0])]).toEqual([['stray'], ['serving', 'later']])
+  }))

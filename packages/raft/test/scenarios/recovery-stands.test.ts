@@ -99,29 +99,27 @@ it.each([1, 2])('a second recovery keeps the commands of the first when %d old m
   expect(await rig.survivors()).toEqual(['before', 'recovered'])
 })
 
-it('members that are too few in both lineages gather in the recovered one, although the parent is longer', async () => {
-  await using cluster = await simGroup({
-    machine: () => new Journal(),
-    seed: 1,
-    storage: 'durable',
-    replicas: 3,
-    retention: { entries: 8 },
-  })
+it('members in memory that are too few in both lineages gather in the recovered one, although the parent is longer', async () => {
+  await using cluster = await simGroup({ machine: () => new Journal(), seed: 1, replicas: 3, retention: { entries: 8 } })
   const old = await cluster.settled()
   const [lone, lost] = cluster.members.filter((each) => each !== old)
   await cluster.run(old.group.execute('before'))
   await cluster.converged()
-  cluster.crash(lone)
-  for (let i = 0; i < 80; i++) await cluster.run(old.group.execute('given up'))
-  cluster.crash(old)
-  cluster.crash(lost)
-  await cluster.restart(lone)
   const added = await cluster.add()
+  await cluster.converged()
+  const heal = cluster.partition([lone, added])
+  for (let i = 0; i < 80; i++) await cluster.run(old.group.execute('given up'))
+  await cluster.until(() => lone.group.leader === undefined, 'the loss of the leader')
   await cluster.run(lone.group.recover())
   await cluster.run(lone.group.execute('recovered'))
+  cluster.crash(lost)
   cluster.crash(added)
-  await cluster.until(() => lone.group.leader === undefined, 'the loss of the leader')
-  await cluster.restart(old)
+  await cluster.until(() => lone.group.leader === undefined && old.group.leader === undefined, 'the loss of the leaders')
+  heal()
+  await cluster.until(
+    () => old.group.status().missing.includes('call recover() in both') || old.group.lineage === lone.group.lineage,
+    'the bond',
+  )
   await cluster.run(Promise.all([lone.group.recover(), old.group.recover()]))
   expect((await cluster.converged()).machine.lines).toEqual(['before', 'recovered'])
 })

@@ -1,4 +1,7 @@
-/** Which data stays when a lineage without a leader meets another, in a group whose moves discard commands. */
+/**
+ * Which data stays when a lineage without a leader meets another, in a group whose moves discard commands. With `replicas` on disks,
+ * no command is discarded: see `conflicts.test.ts`.
+ */
 import { format } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { simGroup } from '../../src/testing/index.ts'
@@ -8,8 +11,16 @@ async function start(options = {}) {
   const warnings = []
   const note = (...words) => void warnings.push(format(...words))
   const endpoint = { logger: { debug() {}, info() {}, warn: note, error: note } }
-  const common = { machine: () => new Journal(), members: 0, seed: 1, storage: 'durable', retention: { entries: 8 }, replicas: 3 }
-  const cluster = await simGroup({ ...common, endpoint, ...options })
+  const common = {
+    machine: () => new Journal(),
+    members: 0,
+    seed: 1,
+    storage: 'durable',
+    retention: { entries: 8 },
+    replicas: 3,
+    ...options,
+  }
+  const cluster = await simGroup({ ...common, endpoint })
   onTestFinished(() => cluster[Symbol.asyncDispose]())
   const write = async ({ group }, word, count) => {
     for (let i = 0; i < count; i++) await cluster.run(group.execute(word))
@@ -22,7 +33,7 @@ async function start(options = {}) {
   }
   /** Returns a stopped member that has written alone. */
   const single = async (word, count) => {
-    const member = await cluster.add({ replicas: 1 })
+    const member = await cluster.add({ replicas: common.replicas && 1 })
     await write(member, word, count)
     cluster.crash(member)
     return member
@@ -35,7 +46,7 @@ async function start(options = {}) {
 }
 
 describe('a lineage with a leader gives its members to one without', () => {
-  it.each([0, 30])('if a used recovery has given it up, although it has %d more commands', async (count) => {
+  it('if a used recovery has given it up, and it has no command of its own', async () => {
     const { cluster, write, addThree, survivors, warnings } = await start()
     const [lone, ...old] = await addThree()
     await write(lone, 'before', 3)
@@ -45,13 +56,33 @@ describe('a lineage with a leader gives its members to one without', () => {
     await write(lone, 'recovered', 1)
     cluster.crash(lone)
     for (const member of old) await cluster.restart(member)
-    await write(old[0], 'given up', count)
+    await cluster.settled(old, { voters: 2 })
     await cluster.restart(lone, { replicas: 3 })
     await cluster.until(() => old.every(({ group }) => group.lineage === lone.group.lineage), 'the move')
     expect(await survivors()).toEqual(['before', 'recovered'])
     await write(old[0], 'recovered', 1) // its session was of the other lineage
-    const discards = warnings.filter((line) => line.includes('discards'))
-    expect(discards).toEqual(Array(count === 0 ? 0 : 2).fill(expect.stringContaining('That is expected')))
+    expect(warnings.join()).not.toContain('discards')
+  })
+
+  it('without replicas, if a used recovery has given it up, although it has 30 more commands', async () => {
+    const { cluster, write, addThree, survivors, warnings } = await start({ replicas: undefined })
+    const [lone, ...old] = await addThree()
+    await write(lone, 'before', 3)
+    for (const member of cluster.members) cluster.crash(member)
+    await cluster.restart(lone)
+    await cluster.run(lone.group.recover())
+    const added = [await cluster.add(), await cluster.add()]
+    await cluster.settled([lone, ...added])
+    await write(lone, 'recovered', 1)
+    for (const member of [lone, ...added]) cluster.crash(member)
+    for (const member of old) await cluster.restart(member)
+    await write(old[0], 'given up', 30)
+    await cluster.restart(lone)
+    await cluster.until(() => old.every(({ group }) => group.lineage === lone.group.lineage), 'the move')
+    await cluster.restart(added[0])
+    expect(await survivors()).toEqual(['before', 'recovered'])
+    await write(old[0], 'recovered', 1) // its session was of the other lineage
+    expect(warnings.filter((line) => line.includes('discards'))).toEqual(Array(2).fill(expect.stringContaining('That is expected')))
   })
 
   it.each([1, 40])('if it has no command, and the other has %d', async (count) => {
@@ -65,16 +96,25 @@ describe('a lineage with a leader gives its members to one without', () => {
 })
 
 describe('a stray directory', () => {
-  it('that would win waits, and both sides say how to choose', async () => {
-    const { cluster, write, addThree, single, warnings } = await start()
-    const stray = await single('stray', 60)
+  it.each([
+    [
+      3,
+      /keeps its Raft log .* in conflict.* 60 commands, and waits.* 30 commands, and serves.*To choose/,
+      /in conflict.* 30 commands, and serves.* 60 commands, and waits/,
+    ],
+    [undefined, /keeps its Raft log .* 60 commands.*To keep the serving.*To keep the data of this/, /has another Raft log/],
+  ])('that would win waits, and both sides say how to choose (replicas: %s)', async (replicas, reason, warning) => {
+    const { cluster, write, addThree, warnings } = await start({ replicas })
+    const [stray, ...others] = await addThree()
+    await write(stray, 'stray', 60)
+    for (const member of [stray, ...others]) cluster.crash(member)
     const serving = await addThree()
     await write(serving[0], 'serving', 30)
-    await cluster.restart(stray, { replicas: 3 })
+    await cluster.restart(stray)
     await cluster.pass('1m')
     expect(new Set(stray.machine.lines)).toEqual(new Set(['stray']))
-    expect(stray.groups.unready()[0].reason).toMatch(/keeps its Raft log .* 60 commands.*To keep the serving.*To keep the data of this/)
-    expect(warnings.filter((line) => line.includes(`the member ${stray.id} has another Raft log`))).toHaveLength(3)
+    expect(stray.groups.unready()[0].reason).toMatch(reason)
+    expect(warnings.filter((line) => warning.test(line) && line.includes(stray.id))).toHaveLength(3)
 
     // The serving members can restart beside it.
     for (const member of serving) {
@@ -98,11 +138,11 @@ describe('a stray directory', () => {
     expect(await survivors()).toEqual(['stray'])
   })
 
-  it('that would lose joins, and its warning does not call that expected', async () => {
-    const { cluster, write, addThree, single, survivors, warnings } = await start()
+  it('that would lose joins a group without replicas, and its warning does not call that expected', async () => {
+    const { cluster, write, addThree, single, survivors, warnings } = await start({ replicas: undefined })
     const stray = await single('stray', 30)
     await write((await addThree())[0], 'serving', 60)
-    await cluster.restart(stray, { replicas: 3 })
+    await cluster.restart(stray)
     expect(await survivors()).toEqual(['serving'])
     expect(warnings.filter((line) => line.includes('discards'))).toEqual([expect.stringContaining('No recovery explains that')])
   })
@@ -120,25 +160,31 @@ it('an empty lineage loses a merge, although only its log is pruned', async () =
   expect(await survivors()).toEqual(['old'])
 })
 
-it('members without a leader gather in the lineage that would win, although the other has a longer log', async () => {
-  const { cluster, write, single, survivors } = await start({ retention: { entries: 1_000 } })
-  const full = await cluster.add({ replicas: 1 })
+it('members in memory without a leader gather in the lineage that would win, although the other has a longer log', async () => {
+  const { cluster, write, addThree, survivors } = await start({ storage: 'memory', retention: { entries: 1_000 } })
+  const [full, ...first] = await addThree()
   await cluster.run(full.group.executeMany(Array(50).fill('many')))
   await write(full, 'many', 1)
-  cluster.crash(full)
-  const long = await single('few', 20)
-  for (const member of [full, long]) await cluster.restart(member, { replicas: 3 })
+  for (const member of first) cluster.crash(member)
+  const heal = cluster.partition(full)
+  const [long, ...second] = await addThree()
+  await write(long, 'few', 20)
+  for (const member of second) cluster.crash(member)
+  await cluster.until(() => long.group.leader === undefined, 'the loss of the leader')
+  heal()
+  await cluster.until(() => long.group.lineage === full.group.lineage, 'the move', '2m')
+  await cluster.add()
   expect(await survivors()).toEqual(['many'])
 })
 
-it('the members of an ended lineage join no stranger that they would beat', async () => {
-  const { cluster, write, addThree, single } = await start()
+it('without replicas, the members of an ended lineage join no stranger that they would beat', async () => {
+  const { cluster, write, addThree, single } = await start({ replicas: undefined })
   const winner = await single('winner', 60)
   const loser = await single('loser', 40)
   const strangers = await addThree()
   await write(strangers[0], 'stranger', 20)
   const heal = cluster.partition(strangers)
-  for (const member of [winner, loser]) await cluster.restart(member, { replicas: undefined })
+  for (const member of [winner, loser]) await cluster.restart(member)
   await cluster.until(() => loser.group.status().missing?.includes('has ended in a merge') === true, 'the merge')
   cluster.crash(winner)
   heal()

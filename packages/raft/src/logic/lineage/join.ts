@@ -1,6 +1,7 @@
 import type { Peer } from '../peer.ts'
 import { resetElectionTimer } from '../election/election-timeout.ts'
 import type { State } from '../state.ts'
+import { mayLeaveFor } from './conflict.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
 import { isRecoveryDue, needsRecovery, noteFork } from './recovery-timing.ts'
 import { initialMergeState, initialRecoveryState } from './state.ts'
@@ -54,7 +55,7 @@ export function abandonEmptyLineage(s: State): void {
  * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. Returns whether the
  * member has moved.
  *
- * The member moves only if both of these conditions hold too:
+ * The member moves only if {@link mayLeaveFor} allows it, and both of these conditions hold too:
  * 1. It has consented to the child's creation, or it would otherwise have to create a child itself.
  * 2. Its log ends at or before the last entry that the child inherited from the parent. The member keeps its log when
  *    it moves, so that log must not contain later entries, which the child does not have.
@@ -64,6 +65,7 @@ export function abandonEmptyLineage(s: State): void {
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin
   if (child === undefined || child.parent !== s.lineage?.id || s.leading !== undefined || !isWithin(s, child)) return false
+  if (!mayLeaveFor(s, child.id)) return false
   const isPromised = s.recovery.granted?.peerId === peer.id.peerId
   if (!isPromised && !(peer.introduction?.led === true && needsRecovery(s) && isRecoveryDue(s, 0))) return false
   noteFork(s)

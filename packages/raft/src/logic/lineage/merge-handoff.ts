@@ -6,9 +6,11 @@ import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { bindingOf } from './binding.ts'
+import { mayLeaveFor } from './conflict.ts'
 import type { Lineage } from './lineage.ts'
 import { discardsCommands } from './origin.ts'
-import { onRejoinOffer, outweighsOffer, setRefused } from './rejoin.ts'
+import { setRefused } from './refusals.ts'
+import { onRejoinOffer, outweighsOffer } from './rejoin.ts'
 import { contentsOf } from './summary.ts'
 
 /**
@@ -133,7 +135,8 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   if (ended.isMoving || s.closing !== undefined || line.length === 0 || !isOfLiveLineage(s, peer)) return
   // The lineage has agreed to lose only against `ended.to`, and so against whatever continues or has absorbed that one.
   const isHeir = line.some(({ id }) => id === ended.to) || bindingOf(snapshot).took.includes(ended.to)
-  if (!isHeir && outweighsOffer(s, peer, offer)) return setRefused(s, (line.at(-1) as Lineage).id, true)
+  const other = (line.at(-1) as Lineage).id
+  if (!mayLeaveFor(s, other) || (!isHeir && outweighsOffer(s, peer, offer))) return setRefused(s, other, true)
   ended.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }

@@ -6,7 +6,9 @@ import { isOfLiveLineage, isOfOtherLineage, missingVoters, presentMembers, reach
 import type { Peer } from '../peer.ts'
 import { standingOf, type State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
+import { explainConflict } from './conflict-report.ts'
 import { isStandingApart } from './give-way.ts'
+import { keepsCommands } from './origin.ts'
 import { peerAhead } from './recovery.ts'
 
 /**
@@ -25,6 +27,8 @@ export interface Readiness {
   readonly target: Index | undefined
   /** When the member first began `merging`. It waits for a seat for at most `memberGrace` from then. */
   readonly caughtUpAt?: number
+  /** Whether the member has all that it needs, and is ready as soon as the core has put it in service. See `hold.ts`. */
+  readonly awaitsService?: boolean
   /** Whether the member has been ready before. It then ignores merges, so a slow one takes no replica out of service. */
   readonly wasReady: boolean
   /** The last term in which the leader was known to wait as a founder does. The next leader inherits that wait. */
@@ -68,11 +72,12 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const { wasReady } = before
   const awaited = awaitedPeers(before, s, around)
   const unmet = wasReady ? [] : unmetPeers(before, s, around)
-  if (s.leader === undefined) return { ...before, phase: 'behind', target: undefined, awaited, unmet, ...excuse(before, s, around) }
+  if (s.leader === undefined)
+    return { ...before, phase: 'behind', target: undefined, awaitsService: false, awaited, unmet, ...excuse(before, s, around) }
   if (before.phase === 'ready') return { ...before, awaited }
 
   const doesLeaderWait = before.founderTerm !== undefined || isFounder(before, s) || s.peers.get(s.leader)?.mayLackWrites === true
-  const next = { ...before, awaited, unmet, founderTerm: doesLeaderWait ? s.term : undefined }
+  const next = { ...before, awaited, unmet, awaitsService: false, founderTerm: doesLeaderWait ? s.term : undefined }
   const { isCurrent, reached } = applyPositionOf(s)
   if (!isCurrent) return next
 
@@ -83,9 +88,9 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const { caughtUpAt = around.now } = before
   const isSeatDue = awaitsSeat(s) && around.now - caughtUpAt < s.options.timing.memberGrace
   const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver || isSeatDue)
-  return isMerging
-    ? { ...next, target, caughtUpAt, phase: 'merging' }
-    : { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
+  if (isMerging) return { ...next, target, caughtUpAt, phase: 'merging' }
+  if (keepsCommands(s) && !s.merge.serves) return { ...next, target, caughtUpAt, phase: 'merging', awaitsService: true }
+  return { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
 }
 
 /** The transfer of a state on disk takes minutes. Calls would time out behind the writes of that time, which `target` lacks. */
@@ -94,8 +99,9 @@ function hasBacklog({ options, leading, commit, leaderCommit, applied }: State):
 }
 
 /** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */
-export function whyNotReady({ phase, awaited, unmet }: Readiness, s: State): string | undefined {
+export function whyNotReady({ phase, awaited, unmet, awaitsService }: Readiness, s: State): string | undefined {
   if (phase === 'ready') return undefined
+  if (awaitsService === true) return explainConflict(s) ?? 'this member is looking for other members before it serves alone'
   if (phase === 'merging' && unmet.length + awaited.size === 0 && awaitsSeat(s))
     return 'waiting until the seat of a missing voter has passed to another member'
   if (phase === 'behind' || (unmet.length === 0 && awaited.size === 0))

@@ -8,9 +8,19 @@ import { becomeFollower } from '../role.ts'
 import { committedCursor, standingOf, type State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
+import { mayLeaveFor } from './conflict.ts'
 import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
-import { formerMajority, isLeaderless, isRecoveryDue, needsRecovery, knowsVoters, noteFork, recoveryQuorum } from './recovery-timing.ts'
+import {
+  formerMajority,
+  isLeaderless,
+  isRecoveryDue,
+  lacksDisks,
+  needsRecovery,
+  knowsVoters,
+  noteFork,
+  recoveryQuorum,
+} from './recovery-timing.ts'
 import { tickRejoin } from './rejoin.ts'
 import { discardsCommands, forcedLineageId } from './origin.ts'
 
@@ -63,7 +73,7 @@ function leaveIfOvertaken(s: State): boolean {
   const isUnused = leading.start === lineage.fork.index + 1 || log.commandsUpTo(log.lastIndex) === log.commandsUpTo(lineage.fork.index)
   const parent = s.peers.values().find((peer) => isOfLiveLineage(s, peer) && peer.introduction?.lineage === lineage.parent)
   const next = parent?.introduction?.origin
-  if (!isUnused || next === undefined) return false
+  if (!isUnused || next === undefined || !mayLeaveFor(s, next.id)) return false
   s.halted = 'the recovery has committed nothing, and the members that it gave up have returned'
   s.out.emit({ type: 'breach', reason: s.halted, next })
   return true
@@ -71,7 +81,7 @@ function leaveIfOvertaken(s: State): boolean {
 
 /** An attempt with too few members would only interrupt their `catchUp`. If nobody has a log, it abandons the lineage. */
 function mayAttempt(s: State): boolean {
-  if (!isRecoveryDue(s, recoveryRank(s))) return false
+  if (!isRecoveryDue(s, recoveryRank(s)) || lacksDisks(s)) return false
   return presentMembers(s) >= recoveryQuorum(s) || (s.log.lastIndex === 0 && peerAhead(s) === undefined)
 }
 
@@ -219,7 +229,7 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   const lacksOverride = recovery.isForced && m.forced !== true
   // The peer may be new, and then does not know how many members the group had.
   const isMinority = m.forced !== true && presentMembers(s) < formerMajority(s)
-  const isDue = !isMinority && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
+  const isDue = !isMinority && (isAhead || s.log.lastIndex === 0 || (isRecoveryDue(s, 0) && !lacksDisks(s)))
   const granted = isLost && isFree && !lacksOverride && !isMine && isDue
   if (granted) {
     recovery.granted = { peerId, at: s.now }

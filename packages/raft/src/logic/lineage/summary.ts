@@ -4,7 +4,7 @@ import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import type { LineageContents, LineageSummary, Lineage } from './lineage.ts'
-import { backupIndexOf } from './origin.ts'
+import { backupIndexOf, isOriginOfImports, isUnusedRecovery, keepsCommands } from './origin.ts'
 
 /**
  * A description of where a lineage's log comes from: the earlier lineages that it continues, and those that it has
@@ -42,7 +42,22 @@ export function contentsOf(s: Readonly<State>): LineageContents | undefined {
     if (log.commandsUpTo(middle) === commands) upTo = middle
     else lastCommand = middle + 1
   }
-  return { ...lineageSummaryOf(s as State, lineage.id), commands, lastCommand: commands === 0 ? 0 : lastCommand }
+  const contents = { ...lineageSummaryOf(s as State, lineage.id), commands, lastCommand: commands === 0 ? 0 : lastCommand }
+  return keepsCommands(s) ? withoutImportOrigin(s, { ...contents, lastCommand: lastCommandOf(lineage, contents) }) : contents
+}
+
+/** A pruned log does not know where its last command was. It was inherited if none has followed the recovery or the backup. */
+function lastCommandOf({ id, fork }: Lineage, { commands, lastCommand, backupIndex }: LineageContents): Index {
+  if (backupIndex !== undefined && commands === 1) return backupIndex
+  return fork !== undefined && isUnusedRecovery(id, commands) ? Math.min(lastCommand, fork.index) : lastCommand
+}
+
+/** Two imports have the same origin, although their files may differ, so that origin must not count as a common ancestor. */
+function withoutImportOrigin({ options }: Readonly<State>, contents: LineageContents): LineageContents {
+  const { ancestors, handover, backupIndex } = contents
+  if (backupIndex === undefined || ancestors[0] === undefined || !isOriginOfImports(options.groupId, ancestors[0], backupIndex))
+    return contents
+  return { ...contents, ancestors: ancestors.slice(1), handover: { ...handover, forks: handover.forks.slice(1) } }
 }
 
 /** Whether `b` is known to have all commands of `a`. */

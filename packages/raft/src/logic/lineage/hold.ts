@@ -1,0 +1,63 @@
+/**
+ * Decides which side of a conflict serves. A conflict never moves a member. It can only *hold* a lineage: its members then neither
+ * campaign nor vote, and its leader steps down. A lineage is *in service* if one of its running members has been ready, and has not
+ * been held since.
+ */
+import { isVoter, majorityOf } from '../configuration.ts'
+import type { Introduction } from '../peer.ts'
+import { becomeFollower } from '../role.ts'
+import type { State } from '../state.ts'
+import { describeLineage, isRefusedBy, membersOf, type OtherLineage } from './conflict.ts'
+import type { LineageContents } from './lineage.ts'
+import { hasGivenUp, keepsCommands } from './origin.ts'
+import { contentsOf } from './summary.ts'
+
+/** Whether this lineage must stay without a leader, because one in conflict with it may have the group's real data. */
+export function isHeld(s: Readonly<State>): boolean {
+  if (s.merge.refused.size === 0 || !keepsCommands(s)) return false
+  const own = contentsOf(s) as LineageContents
+  const isInService = s.merge.serves || membersOf(s, own.id).some(({ introduction }) => introduction?.serves === true)
+  return s.merge.refused.values().some((id) => {
+    const other = describeLineage(s, id)
+    if (other === undefined) return false
+    if (isInService) return hasGivenUp(other, own) && !hasGivenUp(own, other) && (serves(other) || other.commands > own.commands)
+    return hasGivenUp(other, own) || (isRefusedBy(s, id) && (other.hasLeader || couldElect(other)))
+  })
+}
+
+/** A member that does not say whether it is in service counts as that while it has a leader. */
+function serves({ members }: OtherLineage): boolean {
+  return members.some(({ introduction }) => introduction?.serves ?? introduction?.led)
+}
+
+/** Whether a majority of a lineage's voters, and its `quorum`, are connected. */
+function couldElect({ members }: OtherLineage): boolean {
+  const able = members.filter(({ mayVote }) => mayVote)
+  return able.some(({ id, introduction, quorum }) => {
+    const { configuration } = introduction as Introduction
+    const voters = able.filter((each) => isVoter(configuration, each.id))
+    return isVoter(configuration, id) && voters.length >= majorityOf(configuration) && able.length >= quorum
+  })
+}
+
+/** Takes a held member out of service, and ends its leadership or campaign. */
+export function obeyHold(s: State): void {
+  if (!isHeld(s)) return
+  setServes(s, false)
+  if (s.role !== 'follower') becomeFollower(s, s.term, undefined)
+}
+
+/** Whether this member could be in service, but is not yet. It does not report that it is ready until then. */
+export function mayEnterService(s: Readonly<State>): boolean {
+  return !s.merge.serves && s.leader !== undefined && s.halted === undefined && keepsCommands(s) && !isHeld(s)
+}
+
+export function enterService(s: State): void {
+  if (mayEnterService(s)) setServes(s, true)
+}
+
+/** The flag matters only in a conflict, whose first refusal sends a `hello` anyway. */
+function setServes(s: State, isServing: boolean): void {
+  s.mustSendHello ||= isServing !== s.merge.serves && s.merge.refused.size > 0
+  s.merge.serves = isServing
+}
