@@ -115,6 +115,11 @@ describe('the package mosaik', () => {
     expect(read('packages/raft/src/logic/level.ts')).toContain(`'${about.version.split('.', 2).join('.')}':`)
   })
 
+  it('lists at most one release after its own, so that the last but one is the previous release', () => {
+    const listed = /LEVEL_OF_RELEASE = (.*)/.exec(read('packages/raft/src/logic/level.ts'))[1].match(/\d+\.\d+/g)
+    expect(listed.slice(-2)).toContain(about.version.split('.', 2).join('.'))
+  })
+
   it('has its version in every program, in the name of its archive, and at the top of the changelog', () => {
     const programs = files('apps/*/package.json').filter((path) => manifest(dirname(path)).version !== about.version)
     const archives = files('docs/*.md', 'examples/service/{Dockerfile,*.json,*.md}').filter((path) =>

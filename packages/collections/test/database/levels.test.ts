@@ -62,7 +62,7 @@ it('each collection lowers its own records for a merge', () => {
   ])
 })
 
-it.each(['0.5', '0.6', '0.7', '0.8', '0.9', '0.10', '0.11'])('a database works with compatibleWith %s', async (compatibleWith) => {
+it.each(['0.5', '0.6', '0.7', '0.8', '0.9', '0.10', '0.11', '0.12'])('a database works with compatibleWith %s', async (compatibleWith) => {
   await using sim = simWorld({ seed: 1 })
   const groups = createGroups(await createDiscovery(await sim.endpoint('levels')), { compatibleWith })
   const db = openDatabase(createCollections(groups), 'shop', { consensus: 'fast' })

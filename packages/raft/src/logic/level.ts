@@ -6,10 +6,14 @@ import type { PeerId } from '@mosaik/core'
  *
  * A release that adds a command gets the next level. The announced protocol version, the kind of the `upgrade` entry
  * and the sections of a snapshot all follow from it.
+ *
+ * The last entry is the release that this code is, or will be.
  */
-export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2, '0.9': 2, '0.10': 3, '0.11': 4 } as const
+export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2, '0.9': 2, '0.10': 3, '0.11': 4, '0.12': 4 } as const
 /** The values of `compatibleWith`. */
 export const RELEASES = Object.keys(LEVEL_OF_RELEASE) as readonly (keyof typeof LEVEL_OF_RELEASE)[]
+/** The oldest release that works in one network with this one. */
+export const PREVIOUS_RELEASE = RELEASES.at(-2) as string
 export const MAX_LEVEL: number = Math.max(...Object.values(LEVEL_OF_RELEASE))
 /** The highest level that a command has. Collections stay at it, and a client needs to know no later one. */
 export const COMMAND_LEVEL = 2
@@ -24,6 +28,14 @@ export const LEVELS: readonly number[] = Array.from({ length: MAX_LEVEL }, (_, i
 /** Returns the first protocol version that can apply `level`, which is at least 1. */
 export function versionOfLevel(level: number): number {
   return 3 + level
+}
+
+/** Whether a version of Mosaik, such as `0.7.0`, is older than the previous release. Other text is not. */
+export function isBeforePreviousRelease(version: string): boolean {
+  const numbersOf = (text: string): number[] => /^(\d+)\.(\d+)/.exec(text)?.slice(1).map(Number) ?? []
+  const [major = Infinity, minor = 0] = numbersOf(version)
+  const [previousMajor = 0, previousMinor = 0] = numbersOf(PREVIOUS_RELEASE)
+  return major < previousMajor || (major === previousMajor && minor < previousMinor)
 }
 
 /** The oldest protocol version that a member admits: that of a member with `compatibleWith: '0.5'`. */

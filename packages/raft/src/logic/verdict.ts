@@ -7,7 +7,7 @@ import { isVoter, majorityOf } from './configuration.ts'
 import { LEVEL_OF_RELEASE } from './level.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
 import type { MigrationReport } from './messages.ts'
-import { isOlder, type Peer } from './peer.ts'
+import { type Peer, runsReleaseBefore } from './peer.ts'
 import { hasQuorumOf, isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 
@@ -32,7 +32,7 @@ export function tallyMigrations(s: Readonly<State>, index: Index): MigrationTall
     const failure = reportOf(peer)?.failure
     if (failure !== undefined) return { outcome: 'failed', peerId: peer.id.peerId, failure }
   }
-  const hasWorked = (peer: Peer): boolean => reportOf(peer) !== undefined || isOlder(peer, LEVEL_OF_RELEASE['0.11'])
+  const hasWorked = (peer: Peer): boolean => reportOf(peer) !== undefined || runsReleaseBefore(peer, LEVEL_OF_RELEASE['0.11'])
   const voters = peers.filter((peer) => isVoterPeer(s, peer))
   const successes = Number(isVoter(s.log.configuration, s.options.me)) + voters.filter(hasWorked).length
   if (successes < majorityOf(s.log.configuration) || !hasQuorumOf(s, hasWorked)) return { outcome: 'open' }

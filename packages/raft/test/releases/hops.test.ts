@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest'
-import { current, journal, MixedGroup, unpromising } from './mixed.ts'
+import { current, journal, MixedGroup, previous, unpromising } from './mixed.ts'
 
 const HOP = 10
 const SYNC = 100
+
+const held = (program) => ({ ...program, createGroups: (discovery) => program.createGroups(discovery, { compatibleWith: '0.10' }) })
 
 /** Runs `work` on voters on disk, of which the first leads. A message takes `HOP` ms, and a sync `SYNC` ms. */
 async function withVoters(programs, work) {
@@ -39,6 +41,11 @@ it.each([
   ['three voters, of which the third runs 0.10.0', 2, [current, current, unpromising]],
   ['a follower of 0.10.0', 4, [current, unpromising, current]],
   ['a leader of 0.10.0', 4, [unpromising, current, current]],
+  ['a follower of 0.11.0', 2, [current, previous, current]],
+  ['a leader of 0.11.0', 2, [previous, current, current]],
+  ['compatibleWith 0.10', 2, [current, current, current].map(held)],
+  ['compatibleWith 0.10 and a follower of 0.11.0', 4, [current, previous, current].map(held)],
+  ['compatibleWith 0.10 and a leader of 0.11.0', 4, [previous, current, current].map(held)],
   ['five voters', 4, [current, current, current, current, current]],
 ])("with %s, a follower's write takes one sync and %d hops", (_, hops, programs) =>
   withVoters(programs, async ([, follower], world) => expect(await costOf(follower, world)).toEqual({ syncs: 1, hops })),

@@ -24,6 +24,28 @@ it.each([
   }),
 )
 
+it('with compatibleWith 0.10, a migration that works only on the leader fails the upgrade, and stops no member', () =>
+  withPods(async ({ add, kill, restart, wait }) => {
+    const pods = []
+    for (const name of 'abc') pods.push(await add(name, { ...held('0.10'), replicas: 3 }))
+    async function release(...migrations) {
+      for (const pod of pods) kill(pod)
+      for (const pod of pods) await restart(pod)
+      const groups = pods.map(({ network }, i) =>
+        network.groups.join({ key, machine: sqlMachine('CREATE TABLE t (v)', migrations.slice(i, i + 1)) }),
+      )
+      for (const { network } of pods) await network.ready()
+      return groups
+    }
+    await (await release())[0].execute('INSERT INTO t VALUES (1), (1)')
+    const INDEX = 'CREATE UNIQUE INDEX i ON t (v)'
+    const groups = await release(`DELETE FROM t; ${INDEX}`, INDEX, INDEX)
+    await wait(16_000)
+    await groups[0].transferLeadership(pods[0].network.local.id)
+    await expect(groups[0].upgrade()).rejects.toThrow(/not on the member .*UNIQUE/)
+    for (const group of groups) expect([(await group.query('SELECT v FROM t')).result, group.level]).toEqual([[1, 1], 3])
+  }))
+
 it('a group of 0.9 that is held at 0.10 rises to level 3, and no further', () =>
   withPods(async ({ add }) => {
     let pod = await add('a', held('0.9'))
