@@ -9,6 +9,7 @@ import { bindingOf } from './binding.ts'
 import { mayLeaveFor } from './conflict.ts'
 import type { Lineage } from './lineage.ts'
 import { discardsCommands } from './origin.ts'
+import { needsRecovery } from './recovery-timing.ts'
 import { setRefused } from './refusals.ts'
 import { onRejoinOffer, outweighsOffer } from './rejoin.ts'
 import { contentsOf } from './summary.ts'
@@ -139,6 +140,15 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   if (!mayLeaveFor(s, other) || (!isHeir && outweighsOffer(s, peer, offer))) return setRefused(s, other, true)
   ended.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
+}
+
+/**
+ * Whether this member still moves to the lineage `other`, now that it has fetched that lineage's snapshot. Meanwhile it may have
+ * begun to close, entered that lineage, regained its majority, or received a command that the other lineage lacks.
+ */
+export function mayCompleteMove(s: Readonly<State>, other: LineageId): boolean {
+  if (s.closing !== undefined || s.lineage?.id === other) return false
+  return (s.ended !== undefined || needsRecovery(s)) && mayLeaveFor(s, other)
 }
 
 /**

@@ -15,9 +15,11 @@ export interface Ancestry extends Pick<LineageSummary, 'id' | 'ancestors' | 'too
 }
 
 export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
-  const { log, holdings } = s
+  const { log, holdings, lineage } = s
   const { configuration, binding } = log
-  const { forks, ...ancestry } = ancestryOf(id, binding.line, binding.took)
+  // A member that has just followed a child lacks its `founding` entry, which says how much the child has inherited.
+  const hasFollowed = keepsCommands(s) && lineage?.parent !== undefined && lineage.parent === binding.line.at(-1)?.id
+  const { forks, ...ancestry } = ancestryOf(id, hasFollowed ? [...binding.line, lineage] : binding.line, binding.took)
   const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable: hasDurableVoters(configuration) }
   const handover = { mergesStates: holdings?.hasStamps === true, first: holdings?.first ?? 0, forks }
   const allowed = LEVELS.findLast((level) => votersAllow(s, level)) ?? 0
