@@ -125,7 +125,16 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.name }} continued without a majority on {{ $labels.instance }}. Writes that only the lost members had are missing.'
-          description: Bring the lost members back, so that their writes are merged. Set `replicas` to prevent this.
+          description: Collections merge those writes when the lost members return. With SQLite, move their data directories away first. Set `replicas` to prevent this.
+
+      # A side that waits beside a serving one turns the next restart of all members into an outage.
+      - alert: MosaikGroupInConflict
+        expr: (mosaik_groups_raft_conflicts > 0) * on (network, group) group_left (name) mosaik:group:name
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} on {{ $labels.instance }} is in conflict with members that have other data. At most one side serves.'
+          description: Run `mosaik doctor` to see the sides. Stop one, move its data directories away, and start it with MOSAIK_EXISTING=true.
 
       - alert: MosaikStatesDiffer
         expr: (mosaik_groups_state_disputed > 0) * on (network, group) group_left (name) mosaik:group:name

@@ -51,6 +51,7 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikGroupOffline: ofGroup('mosaik_groups_raft_online', '1x55 0x10', '0 1x20 0 0 1x90'),
   MosaikClientOffline: ofGroup('mosaik_groups_client_online', '1x55 0x10', '0 1x20 0 0 1x90'),
   MosaikMajorityLost: once('mosaik_groups_raft_lineages_recovered*'),
+  MosaikGroupInConflict: ofGroup('mosaik_groups_raft_conflicts', '0x55 1x65', '0x20 1 0x90'),
   MosaikStatesDiffer: ofGroup('mosaik_groups_state_disputed', '0x55 1x65', '0x20 1 0x90'),
   MosaikMemberDiverged: once('mosaik_groups_raft_diverged*'),
   MosaikValuesDisplaced: once('mosaik_collections_displaced*'),

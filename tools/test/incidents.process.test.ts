@@ -183,6 +183,21 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
       await scrape(4)
     },
   },
+  'a replica has run a database alone, and then meets that of the others': {
+    fires: ['GroupInConflict replica test', 'GroupOffline replica test'],
+    volume: 2 ** 30,
+    async play({ replicas }, scrape) {
+      const join = ({ network }, count) =>
+        network.groups.join({ key: groupKey('test'), machine: sqlMachine('CREATE TABLE t (v)'), replicas: count })
+      const rehearsal = join(replicas[2], 1)
+      await rehearsal.execute('INSERT INTO t VALUES (1)')
+      await rehearsal.close()
+      const [serving] = [join(replicas[0], 2), join(replicas[1], 2)]
+      await serving.execute('INSERT INTO t VALUES (2)')
+      join(replicas[2], 2)
+      await scrape(5)
+    },
+  },
   'a volume fills, and then fails': {
     fires: ['DiskFilling replica', 'DiskShort replica', 'GroupFailed replica shop', 'GroupOffline replica shop'],
     volume: 4_000_000,

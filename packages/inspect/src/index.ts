@@ -19,8 +19,8 @@ export { createInspector } from './inspector.ts'
 export { sumCalls } from './logic/calls.ts'
 export { withRates } from './logic/rates.ts'
 export type {
-  CallCounts, CallPeerReport, CallTraffic, ChannelReport, ClientReport, CollectionDefinition, CollectionReport, DatabaseReport, DiskReport, FunctionReport,
-  GroupEventReport, GroupReport, HistoryEvent, LinkReport, MemberReport, NodeEventReport, NodeFacts, NodeReport, ReportList,
+  CallCounts, CallPeerReport, CallTraffic, ChannelReport, ClientReport, CollectionDefinition, CollectionReport, ConflictSideReport, DatabaseReport, DiskReport,
+  FunctionReport, GroupEventReport, GroupReport, HistoryEvent, LinkReport, MemberReport, NodeEventReport, NodeFacts, NodeReport, ReportList,
   ServedClientReport, StreamReport, Traffic, WarningReport,
 } from './report.ts' // prettier-ignore
 export type { Inspectable, Inspected, InspectOptions, InspectorOptions } from './types.ts'

@@ -236,8 +236,22 @@ export interface GroupReport {
   readonly setAside?: readonly string[] | undefined
   /** The bytes that this member has received of such a state, and an estimate of its size. Missing outside a transfer. */
   readonly transfer?: { readonly received: number; readonly total: number } | undefined
+  /** The lineages that are in conflict, with this node's first. Missing without a conflict, and before release 0.12. */
+  readonly conflict?: readonly ConflictSideReport[] | undefined
   /** Up to 256 of the clients that this member serves, those with the most queued bytes first. Missing if it has none. */
   readonly clients?: readonly ServedClientReport[]
+}
+
+/** One of the lineages of a group that each have commands of their own, and stay apart until an operator chooses one. */
+export interface ConflictSideReport {
+  readonly lineage: LineageId
+  /** Up to 64 of its members: those that the reporting node reaches, itself included. */
+  readonly members: readonly PeerId[]
+  /** Number of its commands, including inherited and uncommitted ones. */
+  readonly commands: number
+  /** Whether it has started empty, by `recover()`, or from a backup. */
+  readonly origin: 'founded' | 'recovered' | 'restored'
+  readonly hasLeader: boolean
 }
 
 /** A client, as its replica sees it. */

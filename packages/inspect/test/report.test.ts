@@ -77,6 +77,14 @@ describe('a report on the wire', () => {
     expect(decodeReport(encodeReport(written))).toEqual(written)
   })
 
+  test('has at most 8 sides of a conflict, each with at most 64 members', () => {
+    const side = (members: number) =>
+      ({ lineage: randomId(), members: Array<PeerId>(members).fill(PEER), commands: 5, origin: 'restored', hasLeader: true }) as const
+    const conflict = Array.from({ length: 9 }, () => side(20_000))
+    const [read] = decodeReport(encodeReport(report({ groups: [group({ conflict })] }))).groups
+    expect(read?.conflict).toEqual(conflict.slice(0, 8).map(({ lineage }) => ({ ...side(64), lineage })))
+  })
+
   test('of an earlier release has no history and no functions, and events of unknown form are left out', () => {
     const { history, functions: _, ...earlier } = report()
     expect(decodeReport(encodeReport(earlier))).toStrictEqual(earlier)

@@ -5,6 +5,7 @@ import type { ConsensusOptions, GroupIdParts, SyncOptions } from './group-id.ts'
 import type { GroupKey } from './group-key.ts'
 import type { Standing } from './logic/effects.ts'
 import type { LEVEL_OF_RELEASE } from './logic/level.ts'
+import type { ConflictSide } from './logic/lineage/conflict-report.ts'
 import type { Preference } from './logic/options.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
 import type { GroupLeadership } from './leadership.ts'
@@ -171,6 +172,8 @@ export interface GroupDescription extends GroupStatus {
   readonly engine?: string | undefined
   /** Paths of the states that a merge or a divergence has replaced, if there are any. */
   readonly setAside?: readonly string[] | undefined
+  /** @internal The lineages that stay apart until an operator chooses one, with this member's first. Missing without a conflict. */
+  readonly conflict?: readonly ConflictSide[] | undefined
   /** The bytes that this member has received of a checkpoint, and an estimate of its size. */
   readonly transfer?: { readonly received: number; readonly total: number } | undefined
   /** @internal The clients that this member serves: the entries applied since the last frame to each, and the bytes that wait on its link. */
@@ -216,7 +219,7 @@ export type GroupEvent =
    * This member's lineage (one history of the group) has ended, and the member has moved to the lineage `by`.
    *
    * - `entries` holds the old lineage's commands since the two lineages diverged. With the `resubmit` option they are
-   *   proposed again; otherwise their effect is lost.
+   *   proposed again; otherwise their effect is lost. A group on disks with `replicas` does not end such a lineage.
    * - `complete` is false if the log no longer held all of those commands.
    * - `state` is set if `complete` is false. It is the state machine's former state, as a snapshot or a view of its
    *   items.
@@ -362,9 +365,10 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * The remaining members start a new history of the group (a child lineage) from the most advanced log among them. A
    * write is lost if only the missing voters held it.
    *
-   * If the missing voters do return, a collection merges both states, and `resubmit` repeats one side's commands. In any
-   * other group, the recovered lineage continues once it has taken a command. The returning members then emit
-   * `superseded` with what only they had, and set a state on disk aside.
+   * If the missing voters do return, a collection merges both states, and `resubmit` repeats one side's commands. Any
+   * other group on disks with `replicas`, or a `quorum` above 1, drops no command: if each side has its own, the two are in
+   * conflict until an operator empties one. So move the missing voters' directories away before they return. In the remaining
+   * groups, the recovered lineage continues once it has taken a command, and the returning members emit `superseded`.
    */
   recover(): Promise<void>
   /**

@@ -114,7 +114,7 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
   const { kind, health, leader, term, committed, voters, mayLose, members } = state
   const verdict = {
     ok: `ok, ${mayLose} more may fail`,
-    'at-risk': 'at risk: one more failure stops writes',
+    'at-risk': state.conflict === undefined ? 'at risk: one more failure stops writes' : 'at risk: in conflict',
     stopped: mayLose < 0 ? `stopped: ${-mayLose} must come back` : 'stopped',
     unknown: 'no member has sent a report',
   }[health]

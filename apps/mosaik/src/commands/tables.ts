@@ -160,7 +160,7 @@ export function groupRows({ groups, nodes }: Overview): readonly Row[] {
     return [
       nameOrId(group),
       sanitize(kind),
-      { text: health === 'at-risk' ? 'at risk' : health, colour },
+      { text: group.conflict !== undefined ? 'conflict' : health === 'at-risk' ? 'at risk' : health, colour },
       leader === undefined ? { text: 'none', colour: 'red' } : nameIn(nodes, leader),
       isKnown ? String(term) : '-',
       isKnown ? `${voters.up} of ${voters.total}` : '-',

@@ -1,10 +1,21 @@
-import { formatDuration } from '../terminal/units.ts'
-import type { GroupState, MemberState } from './types.ts'
+import { shortId } from '@mosaik/core'
+import { formatDuration, plural } from '../terminal/units.ts'
+import type { GroupState, MemberState, SideState } from './types.ts'
 
 /** Lag in log entries above which a voter counts as slow rather than briefly behind. */
 const FAR_BEHIND = 10_000
 /** Smallest number of voters that tolerates one failure. */
 const MIN_SAFE_VOTERS = 3
+const ORIGINS = { founded: 'founded', recovered: 'recovered by recover()', restored: 'restored from a backup' } as const
+
+export const ENDING_A_CONFLICT: string =
+  'Choose the side to keep. Stop all members of the other, move their data directories away, and start them with MOSAIK_EXISTING=true. Do not delete those directories: "End a conflict" in docs/troubleshooting.md saves their writes.'
+
+/** Describes one side of a conflict. It names every member, because the operator must stop them all. */
+export function describeSide({ lineage, members, commands, origin, hasLeader }: SideState): string {
+  const state = hasLeader ? 'serves' : 'waits'
+  return `lineage ${shortId(lineage)} ${state} on ${namesOf(members)}: ${plural(commands, 'command')}, ${ORIGINS[origin]}`
+}
 
 /**
  * Returns sentences that describe a group's problems and their remedies, the most urgent first. A healthy group has
@@ -13,7 +24,9 @@ const MIN_SAFE_VOTERS = 3
  * @param now current time, ms since the epoch
  */
 export function groupAdvice(group: GroupState, now: number): readonly string[] {
-  const { health, members, missing, rivals, voters } = group
+  const { health, members, missing, rivals, voters, conflict } = group
+  // The usual remedies would mislead: no firewall keeps the sides apart, and a recovery would add a third.
+  if (conflict !== undefined) return [`Each side has commands of its own: ${conflict.map(describeSide).join('; ')}.`, ENDING_A_CONFLICT]
   // A member that has reported its store is running.
   const { gone = [], cutOff = [] } = Object.groupBy(missingVoters(group), ({ isDurable }) => (isDurable === undefined ? 'gone' : 'cutOff'))
   const learners = members.filter(({ standing, isReachable }) => standing === 'learner' && isReachable)
@@ -64,7 +77,7 @@ function missingVoters({ health, members, voters }: GroupState): readonly Member
   return [...away.filter(({ standing }) => standing === 'voter'), ...givenUp.slice(0, lacking)]
 }
 
-function namesOf(members: readonly MemberState[]): string {
+function namesOf(members: readonly { readonly name: string }[]): string {
   return members.map(({ name }) => name).join(', ')
 }
 

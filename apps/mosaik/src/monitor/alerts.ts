@@ -64,12 +64,13 @@ function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert
   return Array.from(alike.values(), ([first, ...others]) => {
     const { group, text } = first as (typeof told)[number]
     const who = others.length === 0 ? titleOf(group) : `${titleOf(group)} and ${plural(others.length, 'other group')}`
-    const severity = group.health === 'stopped' || group.rivals.length > 0 ? 'critical' : 'warning'
+    const severity = group.health === 'stopped' || group.rivals.length > 0 || group.conflict !== undefined ? 'critical' : 'warning'
     return { severity, about: { kind: 'group', id: group.id }, title: troubleOf(who, group), text }
   })
 }
 
-function troubleOf(who: string, { health, rivals }: GroupState): string {
+function troubleOf(who: string, { health, rivals, conflict }: GroupState): string {
+  if (conflict !== undefined) return `A conflict in ${who}`
   if (health === 'stopped') return `${who} cannot be written to`
   return rivals.length > 0 ? `Two leaders in ${who}` : `${who} cannot afford to lose another member`
 }

@@ -2,6 +2,7 @@ import { shortId } from '@mosaik/core'
 import { warningTime } from '@mosaik/core/internal'
 import type { PeerId } from '@mosaik/node'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
+import { describeSide, ENDING_A_CONFLICT } from './advice.ts'
 import { summarizeClients, troubleOfClient } from './clients.ts'
 import { isCutShort, shapeOf } from './collections.ts'
 import { groupAdvice, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
@@ -262,8 +263,15 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
   const margin = unknown === 0 ? 'each may lose a voter' : `${unknown} not checked because no member has sent a report`
   if (ailing.length === 0)
     return all.length === 0 ? [] : [{ check: 'groups', verdict: 'ok', text: `${plural(all.length, 'group')}, ${margin}` }]
-  return ailing.map((group): Finding => {
-    const { name, id, health, voters } = group
+  return ailing.flatMap((group): Finding | readonly Finding[] => {
+    const { name, id, health, voters, conflict } = group
+    if (conflict !== undefined)
+      return conflict.map((side, i) => ({
+        check: 'groups',
+        verdict: 'problem',
+        text: `${name ?? id.slice(0, 10)} is in conflict: ${describeSide(side)}`,
+        ...(i === conflict.length - 1 && { help: ENDING_A_CONFLICT }),
+      }))
     const [help] = groupAdvice(group, now)
     const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'cannot afford to lose a voter' : 'has two lineages'
     return {

@@ -1,7 +1,7 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { GroupReport, MemberReport } from '@mosaik/inspect'
 import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
-import type { GroupHealth, GroupState, MemberRole, MemberState } from './types.ts'
+import type { GroupHealth, GroupState, MemberRole, MemberState, SideState } from './types.ts'
 
 /** One member's report about a group. */
 interface MemberStatement {
@@ -40,11 +40,12 @@ function groupState(id: GroupId, statements: readonly MemberStatement[], claimed
   const shown = named.find(({ name }) => name !== undefined)
   const report = authority?.report
   const voters = report?.voters ?? { total: 0, up: 0, needed: 1 }
+  const conflict = sidesAmong(statements, nameOf)
   return {
     id,
     name: shown?.name,
     kind: shown?.kind ?? 'group',
-    health: healthOf(report),
+    health: healthOf(report, conflict.length > 0),
     leader: report?.leader,
     term: report?.term ?? 0,
     committed: Math.max(0, ...statements.map(({ report: { committed } }) => committed)),
@@ -54,6 +55,7 @@ function groupState(id: GroupId, statements: readonly MemberStatement[], claimed
     members: membersOf(authority, statements, claimed, nameOf),
     missing: report?.leader === undefined ? report?.missing : undefined,
     rivals: rivalsAmong(statements),
+    ...(conflict.length > 0 && { conflict }),
   }
 }
 
@@ -71,10 +73,11 @@ function byAuthority({ report: a }: MemberStatement, { report: b }: MemberStatem
   )
 }
 
-function healthOf(report: GroupReport | undefined): GroupHealth {
+function healthOf(report: GroupReport | undefined, isInConflict: boolean): GroupHealth {
   if (report === undefined) return 'unknown'
   if (report.leader === undefined || report.mayLose < 0) return 'stopped'
-  return report.mayLose === 0 ? 'at-risk' : 'ok'
+  // A side that serves can stay without a leader after a restart of its members.
+  return report.mayLose === 0 || isInConflict ? 'at-risk' : 'ok'
 }
 
 /**
@@ -89,6 +92,24 @@ function rivalsAmong(statements: readonly MemberStatement[]): readonly PeerId[] 
     if (role === 'leader' && (led.get(lineage)?.report.term ?? -1) < term) led.set(lineage, statement)
   }
   return led.size > 1 ? [...led.values()].map(({ by }) => by.peerId) : []
+}
+
+/** Combines the members' views of a conflict, since each knows only the peers that it reaches. */
+function sidesAmong(statements: readonly MemberStatement[], nameOf: NameOf): readonly SideState[] {
+  const views = Map.groupBy(
+    statements.flatMap(({ report }) => report.conflict ?? []),
+    ({ lineage }) => lineage,
+  )
+  return Array.from(views, ([lineage, those]): SideState => {
+    const members = new Set(those.flatMap((view) => view.members))
+    return {
+      lineage,
+      members: Array.from(members, (peerId) => ({ peerId, name: nameOf(peerId) })).toSorted((a, b) => a.name.localeCompare(b.name)),
+      commands: Math.max(...those.map(({ commands }) => commands)),
+      origin: those.find(({ origin }) => origin !== 'founded')?.origin ?? 'founded',
+      hasLeader: those.some(({ hasLeader }) => hasLeader),
+    }
+  }).toSorted((a, b) => Number(b.hasLeader) - Number(a.hasLeader) || b.commands - a.commands)
 }
 
 function membersOf(

@@ -1,5 +1,13 @@
 import type { FunctionId, GroupId, NetworkId, PeerId, StoreId, StreamId } from '@mosaik/core'
-import type { CollectionDefinition, CollectionReport, HistoryEvent, NodeReport, Traffic, WarningReport } from '@mosaik/inspect'
+import type {
+  CollectionDefinition,
+  CollectionReport,
+  ConflictSideReport,
+  HistoryEvent,
+  NodeReport,
+  Traffic,
+  WarningReport,
+} from '@mosaik/inspect'
 
 /**
  * The state of a whole network at one moment, merged from its nodes' reports. It is immutable. Names, labels and texts
@@ -130,7 +138,7 @@ export interface Problem {
  * The health of a group.
  *
  * - `ok`: it tolerates the failure of another voter.
- * - `at-risk`: one more failure stops writes.
+ * - `at-risk`: one more failure stops writes, or it serves beside members that are in conflict with it.
  * - `stopped`: it has no leader or no majority.
  * - `unknown`: no member has sent a report.
  */
@@ -162,6 +170,13 @@ export interface GroupState {
   readonly missing: string | undefined
   /** The leader of each lineage if the group has forked; otherwise empty. */
   readonly rivals: readonly PeerId[]
+  /** The lineages that stay apart until an operator chooses one, with a serving one first. Missing without a conflict. */
+  readonly conflict?: readonly SideState[] | undefined
+}
+
+/** One side of a conflict, from the reports of all members. */
+export interface SideState extends Omit<ConflictSideReport, 'members'> {
+  readonly members: readonly { readonly peerId: PeerId; readonly name: string }[]
 }
 
 /**

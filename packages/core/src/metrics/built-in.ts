@@ -60,6 +60,7 @@ const GAUGES = {
   'groups.raft.committee.size': 'Number of members of the group, voting or not.',
   'groups.rules.supported': "The rulesVersion of this member's state machine.",
   'groups.rules.version': 'Version of the rules that the group follows.',
+  'groups.raft.conflicts': "Lineages that are in conflict with this member's, and stay apart until an operator chooses one.",
   'groups.raft.apart': 'Running nodes of the group that the leader has had no bond with for 30 s. 0 on members that do not lead.',
   'collections.bytes': 'Memory that the collection takes, as memoryLimit counts it.',
   'collections.memory.limit_bytes': "The node's memoryLimit, or 0 without a limit.",

@@ -18,6 +18,8 @@ export const MAX_ITEMS: Readonly<Record<ListName, number>> = {
 export const MAX_REPORT_PEERS = 64
 /** Maximum number of clients that a report lists for each group. */
 export const MAX_REPORT_CLIENTS = 256
+/** Maximum number of lineages that a report lists for a group that is in conflict. */
+export const MAX_REPORT_SIDES = 8
 /** Maximum number of lock requests or cursors that a report lists for each collection. */
 export const MAX_REPORT_DETAILS = 64
 /** Maximum number of unopened stores that a report lists. */
@@ -84,11 +86,12 @@ function withFewerPeers<T extends StreamReport | FunctionReport>(item: T, max: n
   return { ...item, peers: item.peers.slice(0, max), omittedPeers: Math.max(0, item.peers.length - max) }
 }
 
-/** Truncates a group's member list, dropping non-voters first. */
+/** Truncates a group's member list, dropping non-voters first, and the lists of its conflict. */
 function withFewerMembers(group: GroupReport, max: number): GroupReport {
   const isVoter = ({ standing }: GroupReport['members'][number]): boolean => standing === 'voter'
   const members = [...group.members.filter(isVoter), ...group.members.filter((member) => !isVoter(member))]
-  return { ...group, members: members.slice(0, max), omittedMembers: Math.max(0, members.length - max) }
+  const conflict = group.conflict?.slice(0, MAX_REPORT_SIDES).map((side) => ({ ...side, members: side.members.slice(0, max) }))
+  return { ...group, members: members.slice(0, max), omittedMembers: Math.max(0, members.length - max), ...(conflict && { conflict }) }
 }
 
 function withFewerClients(group: GroupReport, share: number): GroupReport {

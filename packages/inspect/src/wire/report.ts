@@ -1,5 +1,5 @@
 import type { DisplacedText } from '@mosaik/collections/internal'
-import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
+import { canonical, decodeCanonical, isAddress, isPeerId, isUniqueId, MosaikError } from '@mosaik/core'
 import { MAX_HISTORY } from '../logic/event-history.ts'
 import {
   MAX_ITEMS,
@@ -7,13 +7,14 @@ import {
   MAX_REPORT_DETAILS,
   MAX_REPORT_NAME,
   MAX_REPORT_PEERS,
+  MAX_REPORT_SIDES,
   MAX_REPORT_STORES,
   MAX_REPORT_TEXT,
   withinLimits,
 } from '../logic/limits.ts'
 import type {
-  CallCounts, CallPeerReport, CallTraffic, ChannelReport, ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, HistoryEvent, LinkReport,
-  MemberReport, NodeFacts, NodeReport, StreamReport, Traffic, WarningReport,
+  CallCounts, CallPeerReport, CallTraffic, ChannelReport, ClientReport, CollectionReport, ConflictSideReport, DatabaseReport, DiskReport, FunctionReport, GroupReport,
+  HistoryEvent, LinkReport, MemberReport, NodeFacts, NodeReport, StreamReport, Traffic, WarningReport,
 } from '../report.ts' // prettier-ignore
 import { ReportFields, withoutUndefined } from './fields.ts'
 import { MAX_REPORT_BYTES } from './protocol.ts'
@@ -180,6 +181,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
   const id = group.id('id')
   if (id === undefined) return undefined
   const voters = group.record('voters')
+  const conflict = group.list('conflict', MAX_REPORT_SIDES, readSide)
   const clients = group.list('clients', MAX_REPORT_CLIENTS, (client) => {
     const peerId = client.peer('peerId')
     return peerId && { peerId, ...amounts(client, ['lag', 'queuedBytes']) }
@@ -210,9 +212,23 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     ...(group.has('transfer') && {
       transfer: { received: group.record('transfer').amount('received'), total: group.record('transfer').amount('total') },
     }),
+    ...(conflict.length > 0 && { conflict }),
     isDurable: group.flag('isDurable'),
     ...(clients.length > 0 && { clients }),
   }
+}
+
+function readSide(side: ReportFields): ConflictSideReport | undefined {
+  const lineage = side.id('lineage')
+  return (
+    lineage && {
+      lineage,
+      members: side.list('members', MAX_REPORT_PEERS, (_, value) => (isPeerId(value) ? value : undefined)),
+      commands: side.amount('commands'),
+      origin: side.oneOf('origin', ['recovered', 'restored']) ?? 'founded',
+      hasLeader: side.flag('hasLeader'),
+    }
+  )
 }
 
 function readMember(member: ReportFields): MemberReport | undefined {

@@ -1,5 +1,5 @@
 import { splitSnapshot } from '@mosaik/collections/internal'
-import { MosaikError, groupKey } from '@mosaik/node'
+import { MosaikError, groupKey, type PeerId } from '@mosaik/node'
 import { readGroupState, type ReadStateOptions } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
 import { isCutShort } from '../../monitor/collections.ts'
@@ -287,9 +287,12 @@ async function copyWith(
 ): Promise<GroupCopy> {
   const { stale, signal, save, onProgress = () => {} } = options
   const { id: group, name } = state
+  // In a conflict, the longest log need not be that of the side which serves.
+  const isWaiting = (peer: PeerId): number =>
+    Number(state.conflict?.some(({ hasLeader, members }) => !hasLeader && members.some(({ peerId }) => peerId === peer)) === true)
   const members = monitor.overview.value.nodes
     .flatMap((node) => node.report?.groups.filter(({ id }) => id === group).map(({ applied }) => ({ node, applied })) ?? [])
-    .sort((a, b) => b.applied - a.applied)
+    .sort((a, b) => isWaiting(a.node.peerId) - isWaiting(b.node.peerId) || b.applied - a.applied)
   if (members.length === 0)
     throw new MosaikError(
       'ERR_UNREACHABLE',

@@ -3,6 +3,7 @@ import type { Clock, Counter, Gauge, GroupId, Histogram, Labels, Metrics, Metric
 import { metricsScope } from '@mosaik/core/internal'
 import type { GroupLabel, TrafficCounter } from '../../bond/types.ts'
 import type { Role } from '../../logic/effects.ts'
+import { conflictOf } from '../../logic/lineage/conflict-report.ts'
 import type { State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
 import type { GroupDescription } from '../../types.ts'
@@ -38,7 +39,7 @@ export interface MetricsSample {
 const GAUGES = [
   'raft.role', 'raft.online', 'raft.term', 'raft.committed', 'raft.applied', 'raft.lag', 'raft.log.entries', 'raft.log.bytes',
   'raft.sessions', 'raft.committee.voters', 'raft.committee.non_voters', 'raft.committee.observers', 'raft.committee.size',
-  'raft.apart',   'calls.waiting', 'queries.waiting', 'disk.shortage', 'rules.version', 'rules.supported',
+  'raft.apart', 'raft.conflicts', 'calls.waiting', 'queries.waiting', 'disk.shortage', 'rules.version', 'rules.supported',
 ] as const // prettier-ignore
 const DISK_GAUGES = ['state.bytes', 'transfer.received.bytes', 'transfer.size.bytes', 'state.disputed']
 type GaugeName = (typeof GAUGES)[number]
@@ -198,6 +199,7 @@ export class GroupMetrics implements TrafficCounter {
       'raft.committee.observers': observers,
       'raft.committee.size': members.length,
       'raft.apart': apart,
+      'raft.conflicts': conflictOf(state)?.others.length ?? 0,
       'calls.waiting': calls,
       'queries.waiting': reads,
       'disk.shortage': state.diskUse,

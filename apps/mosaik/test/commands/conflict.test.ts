@@ -1,0 +1,93 @@
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { sleep } from '@mosaik/core'
+import { fileLog, groupKey } from '@mosaik/node'
+import { simWorld } from '@mosaik/node/testing'
+import { expect, it } from 'vitest'
+import { openSql } from '../../../../packages/sqlite/src/index.ts'
+import { temporary } from '../../../../packages/sqlite/test/support.ts'
+import { createScene } from './scene.ts'
+
+/** Plays a story in which `ann` and `bob` serve, and `eve` waits with a restored database that has more commands. */
+async function inConflict(story) {
+  await using world = simWorld({ seed: 1, lan: true })
+  const warnings = new Map()
+  const scene = createScene((name, discovery) => {
+    const lines = warnings.getOrInsert(discovery.about?.label, [])
+    const logger = { debug() {}, info() {}, error() {}, warn: (...args) => lines.push(args.join(' ')), forComponent: () => logger }
+    return world.node(name, { discovery, logger })
+  })
+  const open = (network, label, options) => {
+    const storage = fileLog('/log', { disk: world.disk(label).mount({ clock: world.clock }) })
+    return openSql(network, { key: groupKey('sesame'), storage, replicas: 2, ...options })
+  }
+  const play = async () => {
+    const nodes = [await scene.node('ann'), await scene.node('bob'), await scene.node('eve')]
+    const from = join(temporary(), 'old.db')
+    new DatabaseSync(from).exec('CREATE TABLE t (v)')
+    const rehearsal = open(nodes[2], 'eve', { replicas: 1, restore: { from } })
+    for (let i = 0; i < 30; i++) await rehearsal.execute("INSERT INTO t VALUES ('eve')")
+    await rehearsal.group.close()
+    const [ann] = [open(nodes[0], 'ann'), open(nodes[1], 'bob')]
+    await ann.executeMultiple("CREATE TABLE t (v); INSERT INTO t VALUES ('ann')")
+    await sleep(world.clock, 15_000)
+    const eve = open(nodes[2], 'eve')
+    await sleep(world.clock, 5_000)
+    const gauges = () => nodes.map(({ metrics }) => Number(/^mosaik_groups_raft_conflicts\S* (\d+)/m.exec(metrics.text())?.[1]))
+    const warned = () =>
+      ['ann', 'bob', 'eve'].map(
+        (label) => warnings.get(label).filter((line) => line.includes('is in conflict') && !line.includes(' waits: ')).length,
+      )
+    await story({ ...scene, world, ann, eve, gauges, warned, reopenEve: () => open(nodes[2], 'eve') })
+  }
+  await world.run(play, { within: '1h' })
+}
+
+it('each member warns once of a conflict, and its gauge is 1 until the other side has stopped', () =>
+  inConflict(async ({ world, ann, eve, gauges, warned, reopenEve }) => {
+    expect([gauges(), warned()]).toEqual([
+      [1, 1, 1],
+      [1, 1, 1],
+    ])
+    for (let minute = 0; minute < 12; minute++) {
+      await ann.execute("INSERT INTO t VALUES ('ann')")
+      await sleep(world.clock, 60_000)
+    }
+    expect([gauges(), warned()]).toEqual([
+      [1, 1, 1],
+      [1, 1, 1],
+    ])
+    await eve.group.close()
+    await sleep(world.clock, 5_000)
+    expect(gauges().slice(0, 2)).toEqual([0, 0])
+    reopenEve()
+    await sleep(world.clock, 5_000)
+    expect(warned()).toEqual([2, 2, 2])
+  }))
+
+it('mosaik doctor and mosaik group show the sides of a conflict, and no remedy for another problem', () =>
+  inConflict(async ({ mosaik }) => {
+    const findings = []
+    await expect(mosaik('doctor', { onValue: (value) => findings.push(value) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
+    expect(findings.filter(({ check }) => check === 'groups')).toMatchObject([
+      { verdict: 'problem', text: expect.stringMatching(/^sql is in conflict: lineage \w+ serves on ann, bob: \d commands?, founded$/) },
+      {
+        text: expect.stringMatching(/^sql is in conflict: lineage \w+ waits on eve: 3\d commands, restored from a backup$/),
+        help: expect.stringContaining('move their data directories away'),
+      },
+    ])
+    const [{ health, advice }] = await mosaik('group sql')
+    expect(health).toBe('at-risk')
+    expect(advice).toEqual([expect.stringMatching(/serves on ann, bob.*waits on eve/), expect.stringContaining('MOSAIK_EXISTING')])
+  }))
+
+it('mosaik backup and mosaik sql use the side that serves, without waiting for the other', () =>
+  inConflict(async ({ mosaik, world }) => {
+    const file = join(temporary(), 'sql.db')
+    const began = world.clock.monotonic()
+    await mosaik(['backup', file, '--only', 'sql', '--group-secret', 'sesame'])
+    expect(world.clock.monotonic() - began).toBeLessThan(5_000)
+    expect(await mosaik(['sql', 'SELECT v FROM t', '--group-secret', 'sesame'])).toEqual([{ v: 'ann' }])
+    using backup = new DatabaseSync(file, { readOnly: true })
+    expect(backup.prepare('SELECT v FROM t').all()).toEqual([{ v: 'ann' }])
+  }))
