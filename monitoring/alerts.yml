@@ -133,7 +133,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.name }} on {{ $labels.instance }} is in conflict with members that have other data. At most one side serves.'
+          summary: '{{ $labels.name }} on {{ $labels.instance }} is in conflict with members that have other data.'
           description: Run `mosaik doctor` to see the sides. Stop one, move its data directories away, and start it with MOSAIK_EXISTING=true.
 
       - alert: MosaikStatesDiffer

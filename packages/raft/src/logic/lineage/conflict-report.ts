@@ -24,7 +24,8 @@ export interface Conflict {
   readonly others: readonly ConflictSide[]
 }
 
-const CHOICE = 'To choose, stop all members of one side, move their data directories away, and start them with existing (MOSAIK_EXISTING)'
+const CHOICE =
+  'To choose, stop all members of one side, move their data directories away, and start them with existing (MOSAIK_EXISTING). Do not delete those directories: "End a conflict" in docs/troubleshooting.md saves their commands'
 
 /** Returns the lineages that stay apart from this member's, if there are any. */
 export function conflictOf(s: Readonly<State>): Conflict | undefined {
@@ -67,5 +68,5 @@ function sideOf({ id, ancestors, backupIndex, members, commands, hasLeader }: Ot
 
 function explainSide({ members, commands, origin, hasLeader }: ConflictSide): string {
   const source = { founded: '', recovered: ', comes from recover()', restored: ', comes from a backup' }[origin]
-  return `(${members.join(', ')}) has ${commands} commands${source}, and ${hasLeader ? 'serves' : 'waits'}.`
+  return `(${members.join(', ')}) has ${commands} ${commands === 1 ? 'command' : 'commands'}${source}, and ${hasLeader ? 'serves' : 'waits'}.`
 }
