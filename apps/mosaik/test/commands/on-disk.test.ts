@@ -13,13 +13,13 @@ import { simulate, sqlMember } from './simulated.ts'
 
 const BYTES = 6_000_000
 
-async function member({ node, replicas = 1 }, world, label, name = 'files', more = {}) {
+async function member({ node, replicas = 1, resubmit = false }, world, label, name = 'files', more = {}) {
   const network = await node(label)
   const setup = (db) => db.exec('CREATE TABLE files (data)')
   const apply = (db, bytes) => db.exec(`INSERT INTO files VALUES (zeroblob(${bytes}))`)
   const storage = fileLog('/log', { disk: world.disk(label).mount({ clock: network.discovery.endpoint.clock }) })
   const machine = Object.assign(sqliteMachine({ name, setup, apply, query() {} }), more)
-  const group = network.groups.join({ key: groupKey('sesame'), machine, storage, replicas })
+  const group = network.groups.join({ key: groupKey('sesame'), machine, storage, replicas, resubmit })
   const gauge = (metric) => Number(new RegExp(`^mosaik_groups_${metric}_bytes\\S* (\\d+)`, 'm').exec(network.metrics.text())?.[1] ?? 0)
   return { network, group, gauge }
 }
@@ -119,7 +119,8 @@ it('mosaik sql says how to read a group with its own machine', () =>
 
 it('mosaik doctor names a state that a merge has set aside', () =>
   simulate(async (scene, world) => {
-    const both = [await member(scene, world, 'ann'), await member(scene, world, 'bob')]
+    const start = (label) => member({ ...scene, resubmit: true }, world, label)
+    const both = [await start('ann'), await start('bob')]
     const heal = world.partition([both[0].network], [both[1].network])
     await Promise.all(both.map(({ group }) => group.execute(1, { timeout: '2m' })))
     heal()
