@@ -2,7 +2,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
-import { describeLineage, isRefusedBy, membersOf, type OtherLineage } from './conflict.ts'
+import { describeLineage, isRefusedBy, peersIn, type OtherLineage } from './conflict.ts'
 import { isStandingApart } from './give-way.ts'
 import type { LineageContents } from './lineage.ts'
 import { hasGivenUp, isForced, keepsCommands } from './origin.ts'
@@ -57,7 +57,7 @@ function ownSide(s: Readonly<State>): ConflictSide {
   const own = contentsOf(s) as LineageContents
   const peers = describeLineage(s, own.id)
   const fullest = peers !== undefined && peers.commands > own.commands ? peers : own
-  const side = sideOf({ ...fullest, members: membersOf(s, own.id), hasLeader: s.leader !== undefined && s.ended === undefined })
+  const side = sideOf({ ...fullest, members: peersIn(s, own.id), hasLeader: s.leader !== undefined && s.ended === undefined })
   return { ...side, members: [s.options.me.peerId, ...side.members].sort() }
 }
 

@@ -7,7 +7,7 @@ import { isVoter, majorityOf } from '../configuration.ts'
 import type { Introduction } from '../peer.ts'
 import { becomeFollower } from '../role.ts'
 import type { State } from '../state.ts'
-import { describeLineage, isRefusedBy, membersOf, type OtherLineage } from './conflict.ts'
+import { describeLineage, isRefusedBy, peersIn, type OtherLineage } from './conflict.ts'
 import type { LineageContents } from './lineage.ts'
 import { hasGivenUp, keepsCommands } from './origin.ts'
 import { contentsOf } from './summary.ts'
@@ -16,7 +16,7 @@ import { contentsOf } from './summary.ts'
 export function isHeld(s: Readonly<State>): boolean {
   if (s.merge.refused.size === 0 || !keepsCommands(s)) return false
   const own = contentsOf(s) as LineageContents
-  const isInService = s.merge.serves || membersOf(s, own.id).some(({ introduction }) => introduction?.serves === true)
+  const isInService = s.merge.serves || peersIn(s, own.id).some(({ introduction }) => introduction?.serves === true)
   return s.merge.refused.values().some((id) => {
     const other = describeLineage(s, id)
     if (other === undefined) return false

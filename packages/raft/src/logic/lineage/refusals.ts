@@ -4,7 +4,7 @@ import { isOfOtherLineage } from '../membership/reachability.ts'
 import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
-import { mayLeaveFor, membersOf } from './conflict.ts'
+import { mayLeaveFor, peersIn } from './conflict.ts'
 import { keepsCommands } from './origin.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
 
@@ -30,7 +30,7 @@ export function reviewConflicts(s: State): void {
 export function reviewRefusals(s: State): void {
   const isLed = s.leader !== undefined && s.ended === undefined
   for (const other of s.merge.refused) {
-    if (membersOf(s, other).length === 0 || (isLed && !keepsCommands(s))) setRefused(s, other, false)
+    if (peersIn(s, other).length === 0 || (isLed && !keepsCommands(s))) setRefused(s, other, false)
   }
   reviewConflicts(s)
   if (isLed) return
