@@ -43,6 +43,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   readonly needsTimeLevel?: boolean
   /** @internal Whether a query is certain not to block its member, so that it can move with its client. */
   neverBlocks?(query: Query): boolean
+  /** @internal Whether a query is so likely to stop its member that a client never sends it again after it has lost that member. */
+  neverRepeats?(query: Query): boolean
   /** @internal Takes the place of `query` for a client, which gets at most `maxBytes`. */
   queryWithin?(query: Query, maxBytes: number): Result
   /** @internal Gives the machine its member's clock, for queries. */

@@ -48,7 +48,7 @@ type OwnParts = 'name' | 'version' | 'codecs' | 'apply' | 'query'
 export function machineOn(
   runner: MachineRunner,
   migrations: readonly DatabaseWork[],
-): Omit<DiskStateMachine<unknown, unknown, unknown>, OwnParts | 'neverBlocks' | 'queryWithin'> {
+): Omit<DiskStateMachine<unknown, unknown, unknown>, OwnParts | 'neverBlocks' | 'neverRepeats' | 'queryWithin'> {
   return {
     rulesVersion: migrations.length,
     usesTime: true,

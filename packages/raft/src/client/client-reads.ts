@@ -12,6 +12,8 @@ const MAX_ASKED_BYTES = MAX_REQUEST_BYTES - WINDOW.callBytes
 export interface ReadTerms {
   /** Whether the read may block the member that runs it. If so, it stays on its link until that ends. Otherwise it moves with the client. */
   readonly mayBlock: boolean
+  /** Whether such a read fails at the first loss of its replica, and not at the second. */
+  readonly neverRepeats?: boolean | undefined
 }
 
 /** How a link has ended: by either side's choice, with its connection or host, or after a silence that a read may have caused. */
@@ -53,7 +55,7 @@ export class ClientReads {
     return this.#unsent.size > 0
   }
 
-  ask(question: CanonicalValue, { timeout, signal }: CallLimits, { mayBlock }: ReadTerms): Promise<CanonicalValue> {
+  ask(question: CanonicalValue, { timeout, signal }: CallLimits, { mayBlock, neverRepeats }: ReadTerms): Promise<CanonicalValue> {
     signal?.throwIfAborted()
     if (this.#reads.size >= MAX_READS)
       throw new MosaikError(
@@ -67,7 +69,16 @@ export class ClientReads {
         `the keys of the read have ${length} bytes, and a client sends at most ${MAX_ASKED_BYTES}; fetch fewer keys in one call`,
       )
     const terms = { signal, deadline: this.#clock.monotonic() + timeout, bytes: length + WINDOW.callBytes, after: this.#abandoned.highest }
-    const read: Read = { ...Promise.withResolvers(), id: this.#next++, question, mayBlock, ...terms, earlier: undefined, later: undefined }
+    const read: Read = {
+      ...Promise.withResolvers(),
+      id: this.#next++,
+      question,
+      mayBlock,
+      neverRepeats,
+      ...terms,
+      earlier: undefined,
+      later: undefined,
+    }
     this.#reads.set(read.id, read)
     this.#unsent.add(read)
     if (signal !== undefined) this.#aborts.add(signal, read)
@@ -115,6 +126,7 @@ export class ClientReads {
     for (const read of this.#reads.values()) {
       if (read.link !== link) continue
       if (ending === 'blocked') this.#end(read).reject(suspected(`the link to ${link.peerId} has ended after a silence`))
+      else if (ending === 'lost' && read.neverRepeats === true) this.#end(read).reject(suspected(`its replica ${link.peerId} was lost`))
       else if (ending === 'lost' && read.wasLost === true)
         this.#end(read).reject(suspected(`its second replica, ${link.peerId}, was lost too`))
       read.link = undefined

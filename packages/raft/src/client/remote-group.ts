@@ -63,7 +63,8 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
         'ERR_TOO_LARGE',
         `the query has ${question.length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; split it`,
       )
-    const [index, result] = (await this.#client.ask(question, options, { mayBlock: this.#machine.mayBlock(query) })) as [Index, Uint8Array]
+    const terms = { mayBlock: this.#machine.mayBlock(query), neverRepeats: this.#machine.neverRepeats(query) }
+    const [index, result] = (await this.#client.ask(question, options, terms)) as [Index, Uint8Array]
     return { result: this.#machine.results.decode(result), index }
   }
 

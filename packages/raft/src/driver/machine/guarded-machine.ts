@@ -331,6 +331,11 @@ export class GuardedMachine {
     return !isOnDisk(this.unguarded) || this.unguarded.neverBlocks?.(query) !== true
   }
 
+  /** See `ReadTerms.neverRepeats`. */
+  neverRepeats(query: unknown): boolean {
+    return isOnDisk(this.unguarded) && this.unguarded.neverRepeats?.(query) === true
+  }
+
   /** Like `query`, for the result of `encodeQuery`. */
   queryEncoded(query: Uint8Array): unknown {
     const { unguarded } = this
