@@ -86,3 +86,15 @@ it.each([
     expect(problems).toEqual([])
   },
 )
+
+it.each([
+  ['previous', previous, current],
+  ['current', current, previous],
+])('a replica of the %s release applies a write that can run away, from a client of the other', async (_, ofReplica, ofClient) => {
+  const options = { listen: [LOOPBACK.tls], zeroConfig: 'off' }
+  await using replica = await ofReplica.createNetwork('tried', { ...options, dataDir: temporary(), replicas: 1 })
+  await using client = await ofClient.createNetwork('tried', { ...options, client: true, bootstrap: replica.local.addresses })
+  await ofReplica.openSql(replica, { key: ofReplica.groupKey('tried') }).execute('CREATE TABLE t AS VALUES (1), (2)')
+  const sql = ofClient.openSql(client, { key: ofClient.groupKey('tried') })
+  expect((await sql.execute('INSERT INTO t SELECT 3 FROM t, t AS other')).rowsAffected).toBe(4)
+})

@@ -87,7 +87,7 @@ it('refuses mistakes, and changes nothing', () =>
     expect(await column(sql, 'SELECT count(*) FROM t')).toEqual([0])
   }))
 
-it('allows last_insert_rowid() in triggers, RETURNING, inserts of several rows and batches', () =>
+it('allows last_insert_rowid() in triggers, RETURNING and batches, but not in a lone insert of several rows', () =>
   onBoth(async (sql) => {
     await sql.execute('CREATE TRIGGER copy AFTER INSERT ON t WHEN new.v = 7 BEGIN INSERT INTO t VALUES (-last_insert_rowid()); END')
     await sql.execute('INSERT INTO t VALUES (7)')
@@ -95,7 +95,7 @@ it('allows last_insert_rowid() in triggers, RETURNING, inserts of several rows a
     await sql.batch(['INSERT INTO t VALUES (8)', 'INSERT INTO t VALUES (last_insert_rowid())'])
     expect(await column(sql, 'SELECT v FROM t ORDER BY rowid')).toEqual([7, -1, 'last_insert_rowid()', 8, 4])
     for (const rows of ['VALUES (9), (last_insert_rowid())', 'SELECT 100 + rowid + last_insert_rowid() FROM t'])
-      expect(await codeOf(sql.execute(`INSERT INTO t ${rows}`))).toBe('ok')
+      await expect(sql.execute(`INSERT INTO t ${rows}`)).rejects.toThrow('last_insert_rowid() on its own is refused')
   }))
 
 it('gives reads the virtual time, also in a transaction and in a machine of its own', () =>

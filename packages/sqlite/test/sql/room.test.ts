@@ -98,6 +98,18 @@ it('a checkpoint comes before the changes of several commands can fill the volum
     expect(commits).toHaveBeenCalledTimes(7)
   }))
 
+it('a trial under the limit of an earlier command does not refuse a write for which the volume has grown', () => {
+  const free = [4]
+  return onVolumes({ size: 12, free }, async ({ sql, terms, wait }) => {
+    expect(await terms()).toEqual([1, false])
+    const commands = vi.spyOn(sql.group, 'execute')
+    expect([await codeOf(sql.execute(manyRows(1_500))), commands.mock.calls]).toEqual(['SQLITE_FULL', []])
+    free[0] = 8
+    await wait(12_000)
+    expect(await codeOf(sql.execute(manyRows(1_500)))).toBe('ok')
+  })
+})
+
 it('below level 4, it logs only a limit that members of 0.10 read alike', () => {
   const free = [512]
   return onVolumes({ size: 600, free, compatibleWith: '0.10' }, async ({ sql, terms }) => {

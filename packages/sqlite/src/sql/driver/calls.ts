@@ -132,7 +132,10 @@ export class SqlCalls {
     const round = query[0] === 'read' || query[0] === 'try' ? this.basis.onCall() : undefined
     const { result, index } = await this.group.query(query, options).catch(throwAsSql)
     const answer = (await result) as SqlAnswers[Query[0]]
-    if (round !== undefined && typeof answer !== 'string') this.basis.onRead(round, index)
+    if (round !== undefined && typeof answer !== 'string') {
+      this.basis.onRead(round, index)
+      this.basis.onSeen(index, this.endpoint.clock.monotonic())
+    }
     return answer
   }
 

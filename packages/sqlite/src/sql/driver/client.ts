@@ -5,11 +5,14 @@ import { withoutJournalTime } from '../logic/drizzle-journal.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { throwIfFailed } from '../logic/explanations.ts'
 import { emptyResult, resultSetsOf } from '../logic/result-sets.ts'
-import { checkSelfContained, fingerprintOf, isRead, NO_STATEMENT, parseInputs } from './statements.ts'
+import { canRunAway } from '../logic/runaways.ts'
+import { checkSelfContained, isRead, NO_STATEMENT, parseInputs } from './statements.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
 import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
 import { checkedList, checkedMode, type SqlCalls } from './calls.ts'
+import { migrateOnce } from './migrate-once.ts'
+import { rehearse } from './rehearsal.ts'
 import { OpenTransaction } from './transaction.ts'
 import { MAX_WAIT_MS, Turns } from './turns.ts'
 
@@ -90,14 +93,9 @@ export class SqlHandle implements SqlClient {
     const calls = this.#calls
     const scripts = parseInputs(checkedList(inputs), 'script')
     const statements = calls.stamped(scripts.flat()).map(withoutJournalTime)
-    const fingerprints = statements.map(fingerprintOf)
-    const since = calls.basis.sinceFor(fingerprints)
-    let outcome: Outcome = { results: [] }
-    try {
-      if (statements.length > 0) outcome = (await this.#inTurn((writer) => ['migrate', writer, statements, since])).reply as Outcome
-    } finally {
-      calls.basis.onFinished(fingerprints, since, outcome.migratedAt)
-    }
+    const send = async (since: number | null): Promise<Outcome> =>
+      (await this.#inTurn((writer) => ['migrate', writer, statements, since])).reply as Outcome
+    const outcome = await migrateOnce(calls, statements, send)
     throwIfFailed(outcome, statements, 'migration')
     let last = -1
     const results = scripts.map(({ length }) => outcome.results[(last += length)] ?? emptyResult())
@@ -140,11 +138,20 @@ export class SqlHandle implements SqlClient {
     const areReads = statements.every(isRead)
     checkSelfContained(statements, areReads)
     this.#calls.basis.onCall()
-    if (!areReads && mode !== 'read') return (await this.#inTurn((writer) => [type, writer, statements])).reply
+    if (!areReads && mode !== 'read') {
+      if (type === 'write' && statements.some(canRunAway)) await this.#rehearse(statements)
+      return (await this.#inTurn((writer) => [type, writer, statements])).reply
+    }
     // Only in a query does SQLite refuse a write. The other statements of the mode 'read' are savepoints, which have nothing to undo.
     const reads = areReads ? statements : statements.map((one): Statement => (isRead(one) ? one : [NO_STATEMENT, [], one[2], one[3]]))
     const answer = await this.#calls.ask(['read', reads])
     return answer === 'resend' ? this.#run(type, statements, mode) : answer
+  }
+
+  async #rehearse(statements: readonly Statement[]): Promise<void> {
+    const open = this.#open
+    await rehearse(this.#calls, statements)
+    if (open !== this.#open) throw clientClosed()
   }
 
   async #begin(mode: SqlMode): Promise<OpenTransaction> {

@@ -14,6 +14,7 @@ import { writerKey, Writers } from '../logic/writers.ts'
 import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
 import type { Statement, StatementResult, TrialQuery, Writer } from '../wire/messages.ts'
 import { applyCommand, type SqlState } from './commands.ts'
+import { runRehearsal } from './rehearsal.ts'
 import { runEach, runOne } from './run.ts'
 
 type LevelHooks = NonNullable<DiskStateMachine<unknown, unknown, unknown>['levelHooks']>
@@ -30,6 +31,7 @@ export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, Sql
     needsTimeLevel: true,
     levelHooks: { ...(machine.levelHooks as LevelHooks), resume: (terms: CommandTerms) => member.follow(terms) },
     neverBlocks: (query: SqlQuery) => Array.isArray(query) && query[0] === 'wait',
+    neverRepeats: (query: SqlQuery) => Array.isArray(query) && query[0] === 'rehearse',
     apply: (command: SqlCommand, context: ApplyContext) => (shapeError('command', command) ?? member.apply(command, context)) as SqlReply,
     query: (query: SqlQuery) => member.query(query, localTally()),
     queryWithin: (query: SqlQuery, maxBytes: number) => member.query(query, localTally(maxBytes)),
@@ -59,6 +61,8 @@ export class SqlMember {
   #gathering: Promise<void> | undefined
   /** The level and the limit of the last command. A trial has them too, as its commit will. */
   #terms: CommandTerms = {}
+  /** Monotonic time of that command. */
+  #appliedAt = -Infinity
 
   constructor(runner: MemberDatabase, clock: Clock) {
     this.#runner = runner
@@ -88,6 +92,7 @@ export class SqlMember {
   apply(command: SqlCommand, context: ApplyContext): SqlReply {
     if (!traitsOf(context).actsAsConnection) return 'early'
     this.follow(context)
+    this.#appliedAt = this.#clock.monotonic()
     const reply = this.use((state) => applyCommand(state, command, context))
     if (reply !== 'queued') this.#wake()
     return reply
@@ -100,9 +105,12 @@ export class SqlMember {
       if (query[0] === 'try') return this.#try(state, query, tally)
       if (query[0] === 'wait') return this.#wait(state, query[1])
       if (query[0] === 'places') return state.writers.placesOf(query[1])
-      return state.connection.hasTrial && this.#tried.cost.gatherMs > 0
-        ? this.#readLater(state, query[1], tally)
-        : readNow(state, query[1], tally)
+      const [type, statements] = query
+      const run = (): unknown =>
+        type === 'read'
+          ? readNow(state, statements, tally)
+          : runRehearsal(state.connection, statements, this.#terms, this.#clock.monotonic() - this.#appliedAt)
+      return state.connection.hasTrial && this.#tried.cost.gatherMs > 0 ? this.#runLater(state, run) : run()
     })
   }
 
@@ -131,14 +139,15 @@ export class SqlMember {
     return result
   }
 
-  async #readLater(state: SqlState, statements: readonly Statement[], tally: RowTally): Promise<SqlAnswers['read']> {
+  /** Lets a transaction's trial continue for a while, before `run` ends it. */
+  async #runLater(state: SqlState, run: () => unknown): Promise<unknown> {
     const { connection } = state
     const ms = this.#tried.cost.gatherMs
     await (this.#gathering ??= this.#until(() => !connection.hasTrial, ms).finally(() => (this.#gathering = undefined)))
     const slice = timeSlice(this.#clock)
     if (slice.isOver) await slice.next()
     // Only the group knows whether another file is current.
-    return this.#state === state && this.use((current) => current === state) ? readNow(state, statements, tally) : 'resend'
+    return this.#state === state && this.use((current) => current === state) ? run() : 'resend'
   }
 
   async #wait({ writers }: SqlState, writer: Writer): Promise<SqlAnswers['wait']> {

@@ -91,18 +91,11 @@ export function checkSelfContained(statements: readonly Statement[], areReads: b
   }
 }
 
-/** Returns the masked part of a write that runs before its first row is written. It is empty for an insert that may have several rows. */
+/** Returns the masked part of a write that runs before its first row is written. The digest's triggers make an insert compute all rows first. */
 function partBeforeFirstRow(sql: string): string {
   if (statementKind(sql, QUERY) !== 'write') return /^CREATE\s+TABLE\b/i.test(sql) && fillsNewObject(sql) ? masked(sql) : ''
   const [text = ''] = masked(withoutParameters(sql)).split(/\bRETURNING\b/i)
-  let depth = 0
-  const outermost = text.replace(/[()]|[^()]+/g, (part) => {
-    if (part === ')') depth--
-    const kept = depth === 0 ? part : ''
-    if (part === '(') depth++
-    return kept
-  })
-  return /\bINTO\b[^]*\b(?:VALUES\s*\(\)\s*,|SELECT\b[^]*\b(?:FROM|UNION)\b)/i.test(outermost) ? '' : text
+  return text
 }
 
 /** Unlike Node, libSQL also binds a list to named parameters, and ignores the names that a statement lacks. */

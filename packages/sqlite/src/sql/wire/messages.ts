@@ -56,12 +56,17 @@ export type TrialQuery = readonly [
 export type SqlQuery =
   | TrialQuery
   | readonly [type: 'read', statements: readonly Statement[]]
+  | readonly [type: 'rehearse', statements: readonly Statement[]]
   | readonly [type: 'wait', writer: Writer]
   | readonly [type: 'places', peer: string]
+
+/** `isLimitOld` is true if the write has exceeded the limit of a command that is no longer recent. */
+export type Rehearsed = 'passed' | { readonly failure: NonNullable<Outcome['failure']>; readonly isLimitOld: boolean }
 
 export interface SqlAnswers {
   try: Outcome | 'lost' | 'resend'
   read: Outcome | 'resend'
+  rehearse: Rehearsed | 'resend'
   /** `ready` has the numbers of the client's writers that may now write. */
   wait: { readonly ready: readonly number[]; readonly head: Progress } | 'lost'
   places: readonly Progress[]
@@ -104,7 +109,7 @@ const SHAPES = {
   ]),
   query: new Map<unknown, Fits>([
     ['try', tupleOf(isName, isWriter, areStatements, isName, orNull(areStatements))],
-    ['read', tupleOf(isName, areStatements)],
+    ...['read', 'rehearse'].map((type) => [type, tupleOf(isName, areStatements)] as const),
     ['wait', tupleOf(isName, isWriter)],
     ['places', tupleOf(isName, isName)],
   ]),

@@ -1,0 +1,55 @@
+/** A *rehearsal* runs a write on one member and undoes it, so that a write that runs away stops only that member, and stays out of the log. */
+import { MosaikError } from '@mosaik/core'
+import type { GuardedConnection } from '../../driver/connection.ts'
+import type { CommandTerms } from '../../logic/traits.ts'
+import { RESULT_CODES } from '../logic/errors.ts'
+import { throwIfFailed } from '../logic/explanations.ts'
+import type { Rehearsed, Statement } from '../wire/messages.ts'
+import type { SqlCalls } from './calls.ts'
+import { runEach, runOne } from './run.ts'
+
+/** Time for which the limit of a command counts as the present one, ms. */
+const FRESH_MS = 1_000
+/** The failures that would stop every member that applies the write. The write itself reports all others. */
+const EXHAUSTED = new Set<number>([RESULT_CODES.FULL, RESULT_CODES.IOERR, RESULT_CODES.NOMEM])
+
+/** Runs on the member, with the `terms` of its last command, which it has applied `ageMs` ago. */
+export function runRehearsal(
+  connection: GuardedConnection,
+  statements: readonly Statement[],
+  terms: CommandTerms,
+  ageMs: number,
+): Rehearsed {
+  let isOverLimit = false
+  connection.beginTrial(terms)
+  const { failure } = runEach(statements, (one, tally) => {
+    try {
+      return connection.inTrial('command', () => runOne(connection, one, tally))
+    } catch (error) {
+      isOverLimit = MosaikError.is(error, 'ERR_FULL')
+      throw error
+    }
+  })
+  if (connection.hasTrial) connection.endTrial()
+  return failure !== undefined && EXHAUSTED.has(failure[0] & 255) ? { failure, isLimitOld: isOverLimit && ageMs > FRESH_MS } : 'passed'
+}
+
+/** Runs on the caller's node. Throws if the write must stay out of the log. */
+export async function rehearse(calls: SqlCalls, statements: readonly Statement[]): Promise<void> {
+  let answer = await askMember(calls, statements)
+  if (answer !== 'passed' && answer.isLimitOld) {
+    // The volumes may have grown since. A command without effect brings the present limit.
+    await calls.send(['leave', calls.newWriter()])
+    answer = await askMember(calls, statements)
+  }
+  if (answer !== 'passed') throwIfFailed({ results: [], failure: answer.failure }, statements, 'batch')
+}
+
+async function askMember(calls: SqlCalls, statements: readonly Statement[]): Promise<Rehearsed> {
+  const answer = await calls.ask(['rehearse', statements]).catch((error: unknown) => {
+    if (!MosaikError.is(error, 'ERR_INVALID_DATUM')) throw error
+    calls.endpoint.logger.debug('a replica of Mosaik 0.11 cannot try a write, so the write enters the log untried')
+    return 'passed' as const
+  })
+  return answer === 'resend' ? askMember(calls, statements) : answer
+}
