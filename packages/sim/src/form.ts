@@ -19,8 +19,9 @@ export function usesClients(seed: string): boolean {
   return usesDatabase(seed) && Number(seed) >= FIRST_CLIENT_SEED && Number(seed) % 8 < 4
 }
 
-/** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do, unless they resize. */
+/** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do, unless they only resize. */
 export function usesGroupClients(seed: string): boolean {
+  if (isCombined(seed)) return true
   return Number(seed) >= FIRST_CLIENT_SEED && (Number(seed) - FIRST_CLIENT_SEED) % 150 < 50 && !hasResizes(seed)
 }
 
@@ -47,6 +48,14 @@ export function hasResizes(seed: string): boolean {
 export function usesDiskMachine(seed: string): boolean {
   if (Number(seed) >= FIRST_BAD_DAY_SEED) return hasBadDays(seed) || hasResizes(seed)
   return Number(seed) >= FIRST_DISK_SEED && (Number(seed) - FIRST_DISK_SEED) % 400 < 100
+}
+
+/** The first seed of `groups` that combines changes of `replicas`, bad days and clients. Tests and mutations have recorded lower ones. */
+const FIRST_COMBINED_SEED = 9_001
+
+/** Whether a seed of `groups` is such a combination. Every second seed on disk is, in place of the scenario of its range. */
+export function isCombined(seed: string): boolean {
+  return Number(seed) >= FIRST_COMBINED_SEED && Number(seed) % 2 === 1 && usesDiskMachine(seed)
 }
 
 /** The first seed of `groups` whose machine has `usesTime`. Half of the first 50 are on disk. */

@@ -79,8 +79,9 @@ const KEPT = {
 /** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
 const SAMPLES = {
   releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
-  // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. 7017 and 7041 use time, and the last two have bad days.
-  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422, 7501],
+  // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. 7017 and 7041 use time, 7402 and 7422 have
+  // bad days, and 7501 has resizes. 9009 combines those with clients, and ends in a conflict.
+  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422, 7501, 9009],
   collections: [5097], // clients
   database: [3],
   bullmq: [22, 45],
@@ -98,6 +99,7 @@ const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'net
 
 const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
 const BAD_DAYS = ['failed migrations', 'verdicts of a later leader', 'damaged states', 'rejected entries']
+const CONFLICTS = ['conflicts that the operator has ended', 'acknowledged changes in removed directories']
 const OPERATIONS = [
   'timed writes',
   'bursts',
@@ -167,7 +169,15 @@ it.each([
   ['bullmq', ['flows', 'completions', 'killed leaders', 'scheduled jobs', 'merges']],
   [
     'groups',
-    [...GATHERED, 'answers to clients', 'power cuts before an install', 'power cuts after a checkpoint', 'slow views', ...BAD_DAYS],
+    [
+      ...GATHERED,
+      'answers to clients',
+      'power cuts before an install',
+      'power cuts after a checkpoint',
+      'slow views',
+      ...BAD_DAYS,
+      ...CONFLICTS,
+    ],
   ],
   ['collections', GATHERED],
   ['operations', sized([], OPERATIONS)],

@@ -2,13 +2,14 @@ import { usesGroupClients } from '../form.ts'
 import type { SeedOutcome, RunOptions } from '../outcome.ts'
 import { callRegisters, registerBurstCalls, change } from './actors/client.ts'
 import { GROUP_INVARIANTS } from './invariants/index.ts'
-import { clientsServed, viewsClosed } from './invariants/liveness.ts'
+import { clientsServed, oneLineage, viewsClosed } from './invariants/liveness.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
 import { BadDays } from './world/bad-days/bad-days.ts'
 import { forceRecovery } from './world/disk-faults.ts'
 import { disturbElections } from './world/elections.ts'
 import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
+import { GroupOperator } from './world/operator.ts'
 import { Resizes } from './world/resizes.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
 
@@ -28,6 +29,10 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
   const resizes = sim.plan.onDisk?.resizes === true ? new Resizes(sim) : undefined
   const disturb = (): Promise<void> =>
     resizes?.play() ?? (sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim))
+  const finish = async (): Promise<void> => {
+    await resizes?.finish()
+    await badDays?.migrations?.finish()
+  }
   return playSeed(sim, {
     world: 'groups',
     ask: (client, run, of) => (resizes?.isQuiet === true ? Promise.resolve() : callRegisters(sim, client, run, of)),
@@ -41,9 +46,8 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
     disturb: async () => {
       await Promise.all([disturb(), badDays?.play()])
     },
-    ...(badDays && { aftermath: { begin: () => badDays.migrations?.finish(), goal: badDays } }),
-    ...(resizes && { aftermath: { begin: () => resizes.finish(), goal: resizes } }),
-    ...(sim.plan.onDisk && { viewGoal: viewsClosed }),
+    ...((badDays ?? resizes) && { aftermath: { begin: finish, goal: badDays ?? oneLineage } }),
+    ...(sim.plan.onDisk && { operator: new GroupOperator(sim), viewGoal: viewsClosed }),
     goals: [],
     ...(usesGroupClients(seed) && { clientGoal: clientsServed }),
     counts: () => ({

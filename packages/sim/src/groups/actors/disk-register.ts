@@ -97,6 +97,11 @@ export class DiskRegisterMachine implements Contract {
     this.#around = around
   }
 
+  /** False from when the member starts over until its next checkpoint. The file then still holds its former state. */
+  get isOfFile(): boolean {
+    return this.#isOfFile
+  }
+
   recover(_directory: string, isDamaged = false): Uint8Array | undefined {
     if (this.isOpen) this.#around.misused('is recovered while it is open')
     this.#around.reach('in recover')

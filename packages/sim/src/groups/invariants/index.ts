@@ -7,6 +7,7 @@ import { configurations } from './configurations.ts'
 import { durableFirst } from './durable-first.ts'
 import { exactlyOnce } from './exactly-once.ts'
 import { forwardOnly } from './forward-only.ts'
+import { keptCommands } from './kept-commands.ts'
 import { leaderCompleteness } from './leader-completeness.ts'
 import { linearizable } from './linearizable.ts'
 import { logMatching } from './log-matching.ts'
@@ -21,12 +22,11 @@ import { rulesFollowTheLog } from './rules.ts'
 import { sameState } from './same-state.ts'
 import { snapshots } from './snapshots.ts'
 import { surprises } from './surprises.ts'
-import { survivors } from './survivors.ts'
 import { yielding } from './yielding.ts'
 
 /** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
-  nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog, survivors,
+  keptCommands, nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog,
 ] // prettier-ignore

@@ -37,9 +37,9 @@ export const oneLineage: Goal = {
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const leader = runs.find(({ group }) => group.isLeader)
-      if (leader === undefined) return `the group has no leader: ${runs.map((run) => inWords(sim, run)).join('; ')}`
+      if (leader === undefined) return `the group has no leader: ${runs.map((run) => describeMember(sim, run)).join('; ')}`
       const other = runs.find(({ group }) => group.leader !== leader.proc.peerId || group.lineage !== leader.group.lineage)
-      return other === undefined ? undefined : `the members disagree: ${leader.name} leads, but ${inWords(sim, other)}`
+      return other === undefined ? undefined : `the members disagree: ${leader.name} leads, but ${describeMember(sim, other)}`
     }),
 }
 
@@ -102,9 +102,9 @@ function isObserver({ proc }: MemberRun): boolean {
   return proc.machine.plan.preference === 'observer'
 }
 
-function inWords(sim: MembersSim, { name, group }: MemberRun): string {
+export function describeMember(sim: MembersSim, { name, group }: MemberRun): string {
   const role = group.isLeader ? 'leads' : `follows ${sim.nameOf(group.leader)}`
-  return `${name} ${role} in lineage ${group.lineage?.slice(0, 8)}, term ${group.term}, committed ${group.committed.value}, bonds ${group.bonds.value
-    .map(({ peerId }) => sim.nameOf(peerId))
-    .join(' ')}`
+  const bonds = group.bonds.value.map(({ peerId }) => sim.nameOf(peerId)).join(' ')
+  const { missing } = group.status()
+  return `${name} ${role} in lineage ${group.lineage?.slice(0, 8)}, term ${group.term}, committed ${group.committed.value}, bonds ${bonds}${missing === undefined ? '' : ` (${missing})`}`
 }

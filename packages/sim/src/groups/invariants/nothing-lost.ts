@@ -1,5 +1,6 @@
 import type { Index, LineageId } from '@mosaik/raft'
-import type { MemberMachine, MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
+import { diskOf } from '../world/lifecycle.ts'
+import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 import type { Goal } from './liveness.ts'
 import { changesSetAside } from './set-aside.ts'
 
@@ -19,11 +20,8 @@ interface LineageSwitch {
   readonly told: ReadonlySet<number>
   /** Whether the `superseded` event included the state machine's whole state. One on disk has it in a file. */
   readonly hasState: boolean
-  /**
-   * Number of times that the disk of the member's machine had been replaced when the member switched lineages. A later
-   * check compares this with the current number, to tell whether the machine still has the same disk.
-   */
-  readonly wiped: number
+  /** The disk on which the member has switched lineages. */
+  readonly disk: string
 }
 
 /**
@@ -42,8 +40,8 @@ export const nothingLost: MemberInvariant = {
     const passages: LineageSwitch[] = []
     /** The highest index that each member has applied in each lineage. */
     const reached = new Map<MemberRun, Map<LineageId, Index>>()
-    /** The value of `machine.wiped` when each member opened its store. */
-    const disks = new Map<MemberRun, number>()
+    /** The disk on which each member opened its store. */
+    const disks = new Map<MemberRun, string>()
     const reach = (run: MemberRun, lineage: LineageId | undefined, index: Index): void => {
       if (lineage === undefined) return
       const known = reached.get(run) ?? new Map<LineageId, Index>()
@@ -62,7 +60,7 @@ export const nothingLost: MemberInvariant = {
       for (const [run, lineages] of reached) {
         const { machine } = run.proc
         // A machine that is off still has its state.
-        if (run.oracle !== oracle || disks.get(run) !== machine.wiped || machine.isCorrupt || machine.proc?.isOpen !== true) continue
+        if (run.oracle !== oracle || disks.get(run) !== diskNow(run) || machine.isCorrupt || machine.proc?.isOpen !== true) continue
         const isInState = ([lineage, upTo]: [LineageId, Index]): boolean =>
           hasApplied(run, id, lineage, upTo) && !isOnlyInKeptLog(run, id, lineage)
         if (lineages.entries().some(isInState))
@@ -72,7 +70,7 @@ export const nothingLost: MemberInvariant = {
     }
     return {
       onOpened: (run) => {
-        disks.set(run, run.proc.machine.wiped)
+        disks.set(run, diskNow(run))
         reach(run, run.lineage, run.asked.snapshot?.index ?? 0)
       },
       onReset: (run) => {
@@ -87,7 +85,7 @@ export const nothingLost: MemberInvariant = {
         const told = new Set(event.entries.map(({ command }) => (command as { readonly id: number }).id))
         const upTo = reached.get(run)?.get(event.lineage) ?? 0
         const hasState = !event.complete && (event.state ?? event.path) !== undefined
-        passages.push({ run, from: event.lineage, to: event.by, upTo, told, hasState, wiped: run.proc.machine.wiped })
+        passages.push({ run, from: event.lineage, to: event.by, upTo, told, hasState, disk: diskNow(run) })
       },
       lacking: () => {
         const aside: Set<number>[] = []
@@ -143,11 +141,12 @@ function problemOf({ oracle, plan }: MemberRun, id: number, passages: readonly L
 /**
  * Whether a member that switched lineages still has its data. It does if its process is still running, or if a later
  * process runs on the same disk.
- *
- * `machine.wiped` counts how often the machine's disk has been replaced, and `wiped` is that count at the time of the
- * switch. If they are equal, the disk is still the same.
  */
-function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
-  const { machine }: { readonly machine: MemberMachine } = proc
-  return proc.isOpen || (machine.plan.durable && machine.wiped === wiped && machine.proc?.isOpen === true)
+function isThere({ run, disk }: LineageSwitch): boolean {
+  const { isOpen, machine } = run.proc
+  return isOpen || (machine.plan.durable && diskNow(run) === disk && machine.proc?.isOpen === true)
+}
+
+function diskNow({ proc, plan }: MemberRun): string {
+  return diskOf(proc.machine, plan.index)
 }

@@ -15,7 +15,7 @@ export const surprises: MemberInvariant = {
           fail(`${run.name} has failed: ${event.error.stack ?? event.error.message}`)
         if (event.type === 'diverged' && !run.mayHaveOwnRoot)
           fail(`${run.name} reports that its state differs from the majority's at index ${event.index}`)
-        if (event.type === 'superseded') gaveWay.add(run)
+        if (event.type === 'superseded' || event.type === 'diverged') gaveWay.add(run)
       },
       onReset: (run, dropped) => {
         // With `replicas`, members that are too few to recover give up their lineage for another. `nothingLost` looks for their commands.

@@ -16,7 +16,7 @@ export const yielding: MemberInvariant = {
   watch: (_sim, fail) => ({
     onAppend: (run, { data, index, lineage }) => {
       if (data.kind !== 'yield') return
-      const own = { lineage, last: index, isPruned: false }
+      const own = { lineage, last: index }
       const mayGiveWay = (): boolean => changesOnlyIn(run.oracle, own, data.to).length === 0 || mayHaveGivenUp(run.oracle, data.to, lineage)
       if (run.discardsCommands && mayGiveWay()) return
       const entries = [...(run.oracle.lineages.get(data.to)?.entries.values() ?? [])].flat()

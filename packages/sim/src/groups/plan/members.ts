@@ -91,10 +91,14 @@ function drawNodes(
 }
 
 /** Adds two or three nodes that are clients to a plan of the simulation called `name`. */
+export function withClientNodes<Plan extends MembersPlan>(name: string, plan: Plan): Plan {
+  return { ...plan, nodes: [...plan.nodes, ...drawClients(createDraw(`${name} ${plan.seed} clients`), plan.nodes.length)] }
+}
+
+/** Like `withClientNodes`, and makes a third of the plans fork. */
 export function withClients<Plan extends MembersPlan>(name: string, plan: Plan): Plan {
-  const draw = createDraw(`${name} ${plan.seed} clients`)
-  const whole = { ...plan, nodes: [...plan.nodes, ...drawClients(draw, plan.nodes.length)] }
-  return draw.under('forks').chance(1 / 3) ? forking(whole) : whole
+  const whole = withClientNodes(name, plan)
+  return createDraw(`${name} ${plan.seed} clients forks`).chance(1 / 3) ? forking(whole) : whole
 }
 
 /** Changes a plan so that both sides of a partition continue, and later merge. Few other plans reach a merge. */

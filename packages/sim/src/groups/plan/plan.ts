@@ -1,6 +1,6 @@
 import { createDraw, type Draw } from '../../draw.ts'
-import { hasBadDays, hasResizes, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
-import { drawMembership, drawMembersPlan, forking, withClients } from './members.ts'
+import { hasBadDays, hasResizes, isCombined, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
+import { drawMembership, drawMembersPlan, forking, withClientNodes, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
 import { BAD_DAYS, FAULTS } from './types.ts'
 import type { GroupPlan, GroupsPlan, OnDiskPlan } from './types.ts'
@@ -15,6 +15,7 @@ const SHAPE = {
 }
 
 export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPlan {
+  if (isCombined(seed)) return drawCombined(seed)
   if (hasResizes(seed)) return drawResizes(seed)
   const plan = drawMembersPlan('groups', seed, SHAPE, limits)
   const whole = usesGroupClients(seed) ? withClients('groups', plan) : plan
@@ -66,7 +67,7 @@ function withBadDays(plan: GroupsPlan & { readonly onDisk: OnDiskPlan }): Groups
 }
 
 /** Six machines for one group that discards commands. No fault destroys a disk, so only the lineages' rules can lose a command. */
-function drawResizes(seed: string): GroupsPlan {
+function drawResizes(seed: string): GroupsPlan & { readonly onDisk: OnDiskPlan } {
   const faults = ['partition', 'break', 'pause', 'restart', 'transfer'] as const
   const plan = withDiskMachines(drawMembersPlan('groups', seed, { ...SHAPE, members: [6], observers: [0], newcomers: [0], faults }, {}))
   return {
@@ -79,6 +80,11 @@ function drawResizes(seed: string): GroupsPlan {
     faultEveryMs: 3 * plan.faultEveryMs,
     onDisk: { ...plan.onDisk, cuts: 0.3, forcesRecovery: false, resizes: true },
   }
+}
+
+/** Adds bad days and clients to the changes of `replicas`. Both make calls wait, so more callers keep each lineage written to. */
+function drawCombined(seed: string): GroupsPlan {
+  return { ...withBadDays(withClientNodes('groups', drawResizes(seed))), clients: 8 }
 }
 
 function drawGroup(draw: Draw, index: number): GroupPlan {

@@ -180,6 +180,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
       retention: { entries: plan.retention },
       resubmit: plan.resubmit,
       ...(onDisk && { ...(proc.machine.sizing ?? { replicas: onDisk.replicas, quorum: onDisk.quorum }), sync: { fetchBatchSize: 2 } }),
+      ...(proc.machine.moved.has(plan.index) && { existing: true }),
     }
     this.runs.push(run)
     if (run.isClient) return void this.#followClient(run, groups.join({ ...options, machine: run.onDisk ?? run.machine, copy: false }))

@@ -10,7 +10,9 @@ const REPAIR_MS = 400
 /** Starts a process on a machine, for the first time or again. */
 export async function startMember(sim: MembersSim, machine: MemberMachine): Promise<void> {
   const { plan, proc: before } = machine
-  if (before?.isOpen === true || before?.state === 'leaving' || machine.isParked === true) return
+  if (before?.isOpen === true || before?.state === 'leaving' || machine.isParked === true || machine.isStarting === true) return
+  machine.isStarting = true
+  machine.warnings.length = 0
   const endpoint =
     before === undefined
       ? await sim.world.endpoint(NETWORK, {
@@ -18,10 +20,12 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
           clockSkew: machine.skewMs,
           clockRate: plan.clockRate,
           metrics: sim.gathering.metrics(),
+          logger: { debug() {}, info() {}, warn: (line) => void machine.warnings.push(String(line)), error() {} },
         })
       : await sim.world.restart(before.endpoint)
   const proc = new MemberProcess(machine, endpoint, (before?.number ?? 0) + 1, sim.now)
   machine.proc = proc
+  machine.isStarting = false
   const role = plan.client === undefined ? ', observer' : ', client'
   sim.log(`start ${proc.name}${plan.durable ? `, disk ${diskOf(machine, 0)}` : ''}${plan.preference === 'observer' ? role : ''}`)
   const bootstrap = sim.machines.flatMap(({ proc: other, isParked }) =>
@@ -77,7 +81,8 @@ export function groupEventText(sim: MembersSim, event: GroupEvent): string {
 }
 
 export function diskOf(machine: MemberMachine, group: number): string {
-  return `${machine.plan.label}-${group}-${machine.wiped}`
+  const moved = machine.moved.get(group)
+  return `${machine.plan.label}-${group}-${machine.wiped}${moved === undefined ? '' : `-${moved}`}`
 }
 
 /** Returns a log store on the machine's disk, or undefined if the machine has no disk. */
@@ -111,6 +116,13 @@ export function wipe(sim: MembersSim, machine: MemberMachine): void {
   machine.isCorrupt = false
   machine.wiped += 1
   machine.before.clear()
+}
+
+/** Moves one group's directory away from a stopped machine, whose other groups keep theirs. */
+export function moveAway(sim: MembersSim, machine: MemberMachine, group: number): void {
+  sim.log(`move the directory of group ${group} away from ${machine.plan.label}`)
+  machine.moved.set(group, (machine.moved.get(group) ?? 0) + 1)
+  machine.before.delete(group)
 }
 
 /**

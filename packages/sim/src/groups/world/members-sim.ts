@@ -32,6 +32,12 @@ export interface MemberMachine {
   isCorrupt: boolean
   /** Number of times that the disk has been replaced with an empty one. */
   wiped: number
+  /** For each group, the number of times that an operator has moved its directory away. The member then runs with `existing`. */
+  readonly moved: Map<number, number>
+  /** The warnings that the current or most recent process has logged. */
+  readonly warnings: string[]
+  /** Whether the machine's next process is waiting for its endpoint. */
+  isStarting?: boolean
   /** Whether an operator keeps the machine off. */
   isParked?: boolean
   /** The options that an operator has given the machine's next process, in place of the plan's. */
@@ -156,6 +162,8 @@ export interface MemberProbe {
    * its old log.
    */
   onReset?(run: MemberRun, dropped: readonly SeenEntry[]): void
+  /** A store was asked to record that its member is no longer in the lineage `from`. `log` is the log that it had there. */
+  onLeft?(run: MemberRun, from: LineageId, log: LogMirror): void
   /** A store was asked to save a snapshot. */
   onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
   /**
@@ -245,8 +253,8 @@ export abstract class MemberRun {
     this.oracle = sim.oracles[plan.index] as GroupOracle
     this.store = observed(inner, {
       opened: (store, entries) => this.#onOpened(store, entries),
-      writing: (write) => this.#onWriting(write),
-      saving: (snapshot, also) => this.#onSaving(snapshot, also),
+      writing: (write) => this.#watchLineage(write, () => this.#onWriting(write)),
+      saving: (snapshot, also) => this.#watchLineage(also, () => this.#onSaving(snapshot, also)),
       pruning: (upTo) => {
         this.markCommitted(upTo) // a member prunes only applied entries, so these must be committed
         sim.notify((probe) => probe.onPrune?.(this, upTo))
@@ -342,6 +350,16 @@ export abstract class MemberRun {
     this.#sim.notify((probe) => probe.onOpened?.(this, left))
     this.proc.machine.before.set(this.plan.index, this)
     if (state !== undefined) this.markCommitted(state.commit)
+  }
+
+  /** Runs `track`, which records `write`, and reports it if the member has left its lineage by that. */
+  #watchLineage(write: LogWrite | undefined, track: () => () => void): () => void {
+    const from = this.lineage
+    if (from === undefined || write?.hardState === undefined || readStoredState(write.hardState).lineage?.id === from) return track()
+    const log = this.asked.log.copy()
+    const done = track()
+    this.#sim.notify((probe) => probe.onLeft?.(this, from, log))
+    return done
   }
 
   #onWriting({ reset, truncateFrom, entries = [], hardState }: LogWrite): () => void {
@@ -535,6 +553,8 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
       proc: undefined,
       isCorrupt: false,
       wiped: 0,
+      moved: new Map(),
+      warnings: [],
       before: new Map(),
     }))
     this.oracles = plan.groups.map(() => new GroupOracle())

@@ -46,11 +46,9 @@ export class DamagedFiles {
   /** Whether another running member of its lineage has a whole checkpoint that is no earlier than that of `run`. */
   #hasWholeCopy(run: RegisterRun): boolean {
     const own = run.file.saved?.state.index ?? 0
-    return this.#sim
-      .runsOf(run.plan.index)
-      .some(
-        ({ file, lineage }) =>
-          file !== run.file && lineage === run.lineage && file.damage === undefined && (file.saved?.state.index ?? -1) >= own,
-      )
+    const others = this.#sim.runsOf(run.plan.index).filter(({ file, lineage }) => file !== run.file && lineage === run.lineage)
+    return others.some(
+      ({ file, onDisk }) => onDisk?.isOfFile === true && file.damage === undefined && (file.saved?.state.index ?? -1) >= own,
+    )
   }
 }
