@@ -113,3 +113,18 @@ it('of two imported files, neither counts as containing the other', async () => 
   cluster.crash(second)
   expect(await cluster.read(first, 'SELECT v FROM t')).toEqual(['first'])
 })
+
+it('a member that differs beside another version of SQLite names the versions, and does not blame apply', async () => {
+  const cluster = await startCluster()
+  const [odd, other] = cluster.members
+  await cluster.restart(odd, { machine: machineWith({ engine: 'SQLite 9.9.9' }) })
+  for (let round = 0; round < 2; round++) {
+    await cluster.write(odd, "INSERT INTO t VALUES ('all')")
+    odd.machine.apply("INSERT INTO t VALUES ('odd')", {})
+    await cluster.pass('8s')
+  }
+  const versions = `this member runs SQLite 9.9.9 and others run ${other.machine.engine}`
+  await expect(cluster.write(odd, 'DELETE FROM t')).rejects.toThrow(versions)
+  expect(cluster.logged.find((line) => line.includes('rejoins as a new member'))).toContain(versions)
+  expect(cluster.logged.join()).not.toContain('apply()')
+})

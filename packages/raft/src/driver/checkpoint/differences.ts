@@ -1,5 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 import type { Peer } from '../../logic/peer.ts'
+import { explainEngines } from '../../logic/snapshot/engines.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
 import type { DriverContext } from '../context.ts'
@@ -10,6 +11,8 @@ const WARN_MS = 60_000
 const REPEAT_MS = 600_000
 const DIFFERS =
   "the state of the member %s differs from this leader's at index %d, so apply() differs between their releases, or is not deterministic. Roll back a release that has changed it. The minority rejoins as soon as a majority of the voters agrees"
+const DIFFERS_BY_ENGINE =
+  "the state of the member %s differs from this leader's at index %d: %s. Run the same version of Node on all members. The minority rejoins as soon as a majority of the voters agrees"
 const ENGINES =
   'the member %s runs %s, and this one %s. They may compute different values, which makes their states differ; run the same version of Node on all members'
 
@@ -34,7 +37,9 @@ export class Differences {
     const [other] = state?.leading?.reports.entries().find(([, report]) => report.mark === index && report.root !== root) ?? []
     if (other === undefined || now < this.#warnAt || state?.rooted?.mark === index) return
     this.#warnAt = now + WARN_MS
-    env.logger.warn(DIFFERS, other, index)
+    const engines = this.#explainEngines()
+    if (engines === undefined) env.logger.warn(DIFFERS, other, index)
+    else env.logger.warn(DIFFERS_BY_ENGINE, other, index, engines)
   }
 
   onFetched(): void {
@@ -46,10 +51,20 @@ export class Differences {
   onDiverged(index: Index, isAlone: boolean): Error | undefined {
     this.#hasDiverged = true
     if (!isAlone || this.#context.env.clock.monotonic() - this.#fetchedAt > REPEAT_MS) return undefined
+    const engines = this.#explainEngines()
+    const cause =
+      engines === undefined
+        ? 'a release that has changed apply() without new rules. The other voters continue; roll that release back, and then restart this member'
+        : `that ${engines}. The other voters continue; restart this member with their version of Node, or stop all members and start them with the new one`
     return new MosaikError(
       'ERR_GROUP_FAILED',
-      `this member's state differs from the majority's again at index ${index}, within ten minutes of fetching it. The likely cause is a release that has changed apply() without new rules. The other voters continue; roll that release back, and then restart this member`,
+      `this member's state differs from the majority's again at index ${index}, within ten minutes of fetching it. The likely cause is ${cause}`,
     )
+  }
+
+  #explainEngines(): string | undefined {
+    const { state } = this.#context
+    return state && explainEngines(state)
   }
 
   #compareEngines(): void {

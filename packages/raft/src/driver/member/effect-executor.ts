@@ -2,6 +2,7 @@ import { CloseReasons, MosaikError, type PeerId } from '@mosaik/core'
 import type { Effect, PersistEffect, SendEffect } from '../../logic/effects.ts'
 import { entriesOf, type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../../logic/entry.ts'
 import type { Lineage } from '../../logic/lineage/lineage.ts'
+import { explainEngines } from '../../logic/snapshot/engines.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { State } from '../../logic/state.ts'
 import type { Steps } from '../../merging.ts'
@@ -203,14 +204,16 @@ export class EffectExecutor {
   }
 
   #onDiverged({ peerId, index, isAlone = false }: Extract<Effect, { type: 'diverged' }>): void {
-    const { env, snapshots } = this.#context
+    const { env, snapshots, state } = this.#context
     env.metrics.count('raft.diverged')
     const failure = snapshots.onDiverged?.(index, isAlone)
     if (failure !== undefined) return this.#context.fail(failure)
+    const engines = state && explainEngines(state)
+    const advice = engines === undefined ? env.machine.adviceOnState : `: ${engines}`
     this.#context.rejoin(
       {
         ...CloseReasons.ProtocolViolation,
-        detail: `the member's log or state differs from the majority's at index ${index}${env.machine.adviceOnState}`,
+        detail: `the member's log or state differs from the majority's at index ${index}${advice}`,
       },
       false,
       { event: { type: 'diverged', peerId, index } },

@@ -8,6 +8,7 @@ import type { Envelope, SnapshotReport } from '../messages.ts'
 import type { Limits } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { breakTie, differsAlone } from './dispute.ts'
+import { explainEngines } from './engines.ts'
 import type { SnapshotMeta, SnapshotSize } from './snapshot-meta.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import type { Index } from '../types.ts'
@@ -205,7 +206,12 @@ function tallyRoots(s: State, mark: Index, root: string): void {
 export function settleSnapshot(s: State, mark: Index, root: string): void {
   const { adoptsOwnSnapshot = false } = s.options.limits
   if (adoptsOwnSnapshot && root === NO_ROOT) {
-    s.halted = `the voters have different states at index ${mark}, and no majority agrees on one: the state machine is not deterministic. Correct it, and restore one member's file under a new key`
+    const engines = explainEngines(s)
+    const cause =
+      engines === undefined
+        ? 'the state machine is not deterministic. Correct it'
+        : `${engines}. Run the same version of Node on all members`
+    s.halted = `the voters have different states at index ${mark}, and no majority agrees on one: ${cause}, and restore one member's file under a new key`
     return s.out.emit({ type: 'fatal', reason: s.halted, isOfState: true })
   }
   if (!adoptsOwnSnapshot && mark <= agreedMark(s)) return
