@@ -44,6 +44,8 @@ export interface MemberEnvironment {
   /** The group's name in log lines and errors, such as `collection invoices`. */
   readonly title: string
   readonly settings: GroupSettings
+  /** The node's clock. It tells the same time as `clock`, whose turns belong to the scheduler. */
+  readonly nodeClock: Clock
   readonly clock: Clock
   /**
    * Schedules a task to run once the application has finished making calls for now. The member uses it to submit all

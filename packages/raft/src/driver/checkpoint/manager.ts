@@ -105,7 +105,7 @@ export class CheckpointManager implements StateKeeper {
   constructor(context: Context) {
     this.#context = context
     this.#disk = new GuardedDisk(context.env.machine)
-    this.#disk.useClock(context.env.clock)
+    this.#disk.useClock(context.env.nodeClock)
     this.#removedData = new RemovedData(context)
     this.#outgoing = new OutgoingTransfers(context, this.#disk, () => (this.#damage.error === undefined ? this.newest : undefined))
     this.#sender = new SnapshotSender(context, this.counts, this.#outgoing)
