@@ -82,6 +82,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
 export interface LevelHooks {
   /** Called at a log's first `time` entry. */
   begin(time: AgreedTime): void
+  /** Called at the rise to `QUOTES_LEVEL`, and returns warnings. `isNew` says that the group has just begun without a backup. */
+  correctQuotes?(isNew: boolean): readonly string[]
   /** Called when a checkpoint has become the state, with what the log had set by then. */
   resume?(terms: Pick<ApplyContext, 'level' | 'shortage'>): void
   /** Estimates the room that the changes since the last checkpoint take. It must be cheap, and no outcome depends on it. */

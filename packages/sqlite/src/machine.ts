@@ -65,6 +65,7 @@ export function machineOn(
     applyRules: (rulesVersion, time = {}) => runner.migrateOrThrow(rulesVersion - 1, [migrations[rulesVersion - 1]], time),
     levelHooks: {
       begin: (time) => runner.beginLevel(time),
+      correctQuotes: (isNew) => runner.use((files) => files.current.connection.correctQuotes(isNew)),
       changedBytes: () => runner.changedBytes,
       migrate: (from, to, time) => runner.migrate(from, migrations.slice(from, to), time),
     },

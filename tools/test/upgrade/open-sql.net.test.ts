@@ -19,7 +19,7 @@ vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
 it.each([
   { compatibleWith: undefined, level: 4 },
-  { compatibleWith: '0.10', level: 3 },
+  { compatibleWith: '0.11', level: 4 },
 ])(
   'members of both releases run one group of openSql, which is upgraded and rolled back, with compatibleWith $compatibleWith',
   async ({ compatibleWith, level }) => {
@@ -81,7 +81,7 @@ it.each([
     groups = {}
     await replace(current, 0, 1, 2)
     await members[0].sql.group.upgrade()
-    await works(4)
+    await works(5)
     await Promise.all([client, ...members].map(stop))
     expect(problems).toEqual([])
   },

@@ -2,14 +2,14 @@ import type { PeerId } from '@mosaik/core'
 
 /**
  * The highest level that each release can apply. A group's level says which commands its log may hold: 0 for those of
- * the releases up to 0.4.0, 1 for those of 0.5, 2 for those of 0.6, 3 for the entries of 0.10, and 4 for those of 0.11.
+ * the releases up to 0.4.0, 1 for those of 0.5, 2 for those of 0.6, 3 for the entries of 0.10, 4 for 0.11, and 5 for 0.12.
  *
  * A release that adds a command gets the next level. The announced protocol version, the kind of the `upgrade` entry
  * and the sections of a snapshot all follow from it.
  *
  * The last entry is the release that this code is, or will be.
  */
-export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2, '0.9': 2, '0.10': 3, '0.11': 4, '0.12': 4 } as const
+export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2, '0.9': 2, '0.10': 3, '0.11': 4, '0.12': 5 } as const
 /** The values of `compatibleWith`. */
 export const RELEASES = Object.keys(LEVEL_OF_RELEASE) as readonly (keyof typeof LEVEL_OF_RELEASE)[]
 /** The oldest release that works in one network with this one. */
@@ -21,6 +21,8 @@ export const COMMAND_LEVEL = 2
 export const TIME_LEVEL = 3
 /** The level from which SQLite gives commands the outcomes of release 0.11. Only a group whose machine has `levelHooks` rises to it. */
 export const SQLITE_LEVEL = 4
+/** The level from which SQLite reads every word in double quotes as a name. The same groups rise to it. */
+export const QUOTES_LEVEL = 5
 
 /** The levels that an `upgrade` entry can have, in ascending order. */
 export const LEVELS: readonly number[] = Array.from({ length: MAX_LEVEL }, (_, i) => i + 1)

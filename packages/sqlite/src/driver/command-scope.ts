@@ -2,12 +2,13 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { KeyNeed } from '../logic/key-clauses.ts'
 import { quotedName, type ScriptStep } from '../logic/sql-text.ts'
 import type { Traits } from '../logic/traits.ts'
+import { textsWithSingleQuotes } from './double-quotes.ts'
 import { hideKeys, showKeys, takeViolations } from './foreign-keys.ts'
 import type { FullVolumes } from './full-volumes.ts'
 import type { AgreedValues } from './functions.ts'
 import { refused, untilUpgrade } from './refusals.ts'
 import { pragmaNumber } from './runtime.ts'
-import { reloadSchema, textsWithSingleQuotes, writeSchemaTexts } from './schema-text.ts'
+import { reloadSchema, writeSchemaTexts } from './schema-text.ts'
 
 const CONSTRAINT_FOREIGNKEY = 787
 const TEMPORARY_OBJECTS = `SELECT type, name FROM sqlite_temp_schema WHERE type != 'index'
@@ -110,7 +111,7 @@ export class CommandScope {
 
   /** Corrects the strings in double quotes of an imported schema, after `error` was about such quotes. Returns whether it has any. */
   correctQuotes(error: Error): boolean {
-    if (!this.traits.actsAsConnection || this.doom !== undefined) return false
+    if (!this.traits.actsAsConnection || this.traits.hasStrictQuotes || this.doom !== undefined) return false
     const texts = textsWithSingleQuotes(this.#host.db)
     if (texts.length === 0) return false
     if (!this.traits.migratesOldSchemas) throw untilUpgrade('0.11', error)

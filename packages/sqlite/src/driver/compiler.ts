@@ -33,6 +33,7 @@ export interface CompiledStatement {
   readonly kind: StatementKind
   readonly keyNeed?: KeyNeed
   readonly writesVirtualTable?: boolean
+  readonly createsVirtualTable?: boolean
   /** Whether it may take room that the digest does not count as rows. */
   readonly grows?: boolean
   /** Whether it `grows` only by its text, because its object exists. */

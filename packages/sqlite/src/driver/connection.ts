@@ -4,6 +4,7 @@ import { type CommandTerms, QUERY, traitsOf } from '../logic/traits.ts'
 import { ChangeDigest } from './change-digest.ts'
 import { CommandScope, type ScopeHost } from './command-scope.ts'
 import { StatementCompiler } from './compiler.ts'
+import { correctQuotesOnce } from './double-quotes.ts'
 import { Failures } from './failures.ts'
 import { deferKeys } from './foreign-keys.ts'
 import { FullVolumes } from './full-volumes.ts'
@@ -66,6 +67,13 @@ export class GuardedConnection {
     deferKeys(this.#db)
     reloadSchema(this.#db)
     this.#preparer.readSchema()
+  }
+
+  /** See `LevelHooks.correctQuotes`. */
+  correctQuotes(isNew: boolean): string[] {
+    this.endTrial()
+    this.#host.forgetSchema()
+    return correctQuotesOnce(this.#db, isNew)
   }
 
   /** Runs a command atomically. If `work` throws, its changes are undone and the error is returned. */

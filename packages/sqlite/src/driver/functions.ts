@@ -13,6 +13,10 @@ const CURRENT: Readonly<Record<string, string>> = { current_date: 'date', curren
 const CLOCK_FUNCTIONS = [...DATE_FUNCTIONS, ...Object.keys(CURRENT)]
 /** SQLite's limit for a value. */
 const MAX_BLOB_BYTES = 1e9
+/** Most lengths of random blobs for which a statement keeps a view. */
+const MAX_VIEWS = 4_096
+/** An R*Tree keeps a blob open after a write, and SQLite replaces no function meanwhile. */
+const KEEPS_BLOB_OPEN = /USING(?:rtree|geopoly)/i
 
 /** The time and the seed of a command, which are the same on every member. A test that calls a machine may give neither. */
 export interface AgreedValues {
@@ -32,6 +36,10 @@ export interface StatementRun {
   now?: SQLOutputValue
   /** Each statement has its own stream, so that the number of draws in its plan does not reach the next one. */
   stream?: { readonly seed: string; readonly number: number; draws: number }
+  /** The values of `CURRENT_TIMESTAMP` and its siblings, for which SQLite may ask in each row. */
+  current?: Record<string, SQLOutputValue>
+  /** The buffer in which all random blobs are returned, and its views by length. */
+  blobs?: { readonly buffer: Uint8Array<ArrayBuffer>; readonly views: Map<number, Uint8Array<ArrayBuffer>> }
 }
 
 const builtIns = new Map<string, StatementSync[]>()
@@ -109,14 +117,21 @@ export class ReplacedFunctions {
   /** Prepares for a statement of a command, or for a part of the schema. */
   expect(sql: string, isSchema: boolean): void {
     const names = clockFunctionsIn(sql)
-    this.#hasPureCalls ||= isSchema && names.length > 0 && /INDEX|CHECK\(|AS\(/i.test(withoutLayout(sql))
-    this.replace(names)
+    const text = isSchema ? withoutLayout(sql) : ''
+    this.#hasPureCalls ||= names.length > 0 && /INDEX|CHECK\(|AS\(/i.test(text)
+    // A savepoint would close that blob. But it also flushes a search index, which alters `changes()` on this member alone.
+    this.replace(KEEPS_BLOB_OPEN.test(text) ? CLOCK_FUNCTIONS : names)
   }
 
   /** Lets a query call only replaced clock functions or only SQLite's, so that it has one 'now'. */
   expectQuery(sql: string): void {
     const names = clockFunctionsIn(sql)
     if (this.queryClock !== undefined || names.some((name) => !this.#native.has(name))) this.replace(names)
+  }
+
+  /** Whether a query that names `CURRENT_TIMESTAMP` or a sibling would call into JavaScript for each row. */
+  callsCurrentPerRow(sql: string): boolean {
+    return /current_/i.test(sql) && clockFunctionsIn(sql).some((name) => name in CURRENT && !this.#native.has(name))
   }
 
   get replaced(): number {
@@ -127,7 +142,7 @@ export class ReplacedFunctions {
   replace(names: readonly string[] = CLOCK_FUNCTIONS): void {
     for (const name of names.filter((each) => this.#native.has(each))) {
       const options = { varargs: true, useBigIntArguments: true, deterministic: !(name in CURRENT) }
-      this.#db.function(name, options, (...values) => cutIsoTime(name, values) ?? this.#date(name, values))
+      this.#db.function(name, options, (...values) => cutIsoTime(name, values) ?? this.#current(name, values) ?? this.#date(name, values))
       this.#native.delete(name)
     }
   }
@@ -137,6 +152,11 @@ export class ReplacedFunctions {
     if (!this.#hasPureCalls) return undefined
     const program = programOf(this.#db, sql)
     return new Set(program.filter(([, opcode]) => opcode === 'PureFunc').map((step) => `${step[5]}`.replace(/\(.*/, '')))
+  }
+
+  #current(name: string, values: SQLOutputValue[]): SQLOutputValue | undefined {
+    if (!(name in CURRENT) || values.length > 0) return undefined
+    return ((this.run.current ??= {})[name] ??= this.#date(name, values))
   }
 
   #date(called: string, given: SQLOutputValue[]): SQLOutputValue {
@@ -172,8 +192,21 @@ export class ReplacedFunctions {
     const bytes = createHash('shake128', { outputLength })
       .update(`${seed} ${stream.number} ${stream.draws++}`)
       .digest()
-    return name === 'random' ? bytes.readBigInt64BE() : bytes
+    return name === 'random' ? bytes.readBigInt64BE() : inReusedBuffer(run, bytes)
   }
+}
+
+/** Node keeps each result of a function until the statement ends, but SQLite copies the bytes at once. */
+function inReusedBuffer(run: StatementRun, bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  const { length } = bytes
+  const size = run.blobs?.buffer.length ?? 0
+  if (run.blobs === undefined || length > size)
+    run.blobs = { buffer: new Uint8Array(Math.min(MAX_BLOB_BYTES, Math.max(length, 2 * size))), views: new Map() }
+  const { buffer, views } = run.blobs
+  const view = views.get(length) ?? buffer.subarray(0, length)
+  if (views.size < MAX_VIEWS) views.set(length, view)
+  view.set(bytes)
+  return view
 }
 
 function lacking(what: string, { hasTime }: Traits): Error {

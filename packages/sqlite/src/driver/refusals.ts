@@ -15,14 +15,18 @@ const laterAdvice = new WeakMap<Error, string>()
 
 /** Marks a refusal that the level of `release` lifts. The call then says how to get there, followed by `then`. */
 export function untilUpgrade(release: '0.10' | '0.11', refusal: Error, then = ''): Error {
-  laterAdvice.set(
+  adviseLater(
     refusal,
     `. To allow it, run Mosaik ${release} or later on all members, without compatibleWith, and call group.upgrade()${then}`,
   )
   return refusal
 }
 
-/** Adds how to get the later behaviour, if such a refusal has ended a command. */
+export function adviseLater(error: Error, advice: string): void {
+  laterAdvice.set(error, advice)
+}
+
+/** Adds the advice for an error that has ended a command, such as how to get the later behaviour. */
 export function addAdvice(error: Error): void {
   const advice = laterAdvice.get(error)
   if (laterAdvice.delete(error)) error.message += advice

@@ -1,4 +1,4 @@
-import type { DatabaseSync } from 'node:sqlite'
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { type ColumnChange, columnChangeOf } from '../logic/column-change.ts'
 import { deferralOf, hasDeferredKey, HIDDEN_MARK, type KeyNeed, keyNeedOf, withHiddenKeys } from '../logic/key-clauses.ts'
 import {
@@ -9,6 +9,7 @@ import {
   splitStatements,
   statementKind,
   type StatementKind,
+  withCurrentTimeOnce,
   withoutParameters,
   withoutRollbacks,
 } from '../logic/sql-text.ts'
@@ -98,7 +99,22 @@ export class StatementPreparer {
   #compileQuery(text: string, kind: StatementKind, isRunning: boolean): CompiledStatement {
     if (kind !== 'read' && kind !== 'pragma') throw writeInQuery()
     if (!isRunning) this.#replacing(() => this.#functions.expectQuery(withoutParameters(text)))
-    return { statement: this.#compiler.compileQuery(text), kind }
+    const statement = this.#compiler.compileQuery(text)
+    return { statement: this.#functions.callsCurrentPerRow(text) ? this.#readingTimeOnce(statement, text) : statement, kind }
+  }
+
+  /** Returns a form of a query that reads the current time once, unless that would change the name of a column. */
+  #readingTimeOnce(given: StatementSync, text: string): StatementSync {
+    const namesOf = (statement: StatementSync): string => JSON.stringify(statement.columns().map(({ name }) => name))
+    let once: StatementSync
+    try {
+      once = this.#compiler.compileQuery(withCurrentTimeOnce(text))
+    } catch {
+      return given // the word is the name of a column or a table
+    }
+    const isSame = namesOf(once) === namesOf(given)
+    finalize(isSame ? given : once)
+    return isSame ? once : given
   }
 
   /** Compiles for a command that is not like a connection of its own. */
@@ -152,6 +168,7 @@ export class StatementPreparer {
       writesVirtualTable,
       grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(scanned),
       createsNothing: scope.room !== undefined && this.#createsNothing(text),
+      createsVirtualTable: compiled.createsVirtualTable,
       drops: !actions.isDisjointFrom(DROPS),
       changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
       pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
@@ -184,13 +201,15 @@ export class StatementPreparer {
     scope: CommandScope,
     text: string,
     kind: StatementKind,
-  ): CompiledStatement & Footprint & { writesVirtualTable: boolean; virtual: string[] } {
+  ): CompiledStatement & Footprint & { writesVirtualTable: boolean; createsVirtualTable: boolean; virtual: string[] } {
     if (kind === 'schema' && !this.#createsNothing(text)) this.forgetSchema(scope)
     this.#replacing(() => this.#functions.expect(withoutParameters(text, scope.traits), kind === 'schema'))
     const compiled = this.#compiler.compile(text)
     for (const table of compiled.dropped) checkDrop(this.#db, table, this.#compiler.traits)
     const virtual = kind === 'schema' ? [] : [...compiled.written.keys()].filter((table) => this.#changes.watch(table))
-    return { ...compiled, kind, virtual, writesVirtualTable: kind === 'write' && virtual.some((table) => compiled.written.get(table)) }
+    const writesVirtualTable = kind === 'write' && virtual.some((table) => compiled.written.get(table))
+    const createsVirtualTable = kind === 'schema' && compiled.actions.has(sqlite.constants.SQLITE_CREATE_VTABLE)
+    return { ...compiled, kind, virtual, writesVirtualTable, createsVirtualTable }
   }
 
   /** A cached query that calls a newly replaced function must replace its others too. */

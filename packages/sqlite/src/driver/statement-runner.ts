@@ -4,13 +4,14 @@ import type { Traits } from '../logic/traits.ts'
 import { type ChangeDigest, parametersChecksum } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, StatementCompiler } from './compiler.ts'
+import { explainDoubleQuotes, isAboutDoubleQuotes } from './double-quotes.ts'
 import type { Failures } from './failures.ts'
 import type { ReplacedFunctions, StatementRun } from './functions.ts'
 import { lastIdRefusal } from './last-id.ts'
 import { checkTemporaryTables } from './refusals.ts'
 import { collectRows, OpenRows, tallyFor } from './rows.ts'
 import { finalize } from './runtime.ts'
-import { isAboutDoubleQuotes, reloadSchema } from './schema-text.ts'
+import { reloadSchema } from './schema-text.ts'
 import type { ConnectionParts, StatementPreparer } from './statement-preparer.ts'
 
 /** Runs the statements of the current command or query. */
@@ -46,8 +47,10 @@ export class StatementRunner {
     } catch (error) {
       // SQLite has found the quotes before the statement has changed anything. They may be those of an imported schema.
       const { scope } = this
-      if (scope === undefined || !isAboutDoubleQuotes(error) || !this.attempt(() => scope.correctQuotes(error as Error))) throw error
-      return this.#execute(sql, parameters, use)
+      if (!isAboutDoubleQuotes(error)) throw error
+      if (scope !== undefined && this.attempt(() => scope.correctQuotes(error))) return this.#execute(sql, parameters, use)
+      if (this.traits.hasStrictQuotes) explainDoubleQuotes(error, sql, scope === undefined)
+      throw error
     }
   }
 
@@ -60,13 +63,15 @@ export class StatementRunner {
       try {
         const refusal = scope?.room?.admit(compiled)
         if (scope !== undefined && refusal !== undefined) throw (scope.doom ??= refusal)
-        if (undoes || compiled.changesStatistics === true) this.readAhead()
+        if (undoes || compiled.changesStatistics === true || compiled.createsVirtualTable === true) this.readAhead()
         const result = this.#step({ traits: this.traits, agreed: scope?.agreed, pure: compiled.pure }, () =>
           use(compiled.statement, compiled.kind),
         )
         if (scope !== undefined && compiled.writesVirtualTable === true)
           scope.checksum = (scope.checksum + parametersChecksum(parameters)) | 0
         if (undoes) scope?.onUndone()
+        // SQLite tells a new virtual table of no older savepoint, so its pending changes would outlive an undo. A reloaded one is told.
+        if (compiled.createsVirtualTable === true && !this.#isIterating()) reloadSchema(this.#db)
         hasRun = true
         return result
       } finally {

@@ -38,6 +38,13 @@ export function replaceLastWord(sql: string, clause: RegExp, word: string, scann
 export const withoutRollbacks = (sql: string, traits?: Traits): string =>
   replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT', withoutParameters(sql, traits))
 
+/** Replaces `CURRENT_TIMESTAMP` and its siblings by subqueries with the same values, which SQLite evaluates once. */
+export function withCurrentTimeOnce(query: string): string {
+  return [
+    ...masked(withoutParameters(query)).matchAll(/(?<![\w$\x80-\uffff])CURRENT_(?:TIMESTAMP|TIME|DATE)(?![\w$\x80-\uffff])/gi),
+  ].reduceRight((text, { 0: word, index }) => `${text.slice(0, index)}(SELECT ${word})${text.slice(index + word.length)}`, query)
+}
+
 export const hasAutoincrement = (sql: string): boolean => /\bAUTOINCREMENT\b/i.test(masked(sql))
 
 /** Splits a script at its semicolons, except those in a trigger's body. */
@@ -64,6 +71,9 @@ export function withoutLayout(sql: string): string {
 }
 
 export const quotedName = (name: unknown): string => `"${String(name).replaceAll('"', '""')}"`
+
+/** Returns the words that a text has in double quotes, with those quotes. */
+export const doubleQuotedWords = (sql: string): string[] => (sql.match(COMMENT_OR_QUOTED) ?? []).filter((text) => text.startsWith('"'))
 
 export const hasQuestionMark = (statement: string): boolean => statement.replace(COMMENT_OR_QUOTED, ' ').includes('?')
 

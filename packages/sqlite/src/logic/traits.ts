@@ -1,6 +1,6 @@
 /** The one place that tells queries and the levels of commands apart. All other code asks for a trait. */
 import type { ApplyContext } from '@mosaik/raft'
-import { SQLITE_LEVEL } from '@mosaik/raft/internal'
+import { QUOTES_LEVEL, SQLITE_LEVEL } from '@mosaik/raft/internal'
 
 /** What the log says about a command. */
 export interface CommandTerms {
@@ -53,6 +53,8 @@ export interface Traits {
   readonly keepsViolations: boolean
   /** Whether the refusal of a date function tells the time zone from the current time. A command may store that text. */
   readonly tellsZoneFromTime: boolean
+  /** Whether a word in double quotes is always a name. Otherwise a write that meets one in the schema turns it into a string. */
+  readonly hasStrictQuotes: boolean
 }
 
 /** Commands as in release 0.9. */
@@ -77,6 +79,7 @@ const BELOW_LEVEL_3: Traits = {
   findsKeyReaders: false,
   keepsViolations: false,
   tellsZoneFromTime: false,
+  hasStrictQuotes: false,
 }
 
 /** Commands as in release 0.10. */
@@ -93,6 +96,7 @@ const LEVEL_3: Traits = {
   limitsRows: true,
 }
 
+/** Commands as in release 0.11. */
 const LEVEL_4: Traits = {
   ...LEVEL_3,
   scansParameters: true,
@@ -107,10 +111,13 @@ const LEVEL_4: Traits = {
   tellsZoneFromTime: true,
 }
 
-/** No outcome of a query is stored, so it has the newest rules. */
-export const QUERY: Traits = { ...LEVEL_4, isQuery: true, actsAsConnection: false }
+const LEVEL_5: Traits = { ...LEVEL_4, hasStrictQuotes: true }
 
-export function traitsOf({ isBelowLevel, level = SQLITE_LEVEL }: CommandTerms): Traits {
+/** No outcome of a query is stored, so it has the newest rules. */
+export const QUERY: Traits = { ...LEVEL_5, isQuery: true, actsAsConnection: false }
+
+export function traitsOf({ isBelowLevel, level = QUOTES_LEVEL }: CommandTerms): Traits {
   if (isBelowLevel === true) return BELOW_LEVEL_3
-  return level < SQLITE_LEVEL ? LEVEL_3 : LEVEL_4
+  if (level < SQLITE_LEVEL) return LEVEL_3
+  return level < QUOTES_LEVEL ? LEVEL_4 : LEVEL_5
 }

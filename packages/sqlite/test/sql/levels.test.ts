@@ -9,7 +9,8 @@ const FREE = { replicas: 1 }
 const joinOwn = ({ network }) => network.groups.join({ key, machine: sqlMachine('CREATE TABLE t (v)') })
 
 it.each([
-  [undefined, 4, 4],
+  [undefined, 5, 5],
+  ['0.12', 5, 5],
   ['0.11', 4, 4],
   ['0.10', 3, 3],
   ['0.9', 3, 0],
@@ -76,10 +77,10 @@ it.each([
     }
     expect(await levels()).toEqual([3, 3])
     await raise(pod, wait)
-    expect(await levels()).toEqual([4, 4])
+    expect(await levels()).toEqual([5, 5])
     await pod.network.close()
     pod = await add('a', FREE)
-    expect(await levels()).toEqual([4, 4])
+    expect(await levels()).toEqual([5, 5])
   }),
 )
 

@@ -11,7 +11,7 @@ import {
   type PieceData,
   type Span,
 } from '../../logic/entry.ts'
-import { LEVELS } from '../../logic/level.ts'
+import { LEVELS, QUOTES_LEVEL } from '../../logic/level.ts'
 import type { SessionCache } from '../../logic/session-trimming.ts'
 import type { Index } from '../../logic/types.ts'
 import type { AgreedTime, ApplyContext } from '../../machine.ts'
@@ -90,6 +90,9 @@ const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () 
 
 type ApplierEnvironment = Pick<MemberEnvironment, 'machine' | 'groupId' | 'networkId'>
 
+/** Index of the `founding` entry of a group that starts without a backup. The founder appends its `upgrade` entry next. */
+const FOUNDING_INDEX = 1
+
 const SESSIONS = 0
 const MACHINE = 1
 /** The section that stands for the latest `rules` entry. The sections below it are reserved for later levels. */
@@ -143,6 +146,7 @@ export class Applier {
       this.merger.stage(data)
       listener.staged?.(data)
     } else if (data.kind === 'upgrade') {
+      if (this.#level < QUOTES_LEVEL && data.level >= QUOTES_LEVEL) this.#env.machine.correctQuotes(index === FOUNDING_INDEX + 1)
       this.#level = Math.max(this.#level, data.level)
       listener.upgraded?.()
     } else if (data.kind === 'time') {

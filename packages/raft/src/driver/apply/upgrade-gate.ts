@@ -1,6 +1,6 @@
 import { type PeerId, sleep } from '@mosaik/core'
 import { explained } from '@mosaik/core/internal'
-import { TIME_LEVEL } from '../../logic/level.ts'
+import { COMMAND_LEVEL, LEVEL_OF_RELEASE, RELEASES, TIME_LEVEL } from '../../logic/level.ts'
 import { missingVoters } from '../../logic/membership/reachability.ts'
 import type { UpgradeCause } from '../../logic/messages.ts'
 import { hasPendingRules, rulesObstacle, rulesOf } from '../../logic/rules.ts'
@@ -139,7 +139,11 @@ export class UpgradeGate implements Gate {
     while (this.level < highest) {
       const { state } = this.#context
       const level = state === undefined ? highest : (reachableLevel(state) ?? 0)
-      if (clock.monotonic() >= until || this.level >= level) return logger.info(NOT_RAISED, this.level < TIME_LEVEL ? '0.9' : '0.10')
+      if (clock.monotonic() >= until || this.level >= level)
+        return logger.info(
+          NOT_RAISED,
+          RELEASES.findLast((release) => LEVEL_OF_RELEASE[release] <= Math.max(this.level, COMMAND_LEVEL)),
+        )
       if (state?.leader !== undefined && missingVoters(state).length === 0) this.request('write', level)
       await sleep(clock, settings.timing.heartbeatInterval / 10, { signal })
     }

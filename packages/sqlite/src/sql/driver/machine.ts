@@ -29,7 +29,12 @@ export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, Sql
   return Object.assign(machine, {
     name: MACHINE_NAME,
     needsTimeLevel: true,
-    levelHooks: { ...(machine.levelHooks as LevelHooks), resume: (terms: CommandTerms) => member.follow(terms) },
+    levelHooks: {
+      ...(machine.levelHooks as LevelHooks),
+      resume: (terms: CommandTerms) => member.follow(terms),
+      // `use` adds the column of the writers first, so that `_mosaik` has the same columns in the same order on all members.
+      correctQuotes: (isNew: boolean) => member.use(({ connection }) => connection.correctQuotes(isNew)),
+    },
     neverBlocks: (query: SqlQuery) => Array.isArray(query) && query[0] === 'wait',
     neverRepeats: (query: SqlQuery) => Array.isArray(query) && query[0] === 'rehearse',
     apply: (command: SqlCommand, context: ApplyContext) => (shapeError('command', command) ?? member.apply(command, context)) as SqlReply,
