@@ -38,30 +38,38 @@ async function inConflict(story) {
       ['ann', 'bob', 'eve'].map(
         (label) => warnings.get(label).filter((line) => line.includes('is in conflict') && !line.includes(' waits: ')).length,
       )
-    await story({ ...scene, world, ann, eve, gauges, warned, reopenEve: () => open(nodes[2], 'eve') })
+    await story({ ...scene, world, nodes, open, ann, eve, gauges, warned })
   }
   await world.run(play, { within: '1h' })
 }
 
 it('each member warns once of a conflict, and its gauge is 1 until the other side has stopped', () =>
-  inConflict(async ({ world, ann, eve, gauges, warned, reopenEve }) => {
-    expect([gauges(), warned()]).toEqual([
-      [1, 1, 1],
-      [1, 1, 1],
-    ])
+  inConflict(async ({ world, nodes, open, ann, eve, gauges, warned }) => {
+    expect([...gauges(), ...warned()]).toEqual([1, 1, 1, 1, 1, 1])
     for (let minute = 0; minute < 12; minute++) {
       await ann.execute("INSERT INTO t VALUES ('ann')")
       await sleep(world.clock, 60_000)
     }
-    expect([gauges(), warned()]).toEqual([
-      [1, 1, 1],
-      [1, 1, 1],
-    ])
+    expect([...gauges(), ...warned()]).toEqual([1, 1, 1, 1, 1, 1])
     await eve.group.close()
     await sleep(world.clock, 5_000)
     expect(gauges().slice(0, 2)).toEqual([0, 0])
-    reopenEve()
+    open(nodes[2], 'eve')
     await sleep(world.clock, 5_000)
+    expect(warned()).toEqual([2, 2, 2])
+  }))
+
+it('a further side brings a further warning', () =>
+  inConflict(async ({ world, node, nodes, open, gauges, warned }) => {
+    const joe = await node('joe')
+    const heal = world.partition([joe], nodes)
+    const rehearsal = open(joe, 'joe', { replicas: 1 })
+    await rehearsal.execute('CREATE TABLE t (v)')
+    await rehearsal.group.close()
+    heal()
+    open(joe, 'joe')
+    await sleep(world.clock, 30_000)
+    expect(gauges()).toEqual([2, 2, 2])
     expect(warned()).toEqual([2, 2, 2])
   }))
 
