@@ -70,6 +70,8 @@ describe('a member may leave', () => {
 
     { why: 'for a child with its committed commands', own: parent, other: child(parent, { shared: 3 }), may: true },
     { why: 'for a grandchild with them', own: parent, other: child(parent, { shared: 3 }).forked('grandchild', 'B'), may: true },
+    { why: 'for a grandchild with its only command', own: root.commands(1), other: child(parent, { shared: 3 }).forked('grandchild', 'B'), may: true },
+    { why: 'for a child that does not say where it has forked', own: parent, other: child(parent), hello: { origin: { id: child(parent).id, parent: parent.id } }, may: false },
     { why: 'for a child that sends no contents, although it has pruned its log', own: parent.elections(1).pruned(), other: child(parent.elections(2), { shared: 4 }), hello: { contents: undefined, terms: undefined }, may: true },
     { why: 'for a child that lacks its last command', own: parent.commands(1), other: child(parent, { shared: 3 }).commands(4), may: false },
     { why: 'for a child whose follower lags', own: parent, other: root.within(child(parent, { shared: 3 })), may: true },
@@ -95,6 +97,8 @@ describe('a member may leave', () => {
     { why: 'its child for a stranger with the same terms', own: sibling(parent), other: History.founded('stranger', 'X').commands(2).forked('other', 'B'), may: false },
     { why: 'its unused recovery for the parent, although it has pruned its log', own: recovered(parent).pruned(), other: parent, may: true },
     { why: 'its used recovery for the parent, although it has pruned its log', own: recovered(parent).commands(1).pruned(), other: parent.commands(4), may: false },
+    { why: 'its unused recovery for the parent, if neither knows the term of its last command', own: recovered(parent).elections(1).pruned(1), other: rewritten, hello: { terms: undefined }, may: false },
+    { why: 'a grandchild, of which it has copied only inherited entries, for a lineage with others', own: parent.within(child(parent).forked('grandchild', 'B')), other: rewritten, may: false },
     { why: 'a child for the parent, before it has the first entry of the child', own: parent.within(child(parent, { shared: 3 })), other: parent, commit: 1, may: true },
 
     { why: 'its child for a sibling that has inherited its commands', own: sibling(parent), other: child(parent), commit: 1, may: true },
@@ -187,8 +191,11 @@ describe.for([
   })
 
   test('gives way to it as a leader only if so', () => {
-    const a = leader('A', alone).hears(new LoneMember('P', heir), { refuses: [own.id] })
-    expect(yieldOf(a)).toBe(may ? heir.id : undefined)
+    const unforced = parent.forked('unforced', 'B').commands(4)
+    const a = leader('A', alone)
+    a.step({ type: 'serve' })
+    a.hears(new LoneMember('P', unforced), { refuses: [own.id] })
+    expect(yieldOf(a)).toBe(may ? unforced.id : undefined)
   })
 
   test('says that it is free to merge only if so', () => {

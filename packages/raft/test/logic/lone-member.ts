@@ -62,9 +62,11 @@ export class History {
     return count === 0 ? this : this.with({ kind: 'no-op' }, this.log.lastTerm + 1).elections(count - 1)
   }
 
-  /** Replaces all entries with a snapshot. */
-  pruned(): History {
-    return new History(this.lineage, metaOf({ lineage: this.lineage, log: this.log } as State, this.log.lastIndex, 'root'), [])
+  /** Replaces all entries with a snapshot, which remembers only the last `terms` terms. */
+  pruned(terms = Infinity): History {
+    const { lineage, log } = this
+    const snapshot = metaOf({ lineage, log } as State, log.lastIndex, 'root')
+    return new History(lineage, { ...snapshot, terms: log.termsUpTo(log.lastIndex).slice(-terms) }, [])
   }
 
   /** Begins a child, whose founder knows the entries up to `shared` to be committed. */
