@@ -10,6 +10,7 @@ const MAX_LIVE = 20_000
 
 /** The part of a member's state that the world can inspect. */
 export interface View {
+  readonly name: string
   readonly isUp: boolean
   readonly incarnation: string
   readonly peers: readonly string[]
@@ -18,6 +19,8 @@ export interface View {
   readonly ancestors: readonly string[]
   /** The lineage to which the log yields, if it has a `yield` entry. */
   readonly yieldsTo: string | undefined
+  /** The incarnation of each voter in the member's latest configuration, by name. */
+  readonly voters: ReadonlyMap<string, string>
   readonly role: Role
   readonly term: number
   readonly leader: string | undefined
@@ -27,6 +30,8 @@ export interface View {
   readonly terms: readonly number[]
   readonly hashes: readonly number[]
   readonly applied: readonly string[]
+  /** The commands in the member's log and snapshot, committed or not. */
+  readonly logged: readonly string[]
   /** Every command that this member or its store still has in any form. */
   readonly held: ReadonlySet<string>
   /** The snapshot that the member is fetching, and the lineage that a peer must be in to serve it. */
@@ -184,13 +189,15 @@ function nameOf({ index, hash }: SnapshotMeta): string {
 
 function viewOf(member: Member): View {
   const { core, disk, machine, calls, handing, incarnation, wanted, successor, toldOf } = member
-  const held = new Set([...machine.texts, ...(disk?.snapshot?.state.texts ?? []), ...textsOf(disk?.entries ?? [])])
+  const { name } = member.setup
+  const stored = [...(disk?.snapshot?.state.texts ?? []), ...textsOf(disk?.entries ?? [])]
+  const held = new Set([...machine.texts, ...stored])
   for (const text of textsOf([...calls, ...handing].map((data) => ({ data })))) held.add(text)
   for (const text of textsOf((disk?.ended ?? []).flatMap(({ entries }) => entries))) held.add(text)
   if (core === undefined) {
     return {
-      isUp: false, incarnation, peers: [], lineage: disk?.hardState.lineage?.id, ancestors: [], yieldsTo: undefined, role: 'follower', term: 0, leader: undefined, commit: 0,
-      base: 0, terms: [], hashes: [], applied: [], held, wanted: undefined, toldOf, serves: [], isWaiting: false,
+      name, isUp: false, incarnation, peers: [], lineage: disk?.hardState.lineage?.id, ancestors: [], yieldsTo: undefined, voters: new Map(), role: 'follower', term: 0, leader: undefined, commit: 0,
+      base: 0, terms: [], hashes: [], applied: [], logged: stored, held, wanted: undefined, toldOf, serves: [], isWaiting: false,
     } // prettier-ignore
   }
   const { lineage, role, term, leader, commit, log, peers } = core.state
@@ -200,11 +207,12 @@ function viewOf(member: Member): View {
     terms.push(log.termAt(index) ?? 0)
     hashes.push(log.hashAt(index) ?? 0)
   }
-  for (const text of textsOf(log.slice(log.first, log.lastIndex))) held.add(text)
+  const logged = [...machine.texts, ...textsOf(log.slice(log.first, log.lastIndex))]
+  for (const text of logged) held.add(text)
   const end = log.yieldIndex === undefined ? undefined : log.spanAt(log.yieldIndex)?.data
   return {
-    isUp: true, incarnation, peers: [...peers.keys()], lineage: lineage?.id, ancestors: log.binding.line.slice(0, -1).map(({ id }) => id), yieldsTo: end?.kind === 'yield' ? end.to : undefined, role, term, leader, commit, base: log.base.index, terms, hashes,
-    applied: machine.texts, held, toldOf,
+    name, isUp: true, incarnation, peers: [...peers.keys()], lineage: lineage?.id, ancestors: log.binding.line.slice(0, -1).map(({ id }) => id), yieldsTo: end?.kind === 'yield' ? end.to : undefined, role, term, leader, commit, base: log.base.index, terms, hashes,
+    voters: new Map(log.configuration.voters.map((voter) => [voter.peerId, voter.incarnation])), applied: machine.texts, logged, held, toldOf,
     wanted: successor !== undefined ? { name: nameOf(successor.snapshot), lineage: successor.by.line.at(-1)?.id } : wanted && { name: nameOf(wanted), lineage: lineage?.id },
     serves: [...member.snapshots.values()].map(({ meta }) => nameOf(meta)), isWaiting: calls.length + handing.length > 0,
   } // prettier-ignore

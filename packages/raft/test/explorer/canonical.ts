@@ -97,6 +97,7 @@ function textOfState(state: Readonly<State>): string {
 
 function textOf(name: string, value: unknown, now: number): string {
   if (name === 'left') return '' // a vacancy outlasts every scene
+  if (name === 'headcounts') return [...(value as State['headcounts']).keys()].sort((a, b) => a - b).join(' ') // and so does each of these
   if (typeof value === 'number') return String(IS_MOMENT.test(name) ? near(value - now, FARTHER[name]) : value)
   if (typeof value !== 'object' || value === null) return String(value)
   if (FROZEN.has(name)) return frozen(value)

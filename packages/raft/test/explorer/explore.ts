@@ -1,5 +1,6 @@
 import { seededPrng } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
+import { awaitsOperator, problemOfConflict } from './kept-commands.ts'
 import type { MemberSetup } from './setup.ts'
 import { shortOf } from './story.ts'
 import { Broken, Physics, textOf } from './world.ts'
@@ -212,6 +213,7 @@ export class Explorer {
       if (may('gone') && isCalm && !isDurable && world.downs.every((ticks) => ticks !== Infinity))
         actions.push({ type: 'crash', place, ticks: Infinity, isWiped: false, isLost: false })
       if (may('propose') && isCalm && world.proposed < this.#commands + commands) actions.push({ type: 'propose', place })
+      if (may('recover') && isCalm && view.leader === undefined) actions.push({ type: 'recover', place })
       if (may('cut')) for (const ticks of [3, 20]) actions.push({ type: 'cut', group: [place], ticks })
       if (may('leave')) actions.push({ type: 'leave', place, ticks: 20 })
       if (may('stall') && isDurable && world.stalls[place] === 0) actions.push({ type: 'stall', place, ticks: 3 })
@@ -279,9 +281,10 @@ function problemOf(physics: Physics, world: World): string | undefined {
   const views = world.locals.map(({ view }) => view)
   const up = views.filter(({ isUp }) => isUp)
   if (views.some(({ isUp }, place) => !isUp && world.downs[place] !== Infinity)) return 'somebody does not run'
-  if (new Set(up.map(({ lineage }) => lineage)).size > 1) return 'more than one history remains'
+  const hasReplicas = physics.automata.setups.every(({ replicas }) => replicas !== undefined)
+  if (new Set(up.map(({ lineage }) => lineage)).size > 1) return hasReplicas ? problemOfConflict(up) : 'more than one history remains'
   const leader = views.find(({ role }) => role === 'leader')
-  if (leader === undefined) return 'nobody leads'
+  if (leader === undefined) return hasReplicas && awaitsOperator(views) ? undefined : 'nobody leads'
   if (up.some((view) => view.leader !== leader.leader)) return 'somebody does not know the leader'
   if (up.some(({ applied }) => applied.join(' ') !== leader.applied.join(' '))) return 'states differ'
   if (up.some(({ isWaiting }) => isWaiting)) return 'a command is never answered'

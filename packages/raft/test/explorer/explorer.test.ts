@@ -11,6 +11,9 @@ const SHORT = [
   'server and client',
   'both clients of a server are killed',
   'one of two servers leaves',
+  'replicas: two directories start together',
+  'replicas: a voter returns with a command that a recovery lacks',
+  'replicas: an empty group meets a survivor',
 ]
 
 test.for(SHORT)('%s: no order of messages and no fault breaks a rule', { timeout: 20_000 * TIME_FACTOR }, async (name, { annotate }) => {

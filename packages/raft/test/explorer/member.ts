@@ -3,8 +3,10 @@ import { type Core, createCore } from '../../src/logic/core.ts'
 import type { Effect, PersistEffect, SendEffect } from '../../src/logic/effects.ts'
 import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
+import { MAX_LEVEL, versionOfLevel } from '../../src/logic/level.ts'
+import { mayEnterService } from '../../src/logic/lineage/hold.ts'
 import type { Lineage } from '../../src/logic/lineage/lineage.ts'
-import { needsRecovery } from '../../src/logic/lineage/recovery-timing.ts'
+import { mayCompleteMove } from '../../src/logic/lineage/merge-handoff.ts'
 import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/unmerged.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot/snapshot-meta.ts'
@@ -27,6 +29,7 @@ import { type MemberSetup, optionsOf, TICK } from './setup.ts'
 /** Number of ticks between two attempts of a call. */
 const RETRY = 2
 
+type Breach = Extract<Effect, { type: 'breach' }>
 type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /** The state that outlasts a member's process. */
@@ -40,11 +43,11 @@ export interface Remains {
 
 /** An input to a member. */
 export type Input =
-  | { readonly type: 'start' | 'crash' | 'wipe' | 'stall' | 'flush' | 'leave' }
+  | { readonly type: 'start' | 'crash' | 'wipe' | 'stall' | 'flush' | 'leave' | 'recover' }
   /** `heard` lists the peers whose bond was active just now. */
   | { readonly type: 'tick'; readonly heard: readonly string[] }
   | { readonly type: 'message'; readonly from: string; readonly message: Message }
-  | { readonly type: 'up'; readonly member: MemberId }
+  | { readonly type: 'up'; readonly member: MemberId; readonly quorum: number }
   | { readonly type: 'down'; readonly peer: string }
   | { readonly type: 'propose'; readonly text: string }
   /** The snapshot in `wanted` or `successor` has arrived, or could not be fetched. */
@@ -92,8 +95,8 @@ export class Member {
   /** The messages that the last input produced. */
   sent: Sent[] = []
   readonly #inbox: Event[] = []
-  /** Whether the member must restart as a new incarnation. */
-  #isLost = false
+  /** The effect after which the member must restart as a new incarnation. */
+  #breach: Breach | undefined
   #hasLeft = false
 
   constructor(setup: MemberSetup, { disk, lives, births }: Remains = { disk: undefined, lives: 0, births: 0 }) {
@@ -133,11 +136,14 @@ export class Member {
       case 'leave':
         this.#submit({ type: 'close' })
         break
+      case 'recover':
+        this.#submit({ type: 'recover' })
+        break
       case 'message':
         this.#submit({ type: 'message', from: input.from as PeerId, message: input.message })
         break
       case 'up':
-        this.#submit({ type: 'bond-up', member: input.member })
+        this.#bond(input.member, input.quorum)
         break
       case 'down':
         for (let i = this.held.length - 1; i >= 0; i--) if (this.held[i]?.to === input.peer) this.held.splice(i, 1)
@@ -149,6 +155,7 @@ export class Member {
       case 'fetched':
         this.#fetched(input.state)
     }
+    this.#report()
     return this.sent
   }
 
@@ -174,7 +181,18 @@ export class Member {
     this.disk ??= emptyDisk(this.incarnation)
     const options = optionsOf(this.setup, this.incarnation)
     this.core = createCore(options, this.#prng(this.setup.place), disk === undefined ? undefined : restoredFrom(disk))
+    this.#report()
     this.#submit({ type: 'tick', elapsed: 0 })
+  }
+
+  /** Tells the core of a member with `replicas` that it can hand over no commands, and puts it in service once it has caught up. */
+  #report(): void {
+    if (this.core === undefined || this.setup.replicas === undefined) return
+    const { state } = this.core
+    const { first } = state.log
+    const holdings = { mergesStates: false, hasStamps: false, resubmits: false, isClosing: false, first }
+    if (state.holdings?.first !== first) this.#submit({ type: 'holdings', holdings })
+    if (state.log.termAt(state.applied) === state.term && mayEnterService(state)) this.#submit({ type: 'serve' })
   }
 
   /** Returns a deterministic generator. Its numbers differ between members, and its ids depend on all earlier draws. */
@@ -191,6 +209,13 @@ export class Member {
         return bytes
       },
     }
+  }
+
+  /** A member describes its log only to a peer whose version it knows. Only members with `replicas` need that. */
+  #bond(member: MemberId, quorum: number): void {
+    this.#submit({ type: 'bond-up', member })
+    if (this.setup.replicas === undefined) return
+    this.#submit({ type: 'peer-status', peerId: member.peerId, version: versionOfLevel(MAX_LEVEL), mayLackWrites: false, quorum })
   }
 
   #crash(): void {
@@ -255,7 +280,7 @@ export class Member {
         validate(core.state)
         for (const effect of effects) this.#run(effect)
         if (!this.isStalled) this.#store()
-        if (this.#isLost) this.#comeBack()
+        if (this.#breach !== undefined) this.#comeBack(this.#breach)
         if (this.#hasLeft) this.#crash()
       }
       this.#inbox.shift()
@@ -309,8 +334,8 @@ export class Member {
         this.successor = effect
         return
       case 'breach':
-        if (effect.reason.includes('committed here')) throw new Error(`breach: ${effect.reason}`)
-        this.#isLost = true
+        if (effect.reason.includes('conflicting entry')) throw new Error(`breach: ${effect.reason}`)
+        this.#breach = effect
         return
       case 'diverged':
       case 'fatal':
@@ -323,12 +348,15 @@ export class Member {
   }
 
   /** Restarts the member as a new incarnation without any state. */
-  #comeBack(): void {
-    this.#isLost = false
+  #comeBack({ next }: Breach): void {
+    this.#breach = undefined
     this.disk = undefined
     this.core = undefined
     this.#inbox.length = 1
     this.#begin()
+    if (next === undefined) return
+    this.calls = []
+    this.#submit({ type: 'adopt', lineage: next })
   }
 
   #apply(entries: readonly Entry[]): void {
@@ -353,7 +381,7 @@ export class Member {
   /** Moves the member to another lineage once that lineage's snapshot has arrived, as the driver does. */
   #move({ by, snapshot }: Successor, state: MachineState): void {
     const { log, ended, lineage } = (this.core as Core).state
-    if (ended === undefined && !needsRecovery((this.core as Core).state)) return this.#submit({ type: 'successor-failed' })
+    if (!mayCompleteMove((this.core as Core).state, (by.line.at(-1) as Lineage).id)) return this.#submit({ type: 'successor-failed' })
     const disk = this.disk as Disk
     const entries = [...disk.entries.slice(0, Math.max(0, log.first - disk.first)), ...log.slice(log.first, ended?.last ?? log.lastIndex)]
     const legacy = unmergedCommandsOf(log.binding.line, by, entries)
@@ -362,7 +390,7 @@ export class Member {
     const known = new Set(state.keys)
     const isNative = containmentTestOf(by)
     const left = this.handing.filter((data) => !isNative(data))
-    this.handing = [...left, ...legacy.proposals].filter((data) => !known.has(keyOf(data)))
+    if (this.setup.replicas === undefined) this.handing = [...left, ...legacy.proposals].filter((data) => !known.has(keyOf(data)))
     this.calls = []
     const hardState = { lineage: by.line.at(-1) as Lineage, term: snapshot.term, vote: undefined, commit: snapshot.index }
     const kept = [...disk.ended, { id: (lineage as Lineage).id, entries, last: ended?.last ?? log.lastIndex }].slice(-3)

@@ -16,9 +16,15 @@ function members(kinds: string, limits: MemberSetup['limits'] = {}): MemberSetup
   }))
 }
 
+/** Creates one member on disk per number, which is its `replicas`. */
+function replicas(counts: readonly number[], limits: MemberSetup['limits'] = {}): MemberSetup[] {
+  return members('D'.repeat(counts.length), limits).map((member, place) => ({ ...member, replicas: counts[place] as number }))
+}
+
 const tick = { type: 'tick' } as const
 const deliver = (from: number, to: number) => ({ type: 'deliver', from, to }) as const
 const propose = (place: number) => ({ type: 'propose', place }) as const
+const recover = (place: number) => ({ type: 'recover', place }) as const
 const cut = (group: readonly number[], ticks: number, others?: readonly number[]) =>
   ({ type: 'cut', group, ticks, ...(others && { others }) }) as const
 const crash = (place: number, ticks: number) => ({ type: 'crash', place, ticks, isWiped: false, isLost: false }) as const
@@ -119,6 +125,48 @@ export const SCENES: readonly Scene[] = [
     before: [[cut([0], 14, [2]), 0], [cut([0], Infinity, [1]), 12], [propose(0), 1], [propose(1), 1]],
     faults: ['crash', 'hold', 'cut'],
     commands: 0,
+  },
+  {
+    name: 'replicas: two directories start together',
+    members: replicas([1, 1]),
+    before: [[cut([0], 7), 5], [propose(0), 1]],
+    faults: ['crash', 'cut', 'hold', 'stall', 'propose'],
+    commands: 1,
+  },
+  {
+    name: 'replicas: a voter returns with a command that a recovery lacks',
+    members: replicas([2, 2, 2]),
+    before: [[crash(2, 10), 7], [propose(0), 1], [cut([0], 13), 0], [propose(0), 9], [recover(1), 2], [propose(1), 0]],
+    faults: ['crash'],
+    commands: 0,
+  },
+  {
+    name: 'replicas: an empty group meets a survivor',
+    members: replicas([1, 2, 2], SHORT),
+    before: [[cut([0], 11), 7], [propose(1), 1], [crash(2, Infinity), 2]],
+    faults: ['crash', 'propose', 'recover'],
+    commands: 1,
+  },
+  {
+    name: 'replicas: one of two returns during a recovery',
+    members: replicas([2, 2, 2], SHORT),
+    before: [[crash(2, 14), 10], [propose(0), 1], [crash(0, 14), 10], [recover(1), 0]],
+    faults: [...FAULTS, 'recover'],
+    commands: 1,
+  },
+  {
+    name: 'replicas: two of three return after a recovery',
+    members: replicas([3, 3, 3, 3]),
+    before: [[crash(3, 18), 12], [propose(0), 2], [crash(0, 16), 0], [crash(1, 16), 10], [recover(2), 0]],
+    faults: [...FAULTS, 'recover'],
+    commands: 1,
+  },
+  {
+    name: 'replicas: a partition heals after a recovery',
+    members: replicas([3, 3, 3, 3], SHORT),
+    before: [[crash(3, 18), 12], [propose(0), 2], [cut([2, 3], 16), 10], [recover(2), 4], [propose(2), 0]],
+    faults: [...FAULTS, 'recover'],
+    commands: 1,
   },
 ] // prettier-ignore
 

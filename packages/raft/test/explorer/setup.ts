@@ -26,9 +26,15 @@ export interface MemberSetup {
   readonly isDurable: boolean
   readonly isObserver: boolean
   readonly limits: Partial<Limits>
+  /** The option `replicas`. A member that has it resubmits no commands, as a database does not. */
+  readonly replicas?: number
 }
 
-export function optionsOf({ name, isDurable, isObserver, limits }: MemberSetup, incarnation: string): CoreOptions {
+export function quorumOf(replicas = 1): number {
+  return Math.floor(replicas / 2) + 1
+}
+
+export function optionsOf({ name, isDurable, isObserver, limits, replicas }: MemberSetup, incarnation: string): CoreOptions {
   return {
     me: { peerId: name as PeerId, incarnation },
     groupId: GROUP,
@@ -36,8 +42,9 @@ export function optionsOf({ name, isDurable, isObserver, limits }: MemberSetup, 
     durable: isDurable,
     timing: TIMING,
     maxVoters: 5,
-    minMembers: 1,
-    quorum: 1,
+    minMembers: replicas ?? 1,
+    quorum: quorumOf(replicas),
+    replicas,
     limits: { ...DEFAULT_LIMITS, ...limits },
   }
 }

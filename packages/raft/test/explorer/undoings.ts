@@ -7,6 +7,7 @@ import type * as Stuck from '../../src/logic/lineage/recovery-timing.ts'
 import type * as Recovery from '../../src/logic/lineage/recovery.ts'
 import type * as Parting from '../../src/logic/lineage/unmerged.ts'
 import type * as Meeting from '../../src/logic/lineage/merge.ts'
+import type * as Conflict from '../../src/logic/lineage/conflict.ts'
 import type * as Election from '../../src/logic/election/election.ts'
 import type * as ClaimRules from '../../src/logic/lineage/summary.ts'
 
@@ -106,4 +107,10 @@ export const UNDOINGS: readonly Undoing[] = [
       return { ...unmergedCommandsOf(own, by, behindSnapshot, ...rest), isComplete: true }
     },
   })),
+  undoing(
+    'recovery-empties-a-returning-disk',
+    'replicas: a voter returns with a command that a recovery lacks',
+    'lineage/conflict',
+    (_: typeof Conflict) => ({ mayLeaveFor: () => true }),
+  ),
 ]

@@ -1,7 +1,8 @@
 import { Automata, type Known, type Local, type Output, type View } from './automaton.ts'
 import { hashOf } from './canonical.ts'
+import { lackedBy } from './kept-commands.ts'
 import type { Input } from './member.ts'
-import type { MemberSetup } from './setup.ts'
+import { type MemberSetup, quorumOf } from './setup.ts'
 
 /** An action of the adversary, or a step that happens by itself. Durations are in ticks. */
 export type Action =
@@ -26,6 +27,8 @@ export type Action =
   /** One member is paused. */
   | { readonly type: 'sleep'; readonly place: number; readonly ticks: number }
   | { readonly type: 'propose'; readonly place: number }
+  /** An operator calls `recover()` on a member. */
+  | { readonly type: 'recover'; readonly place: number }
 
 /** An immutable state of all members and the network. */
 export interface World {
@@ -158,6 +161,9 @@ export class Physics {
       case 'sleep':
         draft.sleeps = withAt(draft.sleeps, action.place, action.ticks)
         break
+      case 'recover':
+        this.#take(draft, action.place, this.automata.know({ type: 'recover' }))
+        break
       case 'propose':
         this.#take(draft, action.place, this.automata.know({ type: 'propose', text: textOf(draft.proposed) }))
         draft.proposed++
@@ -223,7 +229,8 @@ export class Physics {
 
   #up(draft: Draft, place: number): Known {
     const { incarnation } = (draft.locals[place] as Local).view
-    return this.automata.know({ type: 'up', member: { peerId: this.#name(place), incarnation } } as Input)
+    const quorum = quorumOf(this.automata.setups[place]?.replicas)
+    return this.automata.know({ type: 'up', member: { peerId: this.#name(place), incarnation }, quorum } as Input)
   }
 
   #name(place: number): string {
@@ -280,6 +287,7 @@ export class Physics {
       if (!next.view.isUp) this.#excuse(draft)
     }
     if (next === before) return
+    if (next.view.isUp && this.automata.setups[place]?.replicas !== undefined) this.#judgeLeaving(draft, place, before.view, next.view)
     if (next.view.yieldsTo !== before.view.yieldsTo && next.view.role === 'leader') this.#judgeYield(draft, place, next.view)
     if (next.view.isUp && next.view.incarnation !== before.view.incarnation) this.#mourn(draft, place, before.view, next.view)
     for (const text of next.view.applied) draft.acknowledged |= 1 << numberOf(text)
@@ -290,11 +298,22 @@ export class Physics {
     this.#compare(draft, next)
   }
 
+  /** Checks that a member leaves its lineage, and a leader ends it, only for a lineage that has all its commands. */
+  #judgeLeaving({ locals }: Draft, place: number, before: View, after: View): void {
+    const views = locals.map(({ view }) => view)
+    const dropped = after.lineage === before.lineage ? undefined : lackedBy(views, after.lineage, before)
+    if (dropped !== undefined) throw new Broken(`${this.#name(place)} leaves its lineage for one that lacks ${dropped}`)
+    const isEnding = after.role === 'leader' && after.yieldsTo !== undefined && before.yieldsTo === undefined
+    const lacked = isEnding ? lackedBy(views, after.yieldsTo, after) : undefined
+    if (lacked !== undefined) throw new Broken(`${this.#name(place)} ends its lineage for one that lacks ${lacked}`)
+  }
+
   /** Checks that a lineage does not yield to one that it must outrank. */
   #judgeYield({ locals }: Draft, place: number, { lineage, yieldsTo, applied }: View): void {
     const preferred = locals.map(({ view }) => view).filter((view) => view.isUp && view.lineage === yieldsTo)
     if (preferred.some((successor) => successor.role === 'leader' && successor.yieldsTo !== undefined))
       throw new Broken(`${this.#name(place)} yields to a history that yields itself`)
+    if (this.automata.setups[place]?.replicas !== undefined) return // `#judgeLeaving` applies instead
     if (preferred.some(({ ancestors }) => ancestors.includes(lineage ?? '')))
       throw new Broken(`${this.#name(place)} yields to a child of its history`)
     if (applied.length > 0 && preferred.length > 0 && preferred.every((successor) => successor.applied.length === 0))
