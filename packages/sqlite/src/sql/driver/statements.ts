@@ -6,9 +6,7 @@ import {
   fillsNewObject,
   masked,
   hasQuestionMark,
-  parameterNames,
   scriptStepOf,
-  splitStatements,
   statementKind,
   withoutLayout,
   withoutParameters,
@@ -18,6 +16,7 @@ import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { positionNote } from '../logic/explanations.ts'
 import { clearsOwnTable, isDumpStep } from '../logic/ignored-statements.ts'
+import { type ScannedStatement, statementsIn } from '../logic/scanned-texts.ts'
 
 /** Stands for a statement that is empty or ignored. */
 export const NO_STATEMENT = ''
@@ -61,10 +60,10 @@ function withNote(error: Error, note: string): Error {
 function parseInput(text: unknown, args: unknown, place: Place): GivenStatement[] {
   if (typeof text !== 'string') throw new TypeError(`the SQL of a statement is of the type ${typeof text}; give a string, or { sql, args }`)
   if (text.includes('\0')) throw mistake('the SQL has a NUL character; pass such a text as an argument')
-  const texts = splitStatements(text.toWellFormed())
+  const texts = statementsIn(text)
   if (texts.length > 1 && (place !== 'script' || Object.keys(args ?? []).length > 0))
     throw mistake(`the text has ${texts.length} statements; use batch() with one in each text, or executeMultiple()`)
-  return texts.length === 0 ? [[NO_STATEMENT, []]] : texts.map((sql) => [allowedText(sql, place), argumentsOf(sql, args ?? [])])
+  return texts.length === 0 ? [[NO_STATEMENT, []]] : texts.map((one) => [allowedText(one.sql, place), argumentsOf(one, args ?? [])])
 }
 
 function allowedText(sql: string, place: Place): string {
@@ -99,10 +98,9 @@ function partBeforeFirstRow(sql: string): string {
 }
 
 /** Unlike Node, libSQL also binds a list to named parameters, and ignores the names that a statement lacks. */
-function argumentsOf(sql: string, args: unknown): Statement[1] {
+function argumentsOf({ sql, names }: ScannedStatement, args: unknown): Statement[1] {
   const isList = Array.isArray(args)
   if (!isList && !isNamed(args)) throw new TypeError(`args is of the type ${typeof args}; give a list, or an object with named arguments`)
-  const names = parameterNames(sql)
   const { length } = isList ? args : names
   if (length > MAX_PARAMETERS) throw mistake(`too many SQL variables: ${length}; give at most ${MAX_PARAMETERS} to one statement`)
   if (isList && (length === 0 || length !== names.length)) return Array.from(args, (value, i) => parameterOf(i + 1, value))

@@ -1,0 +1,32 @@
+/** Remembers the statements of recent texts, because an ORM sends the same few texts thousands of times. */
+import { parameterNames, splitStatements } from '../../logic/sql-text.ts'
+
+/** Number of texts that the process remembers, and the length of the longest. Any other text is scanned at each call. */
+const MAX_TEXTS = 256
+const MAX_LENGTH = 4_096
+
+export interface ScannedStatement {
+  readonly sql: string
+  /** The names of its parameters, with their prefixes. */
+  readonly names: readonly string[]
+}
+
+/** Oldest first. */
+const scanned = new Map<string, readonly ScannedStatement[]>()
+
+export function statementsIn(text: string): readonly ScannedStatement[] {
+  if (text.length > MAX_LENGTH) return scan(text)
+  let statements = scanned.get(text)
+  if (statements === undefined) {
+    if (scanned.size >= MAX_TEXTS) scanned.delete(scanned.keys().next().value as string)
+    // A slice of a dump would keep the whole dump in memory.
+    const copy = structuredClone(text)
+    statements = scan(copy)
+    scanned.set(copy, statements)
+  }
+  return statements
+}
+
+function scan(text: string): ScannedStatement[] {
+  return splitStatements(text.toWellFormed()).map((sql) => ({ sql, names: parameterNames(sql) }))
+}
