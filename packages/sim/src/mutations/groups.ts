@@ -341,6 +341,15 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     from: FIRST_RESIZE_SEED,
   },
   {
+    name: 'child-counts-as-having-all-commands',
+    file: 'raft/src/logic/lineage/conflict.ts',
+    find: 'return hasInherited(s, own, hello)',
+    replacement: 'return true',
+    invariant: 'no-command-is-dropped',
+    seed: 306,
+    from: FIRST_DISK_SEED,
+  },
+  {
     name: 'uncommitted-verdict-is-followed',
     file: 'raft/src/driver/apply/rules-trial.ts',
     find: 'found !== undefined && found.index <= state.commit',
