@@ -1,5 +1,5 @@
 /** Decides how much a command of a machine on disk may change. The leader writes that to the log, so that all members agree. */
-import { isVoter, majorityOf } from './configuration.ts'
+import { majorityOf } from './configuration.ts'
 import { bytesOfRoom, DISK, MAX_RESERVE, type Shortage } from './disk-use.ts'
 import { findFullDisk, findFullVoter } from './full-voters.ts'
 import { SQLITE_LEVEL } from './level.ts'
@@ -36,7 +36,15 @@ export function exceedsRoom(s: Readonly<State>, changed: number): boolean {
 
 /** Returns the free bytes that a majority of the voters has, among the connected ones. A voter that announces none counts like this member. */
 function roomOfMajority({ log: { configuration }, peers, options, diskRoom }: Readonly<State>): number {
-  const others = configuration.voters.flatMap(({ peerId }) => peers.get(peerId) ?? []).map((peer) => peer.diskRoom ?? diskRoom)
-  const steps = (isVoter(configuration, options.me) ? [diskRoom, ...others] : others).map((step) => step ?? Infinity)
-  return bytesOfRoom(steps.sort((a, b) => b - a)[Math.min(steps.length, majorityOf(configuration)) - 1] ?? Infinity)
+  // This runs for every command. An insertion into a list of a few numbers is several times faster than `sort`.
+  const descending: number[] = []
+  for (const { peerId, incarnation } of configuration.voters) {
+    const peer = peers.get(peerId)
+    if (peer === undefined && (peerId !== options.me.peerId || incarnation !== options.me.incarnation)) continue
+    const step = peer?.diskRoom ?? diskRoom ?? Infinity
+    let at = descending.length
+    for (; at > 0 && (descending[at - 1] as number) < step; at--) descending[at] = descending[at - 1] as number
+    descending[at] = step
+  }
+  return bytesOfRoom(descending[Math.min(descending.length, majorityOf(configuration)) - 1] ?? Infinity)
 }

@@ -11,6 +11,25 @@ import { emptyResult } from '../logic/result-sets.ts'
 import { NO_STATEMENT } from './statements.ts'
 import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
 
+interface Columns {
+  readonly names: readonly string[]
+  readonly types: readonly string[]
+}
+
+const NO_COLUMNS: Columns = { names: [], types: [] }
+/** The columns of a compiled statement stay the same, because a change of the schema discards all such statements. */
+const knownColumns = new WeakMap<StatementSync, Columns>()
+
+function columnsOf(statement: StatementSync): Columns {
+  let known = knownColumns.get(statement)
+  if (known === undefined) {
+    const columns = statement.columns()
+    known = { names: columns.map(({ name }) => name), types: columns.map(({ type }) => type ?? '') }
+    knownColumns.set(statement, known)
+  }
+  return known
+}
+
 const narrowedInteger = (value: number | bigint): number | bigint => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
 
 function cellOf(value: SQLOutputValue): ResultCell {
@@ -35,12 +54,12 @@ export function runOne(connection: GuardedConnection, [sql, args, now, seed]: St
   const values = portableParameters(Array.isArray(args) ? args : [args])
   connection.setTime({ now, seed })
   const { kind, columns, rows, counts } = connection.statements.execute(sql, values, (statement, kind) => {
-    const columns = kind === 'schema' ? [] : statement.columns()
-    if (kind === 'write' && columns.length === 0) return { kind, columns, rows: [], counts: statement.run(...(values as never[])) }
+    const columns = kind === 'schema' ? NO_COLUMNS : columnsOf(statement)
+    if (kind === 'write' && columns.names.length === 0) return { kind, columns, rows: [], counts: statement.run(...(values as never[])) }
     const found = rowsOf(statement, values).map((row) => row.map(cellOf))
     return { kind, columns, rows: collectRows(found, tally ?? (() => false)) as ResultCell[][] }
   })
-  const table = [columns.map(({ name }) => name), columns.map(({ type }) => type ?? ''), rows] as const
+  const table = [columns.names.slice(), columns.types.slice(), rows] as const
   if (kind !== 'write' || tally === undefined) return [...table, 0, null]
   const [changes = 0, rowid = 0] = counts
     ? [counts.changes, counts.lastInsertRowid]
