@@ -108,8 +108,8 @@ describe('a member may leave', () => {
     { why: 'a backup for a stranger', own: restored('A', backup), other: stranger, may: false },
     { why: 'a backup for another restore of it, although it has pruned its log', own: restored('A', backup).pruned(), other: restored('B', backup), may: true },
     { why: 'a backup with a later command for another restore of it', own: restored('A', backup).commands(1), other: restored('B', backup).commands(4), may: false },
-    { why: 'an imported file for another import', own: restored('A', originOnDisk(GROUP, 0)), other: restored('B', originOnDisk(GROUP, 0)), may: false },
-    { why: 'an imported state for another import', own: restored('A', originInMemory(GROUP, undefined, 1)), other: restored('B', originInMemory(GROUP, undefined, 1)), may: false },
+    { why: 'an imported file for another imported file', own: restored('A', originOnDisk(GROUP, 0)), other: restored('B', originOnDisk(GROUP, 0)), may: false },
+    { why: 'an imported state for another imported state', own: restored('A', originInMemory(GROUP, undefined, 1)), other: restored('B', originInMemory(GROUP, undefined, 1)), may: false },
   ] // prettier-ignore
 
   test.for(CASES.map((each) => [each.why, each.may, each]))('%s: %s', ([, may, { own, other, hello, commit }]) => {

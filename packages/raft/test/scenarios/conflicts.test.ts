@@ -54,11 +54,11 @@ async function start(options = {}) {
       await rig.write(survivor, 'recovered', count)
       return { old, heirs }
     },
-    /** Checks that the members neither lead nor serve, say why, and have not left their lineages for a minute. */
+    /** Checks that the members neither lead nor serve, say why, and have not left their lineages for several recovery timeouts. */
     async expectWaiting(members) {
       await cluster.until(() => members.every(({ group }) => group.status().missing?.includes('is in conflict')), 'the conflict')
       const lineages = members.map(({ group }) => group.lineage)
-      await cluster.pass('1m')
+      await cluster.pass('15s')
       expect(members.map((each) => [each.group.lineage, each.group.leader, isReady(each)])).toEqual(
         lineages.map((id) => [id, undefined, false]),
       )
@@ -384,7 +384,7 @@ describe('voters that return with their keys and without their stores', () => {
     const volumes = others.map(({ disk }) => disk.paths().map((path) => [path, disk.read(path)]))
     await rig.cluster.restart(stale)
     await rig.restart(others, { wiped: true, existing: true })
-    await rig.cluster.pass('6m')
+    await rig.cluster.pass('20s')
     expect(rig.cluster.members.map(({ group }) => group.status().missing)).toEqual(
       Array(3).fill(expect.stringContaining('without their data')),
     )
