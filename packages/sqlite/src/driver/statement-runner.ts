@@ -1,4 +1,4 @@
-import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import type { DatabaseSync, StatementColumnMetadata, StatementSync } from 'node:sqlite'
 import { splitStatements, statementKind, type StatementKind } from '../logic/sql-text.ts'
 import type { Traits } from '../logic/traits.ts'
 import { type ChangeDigest, parametersChecksum } from './change-digest.ts'
@@ -81,6 +81,19 @@ export class StatementRunner {
         if (scope !== undefined && this.traits.actsAsConnection && this.#db.isTransaction) this.#afterStatement(scope, compiled)
       }
     })
+  }
+
+  /** Compiles a statement within a query, also one that writes, and returns its columns. */
+  columnsOf(sql: string): StatementColumnMetadata[] {
+    try {
+      const { statement } = this.attempt(() => this.#compiler.compile(sql))
+      const columns = statement.columns()
+      finalize(statement)
+      return columns
+    } catch (error) {
+      if (isAboutDoubleQuotes(error)) explainDoubleQuotes(error, sql, true)
+      throw error
+    }
   }
 
   /** Like `execute`, but reads rows on demand until the call ends. A write runs at once, because it would block savepoints. */

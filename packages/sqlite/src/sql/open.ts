@@ -38,5 +38,5 @@ export function openSql(
   const group = groups.join({ ...joining, name, copy, timingInId: false, machine: statementMachine(endpoint.clock) })
   const calls = new SqlCalls(group as SqlGroup, endpoint, intMode, copy)
   if (copy) withoutContext(() => evictDeparted(calls, endpoint, group, (wait) => discovery.events(wait)))
-  return new SqlHandle(() => group, calls)
+  return new SqlHandle(() => group, calls, { network })
 }

@@ -10,7 +10,7 @@ import { checkSelfContained, isRead, NO_STATEMENT, parseInputs } from './stateme
 import { MAX_PLACES } from '../logic/writers.ts'
 import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
 import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
-import { checkedList, checkedMode, type SqlCalls } from './calls.ts'
+import { checkedList, checkedMode, SqlCalls } from './calls.ts'
 import { migrateOnce } from './migrate-once.ts'
 import { rehearse } from './rehearsal.ts'
 import { OpenTransaction } from './transaction.ts'
@@ -42,18 +42,45 @@ function tooLate(waitedMs: number): SqlError {
 const clientClosed = (): SqlError =>
   new SqlError('CLIENT_CLOSED', 'the client is closed; call reconnect(), and give Prisma createClient: () => client.reconnect()')
 
+/** Further clients on the group of one client. Each has its own keys setting and transactions, and its integers are bigints. */
+export interface Siblings {
+  /** The calls that they share, which are not those of the first client. */
+  readonly calls: SqlCalls
+  /** The network that `openSql` was given. */
+  readonly network: object | undefined
+  /** Aborted when the first client is disposed of. */
+  readonly ending: AbortController
+  /** Returns a new client. It must not be closed, because that would fail the waiting writers of all siblings. */
+  open(): SqlHandle
+}
+
+/** The network of a first client, or the waiting writers that a sibling shares. */
+type Origin = { readonly network?: object; readonly turns?: Turns }
+
 export class SqlHandle implements SqlClient {
   readonly protocol = 'mosaik'
   readonly #group: () => SqlClient['group']
   readonly #calls: SqlCalls
   readonly #turns: Turns
+  readonly #origin: Origin
+  #siblings: Siblings | undefined
   /** The transactions that are open and not known to be evicted. Undefined while the client is closed. */
   #open: Set<OpenTransaction> | undefined = new Set()
 
-  constructor(group: () => SqlClient['group'], calls: SqlCalls) {
+  constructor(group: () => SqlClient['group'], calls: SqlCalls, origin: Origin = {}) {
     this.#group = group
     this.#calls = calls
-    this.#turns = new Turns(calls)
+    this.#turns = origin.turns ?? new Turns(calls)
+    this.#origin = origin
+  }
+
+  static siblingsOf(client: SqlHandle): Siblings {
+    if (client.#siblings !== undefined) return client.#siblings
+    const { group, endpoint, isMember } = client.#calls
+    const calls = new SqlCalls(group, endpoint, 'bigint', isMember)
+    const turns = new Turns(calls)
+    const open = (): SqlHandle => new SqlHandle(client.#group, calls, { turns })
+    return (client.#siblings = { calls, network: client.#origin.network, ending: new AbortController(), open })
   }
 
   get group(): SqlClient['group'] {
@@ -95,7 +122,8 @@ export class SqlHandle implements SqlClient {
     const statements = calls.stamped(scripts.flat()).map(withoutJournalTime)
     const send = async (since: number | null): Promise<Outcome> =>
       (await this.#inTurn((writer) => ['migrate', writer, statements, since])).reply as Outcome
-    const outcome = await migrateOnce(calls, statements, send)
+    // The basis of the shared calls comes from the reads of other siblings, so a sibling's migration has none.
+    const outcome = await (this.#origin.turns === undefined ? migrateOnce(calls, statements, send) : send(null))
     throwIfFailed(outcome, statements, 'migration')
     let last = -1
     const results = scripts.map(({ length }) => outcome.results[(last += length)] ?? emptyResult())
@@ -127,9 +155,11 @@ export class SqlHandle implements SqlClient {
   async [Symbol.asyncDispose](): Promise<void> {
     const { clock, logger } = this.#calls.endpoint
     this.close()
+    this.#siblings?.ending.abort()
     await sleep(clock, 0) // the failed waiters send their commands
     const late = (): Error => new MosaikError('ERR_TIMEOUT', 'the SQL client closes before it has left the queue')
-    await deadline(clock, LEAVE_MS, () => this.#calls.told(), late).catch((error: Error) => logger.debug('%s', error.message))
+    const told = (): Promise<unknown> => Promise.all([this.#calls.told(), this.#siblings?.calls.told()])
+    await deadline(clock, LEAVE_MS, told, late).catch((error: Error) => logger.debug('%s', error.message))
     await this.#calls.group.close()
   }
 

@@ -15,7 +15,7 @@ import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, ty
 import type { Statement, StatementResult, TrialQuery, Writer } from '../wire/messages.ts'
 import { applyCommand, type SqlState } from './commands.ts'
 import { runRehearsal } from './rehearsal.ts'
-import { runEach, runOne } from './run.ts'
+import { compileOne, runEach, runOne } from './run.ts'
 
 type LevelHooks = NonNullable<DiskStateMachine<unknown, unknown, unknown>['levelHooks']>
 
@@ -107,19 +107,19 @@ export class SqlMember {
     const error = shapeError('query', query)
     if (error !== undefined) throw error
     return this.use((state) => {
-      if (query[0] === 'try') return this.#try(state, query, tally)
+      if (query.length === 5) return this.#try(state, query, tally)
       if (query[0] === 'wait') return this.#wait(state, query[1])
       if (query[0] === 'places') return state.writers.placesOf(query[1])
       const [type, statements] = query
       const run = (): unknown =>
-        type === 'read'
-          ? readNow(state, statements, tally)
-          : runRehearsal(state.connection, statements, this.#terms, this.#clock.monotonic() - this.#appliedAt)
+        type === 'rehearse'
+          ? runRehearsal(state.connection, statements, this.#terms, this.#clock.monotonic() - this.#appliedAt)
+          : readNow(state, statements, tally, type === 'read' ? runOne : compileOne)
       return state.connection.hasTrial && this.#tried.cost.gatherMs > 0 ? this.#runLater(state, run) : run()
     })
   }
 
-  #try({ connection, writers }: SqlState, [, writer, statements, after, earlier]: TrialQuery, tally: RowTally): SqlAnswers['try'] {
+  #try({ connection, writers }: SqlState, [type, writer, statements, after, earlier]: TrialQuery, tally: RowTally): SqlAnswers['try'] {
     if (!writers.isLockedBy(writer)) return 'lost'
     if (!connection.hasTrial || this.#tried.writer !== writerKey(writer) || this.#tried.after !== after) {
       if (earlier === null) return 'resend'
@@ -129,6 +129,7 @@ export class SqlMember {
       if (failure !== undefined) return { results: [], failure: [failure[0], failure[1], null] }
     }
     const run = (one: Statement): StatementResult => {
+      if (type === 'describe') return connection.inTrial('query', () => compileOne(connection, one))
       if (isRead(one)) return connection.inTrial('query', () => runOne(connection, one, tally))
       this.#tried.after = one[3]
       return this.#tryWrite(connection, one, tally)
@@ -181,6 +182,6 @@ export class SqlMember {
   }
 }
 
-function readNow({ connection }: SqlState, statements: readonly Statement[], tally: RowTally): Outcome {
-  return connection.read(() => runEach(statements, (one) => runOne(connection, one, tally), tally))
+function readNow({ connection }: SqlState, statements: readonly Statement[], tally: RowTally, run: typeof runOne): Outcome {
+  return connection.read(() => runEach(statements, (one) => run(connection, one, tally), tally))
 }

@@ -5,6 +5,8 @@ import { addAdvice } from '../../driver/refusals.ts'
 import { everyRow } from '../../driver/row-errors.ts'
 import { collectRows, commandTally, type RowTally, tallyFor } from '../../driver/rows.ts'
 import { portableParameters } from '../../logic/parameters.ts'
+import { statementKind } from '../../logic/sql-text.ts'
+import { QUERY } from '../../logic/traits.ts'
 import { failureOf } from '../logic/errors.ts'
 import { MAX_RESULT_BYTES, replyRowBytes } from '../logic/reply-size.ts'
 import { emptyResult } from '../logic/result-sets.ts'
@@ -65,6 +67,14 @@ export function runOne(connection: GuardedConnection, [sql, args, now, seed]: St
     ? [counts.changes, counts.lastInsertRowid]
     : selectRows<bigint[]>(connection, 'SELECT changes(), last_insert_rowid()').flat()
   return [...table, Number(changes), narrowedInteger(rowid)]
+}
+
+/** Returns the columns of a statement without running it. Compiling a change of the schema would need the triggers of the digest dropped. */
+export function compileOne(connection: GuardedConnection, [sql]: Statement): StatementResult {
+  const kind = statementKind(sql, QUERY)
+  if (sql === NO_STATEMENT || kind === 'schema' || kind === 'savepoint') return emptyResult()
+  const columns = connection.statements.columnsOf(sql)
+  return [columns.map(({ name }) => name), columns.map(({ type }) => type ?? ''), [], 0, null]
 }
 
 /** Keeps a command's rows only until they make its reply large, because such a reply has none. The others still count. */

@@ -73,6 +73,11 @@ export class OpenTransaction implements SqlTransaction {
     return this.#inOrder(() => this.#step(statements).catch((error: Error) => this.#fail(statements, error)))
   }
 
+  /** Compiles a statement on the schema that the earlier writes have left. */
+  describe(statement: Statement): Promise<Outcome> {
+    return this.#inOrder(() => this.#inTrial('describe', [statement]))
+  }
+
   /** A step that got no outcome ends the transaction. Otherwise a program could commit what a failed ROLLBACK TO should have undone. */
   #fail(statements: readonly Statement[], error: Error): never {
     const isTooBig = error instanceof SqlError && error.rawCode === RESULT_CODES.TOOBIG
@@ -155,15 +160,20 @@ export class OpenTransaction implements SqlTransaction {
         RESULT_CODES.TOOBIG,
         `the transaction's writes would have ${bytes} bytes, and the limit is ${MAX_WRITES_BYTES}; split it`,
       )
-    const step = ['try', this.#writer, statements, this.#writes.at(-1)?.[3] ?? ''] as const
-    let outcome = this.#bytes > BRING_BYTES ? await this.#try([...step, null]) : 'resend'
-    if (outcome === 'resend') outcome = await this.#try([...step, this.#writes])
-    if (typeof outcome === 'string') throw this.#phase === 'ended' ? transactionClosed() : new SqlError(RESULT_CODES.BUSY, EVICTED)
-    if (outcome.failure?.[2] === null) throw new SqlError(...outcome.failure) // the earlier writes have failed
+    const outcome = await this.#inTrial('try', statements)
     for (const [i, size] of sizes.slice(0, outcome.results.length).entries()) {
       if (size > 0) this.#writes.push(statements[i] as Statement)
       this.#bytes += size
     }
+    return outcome
+  }
+
+  async #inTrial(type: TrialQuery[0], statements: readonly Statement[]): Promise<Outcome> {
+    const step = [type, this.#writer, statements, this.#writes.at(-1)?.[3] ?? ''] as const
+    let outcome = this.#bytes > BRING_BYTES ? await this.#try([...step, null]) : 'resend'
+    if (outcome === 'resend') outcome = await this.#try([...step, this.#writes])
+    if (typeof outcome === 'string') throw this.#phase === 'ended' ? transactionClosed() : new SqlError(RESULT_CODES.BUSY, EVICTED)
+    if (outcome.failure?.[2] === null) throw new SqlError(...outcome.failure) // the earlier writes have failed
     return outcome
   }
 

@@ -47,7 +47,7 @@ export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large
 
 /** `after` is the seed of the transaction's last write. `earlier` has all its writes, unless the member may still have them. */
 export type TrialQuery = readonly [
-  type: 'try',
+  type: 'try' | 'describe',
   writer: Writer,
   statements: readonly Statement[],
   after: string,
@@ -55,7 +55,7 @@ export type TrialQuery = readonly [
 ]
 export type SqlQuery =
   | TrialQuery
-  | readonly [type: 'read', statements: readonly Statement[]]
+  | readonly [type: 'read' | 'compile', statements: readonly Statement[]]
   | readonly [type: 'rehearse', statements: readonly Statement[]]
   | readonly [type: 'wait', writer: Writer]
   | readonly [type: 'places', peer: string]
@@ -66,6 +66,9 @@ export type Rehearsed = 'passed' | { readonly failure: NonNullable<Outcome['fail
 export interface SqlAnswers {
   try: Outcome | 'lost' | 'resend'
   read: Outcome | 'resend'
+  /** The results have only columns. `describe` compiles within a trial, and `compile` outside. */
+  describe: Outcome | 'lost' | 'resend'
+  compile: Outcome | 'resend'
   rehearse: Rehearsed | 'resend'
   /** `ready` has the numbers of the client's writers that may now write. */
   wait: { readonly ready: readonly number[]; readonly head: Progress } | 'lost'
@@ -108,8 +111,8 @@ const SHAPES = {
     ['evict', tupleOf(isName, isWriter, isCount)],
   ]),
   query: new Map<unknown, Fits>([
-    ['try', tupleOf(isName, isWriter, areStatements, isName, orNull(areStatements))],
-    ...['read', 'rehearse'].map((type) => [type, tupleOf(isName, areStatements)] as const),
+    ...['try', 'describe'].map((type) => [type, tupleOf(isName, isWriter, areStatements, isName, orNull(areStatements))] as const),
+    ...['read', 'compile', 'rehearse'].map((type) => [type, tupleOf(isName, areStatements)] as const),
     ['wait', tupleOf(isName, isWriter)],
     ['places', tupleOf(isName, isName)],
   ]),
