@@ -158,3 +158,10 @@ it.each(['differs', 'has no row'])('an index entry that %s fails only its calls,
   expect(cluster.members.flatMap(({ groups }) => groups.unready())).toEqual([])
   expect(cluster.logged.join()).not.toMatch(/state is damaged,|rejoins/)
 })
+
+it("a damaged index fails the member at ALTER COLUMN, and does not decide the command's outcome", async () => {
+  const machine = opened('')
+  const backup = await machine.openBackup(withStaleIndex('differs')).load(signal)
+  backup.commit()
+  expect(() => machine.run('ALTER TABLE users ALTER COLUMN name TO name TEXT NOT NULL')).toThrow(/malformed: .*index by_email/)
+})

@@ -194,3 +194,16 @@ it.each(['SELECT json(?) AS v', 'INSERT INTO t VALUES (json(?)) RETURNING v'])('
     expect(run('1')).toEqual([{ v: '1' }])
   }
 })
+
+it.each(['BEGIN', 'COMMIT'])('an iterator that is open at %s reads all its rows, also beside a deferred key', (step) => {
+  const machine = opened(`CREATE TABLE t (v PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3);
+    CREATE TABLE copies (v REFERENCES t DEFERRABLE INITIALLY DEFERRED)`)
+  const reply = machine.run((db) => {
+    db.exec(step === 'COMMIT' ? 'BEGIN' : 'SELECT 1')
+    const rows = db.prepare('SELECT v, (SELECT count(*) FROM copies) AS copies FROM t UNION ALL SELECT count(*), 0 FROM t').iterate()
+    const first = rows.next().value
+    db.exec(step)
+    return [first, ...rows].map(({ v }) => v)
+  })
+  expect(reply).toEqual([1, 2, 3, 3])
+})
