@@ -70,3 +70,94 @@ it("'examples/tutorials/groups/sequencer.ts' gives late and slow consumers every
     }
   })
 })
+
+it.each([1, 2, 3])(
+  "'examples/tutorials/groups/sequencer.ts' serves a healthy consumer while others and leaders fail, seed %i",
+  async (seed) => {
+    await using world = simWorld({ seed, traceLines: 0 })
+    await world.run(async () => {
+      const healthy = await world.node('market', { logger: false })
+      const join = () => world.node('market', { logger: false, bootstrap: healthy.local.addresses })
+      const members = []
+      for (let i = 0; i < 5; i++) {
+        const node = await join()
+        const group = node.groups.join({ key: groupKey('the secret of the market'), machine: sequencer(), replicas: 5 })
+        publish(group, node.streams.produce(Results, { lagging: 'wait' })).catch(() => {})
+        members.push({ node, group })
+      }
+      async function follow(node) {
+        const seen = new Set()
+        const read = async () => {
+          for await (const { number } of node.streams.consume(Results)) seen.add(number)
+        }
+        read().catch(() => {})
+        return { node, seen }
+      }
+      const [steady, killed, frozen] = [await follow(healthy), await follow(await join()), await follow(await join())]
+      await Promise.all(members.map(({ node }) => node.ready()))
+      await world.run('5s')
+
+      let running = members
+      let count = 0
+      /** Sends orders for a random time. Each result must reach the healthy consumer within a second. */
+      async function trade(seconds) {
+        for (let left = seconds * (2 + 2 * world.prng.float()); left > 0; left--) {
+          await running.find(({ group }) => !group.isLeader).group.execute({ order: 'tea' }, { timeout: '60s' })
+          await world.run('500ms')
+          expect(steady.seen).toContain(++count)
+        }
+      }
+      function stopLeader(fault) {
+        const leader = running.find(({ group }) => group.isLeader)
+        running = running.filter((member) => member !== leader)
+        world[fault](leader.node)
+        return leader
+      }
+      await trade(2)
+      world.crash(killed.node)
+      await trade(3)
+      stopLeader('crash') // with results that the killed consumer has kept in the outbox
+      await trade(40)
+      world.pause(frozen.node)
+      await trade(3)
+      const sleeper = stopLeader('pause')
+      await trade(2)
+      world.resume(frozen.node)
+      world.resume(sleeper.node)
+      await trade(10)
+
+      const all = Array.from({ length: count }, (_, i) => i + 1)
+      expect([[...steady.seen], [...frozen.seen]]).toEqual([all, all])
+      await world.run('40s')
+      expect((await running[0].group.query(1)).result).toEqual([])
+    })
+  },
+)
+
+it("'examples/tutorials/groups/sequencer.ts' keeps the results that a leader could not deliver to anybody", async () => {
+  await using world = simWorld({ seed: 1 })
+  await world.run(async () => {
+    const reader = await world.node('market', { logger: false })
+    const consumer = reader.streams.consume(Results)
+    const node = await world.node('market', { logger: false, bootstrap: reader.local.addresses })
+    const group = node.groups.join({ key: groupKey('the secret of the market'), machine: sequencer(), replicas: 1 })
+    publish(group, node.streams.produce(Results, { lagging: 'wait' })).catch(() => {})
+    await group.execute({ order: 'tea' })
+    await consumer.receive()
+    await world.run('1s')
+    const heal = world.partition(reader)
+    await group.execute({ order: 'rice' })
+    await world.run('60s')
+    heal()
+    expect(await consumer.receive()).toEqual({ number: 2, order: 'rice' })
+  })
+})
+
+it("'examples/tutorials/groups/sequencer.ts' refuses orders beyond 100 000 unpublished results", () => {
+  const machine = sequencer()
+  const replies = Array.from({ length: 100_001 }, () => machine.apply({ order: 'tea' }))
+  expect(replies.indexOf('full')).toBe(100_000)
+  machine.apply({ published: 1 })
+  expect(machine.apply({ order: 'rice' })).toBeUndefined()
+  expect(machine.query(Infinity).at(-1)).toEqual({ number: 100_001, order: 'rice' })
+})
