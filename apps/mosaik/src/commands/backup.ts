@@ -3,7 +3,7 @@ import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { streamBytes } from '@mosaik/cli/files'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { type Backup, encodeBackup, readBackup, type SavedCollection, type SavedGroup } from '../data/backup/file.ts'
+import { type Backup, encodeBackup, readBackup, type SavedCollection, type SavedGroup, savedSize } from '../data/backup/file.ts'
 import { adviceOn, titlesOf } from '../data/backup/left-out.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
 import { saveCollections } from '../data/backup/save.ts'
@@ -253,7 +253,7 @@ function createProgress({ options, output }: Run): Progress {
     show: (title, done, total) => line.show(`${title}: ${formatCount(done)} of ${formatCount(total)}`),
     finish: (saved, detail) => {
       line[Symbol.dispose]()
-      createScreen(output, options).note(`${collectionTitle(saved)}: ${plural(saved.entries, 'entry', 'entries')}, ${detail}`)
+      createScreen(output, options).note(`${collectionTitle(saved)}: ${plural(savedSize(saved), 'entry', 'entries')}, ${detail}`)
     },
     [Symbol.dispose]: () => line[Symbol.dispose](),
   }
@@ -265,6 +265,8 @@ function countOf(all: readonly Saved[]): string {
   return groups === 0 ? collections : `${groups === all.length ? '' : `${collections} and `}${plural(groups, 'group')}`
 }
 
-function factsOf({ name, kind, group, entries, version, isStale, database }: Saved & Pick<SavedCollection, 'database'>): object {
+function factsOf(saved: Saved & Pick<SavedCollection, 'database'>): object {
+  const { name, kind, group, version, isStale, database } = saved
+  const entries = savedSize(saved)
   return { name, kind, group, entries, version: version.index, isStale, ...(database && { database: database.name ?? database.id }) }
 }

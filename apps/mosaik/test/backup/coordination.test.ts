@@ -6,7 +6,7 @@ import { type Codec, deriveId, sleep } from '@mosaik/core'
 import { defineMap, defineTopic, defineWorkQueue, groupKey } from '@mosaik/node'
 import { readGroupState } from '@mosaik/raft'
 import { expect, it } from 'vitest'
-import { type Backup, decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
+import { type Backup, decodeBackup, encodeBackup, savedSize } from '../../src/data/backup/file.ts'
 import { FAST } from '../commands/collections.ts'
 import { Locks, Mails, mailsOn, Orders, ordersOn } from '../commands/coordination.ts'
 import { inWorld } from './rig.ts'
@@ -62,7 +62,9 @@ it('restores times, stacks, a pause and limits, before a running worker can star
     staging.collections.writer(Mails).work(() => 'too early')
     await staging.collections.writer(Orders).when.online()
     await sleep(world.clock, 5_000)
-    await restore(backup, {}, 'staging')
+    const jobs = [...limited.jobs()].length
+    expect([savedSize(backup.collections[0]!), savedSize(backup.collections[1]!)]).toEqual([jobs, 3])
+    expect(await restore(backup, {}, 'staging')).toMatchObject([{ written: jobs }, { written: 3 }])
     const restored = await stateOf(staging)
     expect(restored).toEqual(await stateOf(ann))
     for (const field of ['finishedAt', 'stack', 'rateLimit', 'appendedAt'])

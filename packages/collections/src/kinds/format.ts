@@ -45,6 +45,8 @@ export interface EntryFormat extends BaseFormat {
 export interface WholeFormat<Reader = unknown> extends BaseFormat {
   /** What the kind stores by name besides its entries, in the plural, and the maximum number of those. */
   readonly named: { readonly noun: string; readonly max: number }
+  /** Whether an item counts towards the collection's size. Without this method, all do. */
+  isCounted?(item: StoredItem): boolean
   /** Returns saved items in the order in which a restore must write them. */
   restoreOrder(items: Iterable<StoredItem>): Iterable<StoredItem>
   /**

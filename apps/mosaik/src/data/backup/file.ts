@@ -133,6 +133,15 @@ function parse(manifest: unknown, take: (bytes: number) => Buffer): Backup {
   return { createdAt, collections, ...(groups && { groups }), missing: [...missing] }
 }
 
+/** Returns the number of entries that users count. In a queue, those are only the jobs. */
+export function savedSize({ kind, entries, items }: SavedCollection | SavedGroup): number {
+  const format = formatOf(kind)
+  if (format === undefined || !('isCounted' in format)) return entries
+  let size = 0
+  for (const item of unpackItems(items)) if (format.isCounted?.(item) === true) size++
+  return size
+}
+
 function checked(saved: SavedCollection): SavedCollection {
   const { id, kind, items, entries, extra } = saved
   if (!isUniqueId(id) || !isSavedKind(kind)) throw new RangeError('a saved collection has an invalid id or an unknown kind')

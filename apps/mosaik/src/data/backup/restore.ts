@@ -31,7 +31,7 @@ import {
   whenRoom,
   whyNotReplaceable,
 } from '../collections/replace.ts'
-import { type Failure, isSavedKind, type SavedCollection } from './file.ts'
+import { type Failure, isSavedKind, type SavedCollection, savedSize } from './file.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 import { RestoreTargets, type TargetOptions } from './targets.ts'
 
@@ -149,7 +149,7 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
         throw new MosaikError('ERR_NOT_ALLOWED', 'another collection of the file has the same target; restore only one')
       const { copy, written, removed } = hasEntries(saved)
         ? await compare(saved, target, options)
-        : { copy: await checkWhole(target, options), written: saved.entries, removed: target.size }
+        : { copy: await checkWhole(target, options), written: savedSize(saved), removed: target.size }
       steps.set(referenceOf(target), { saved, target, freed: freedBy(saved, target, copy), planned: { written, removed } })
     } catch (error) {
       options.signal.throwIfAborted()
@@ -265,7 +265,7 @@ async function restoreWhole(
       : (await refreshGroups(client, options.signal)).collections.find((each) => each.group === group)
   if (target === undefined) throw new MosaikError('ERR_NOT_FOUND', 'no program has the collection open any more')
   const { secret, items, extra } = await checkWhole(target, options)
-  const result = { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
+  const result = { written: savedSize(saved), removed: target.size, differing: 0, hasOtherOptions: hasOtherOptions(saved, target) }
   if ([items, extra, saved.items, saved.extra].every((each) => (each?.length ?? 0) === 0)) return result
   await using handle = (await openFound(client, target, { secret, signal: options.signal })) as Restorable
   const patience = { clock: client.network.discovery.endpoint.clock, signal: options.signal }

@@ -1,5 +1,5 @@
 import { canonical, type CanonicalValue } from '@mosaik/core'
-import { keyTextOfBytes } from '../../logic/keys/key-text.ts'
+import { keyOfText, keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { storedElementOf } from '../../logic/values/stored.ts'
 import { isSectionItem, type StoredItem } from '../../machine/packed-items.ts'
 import { lossOfName, type WholeFormat } from '../format.ts'
@@ -19,6 +19,8 @@ const UNTYPED: JobElements = { data: storedElementOf(undefined), result: storedE
 const workQueueFormat: WholeFormat<WorkQueueReader<unknown, unknown>> = {
   overhead: 680,
   named: { noun: 'schedules', max: MAX_SCHEDULES },
+  // Only the key of a job is a text. Schedules and controls, such as a pause, are items too.
+  isCounted: ([key]) => typeof keyOfText(keyTextOfBytes(key)) === 'string',
   // A queue numbers completed jobs as it receives them, and its retention drops the lowest numbers. So these jobs come
   // first, in the order of their completion.
   restoreOrder: (items) =>
