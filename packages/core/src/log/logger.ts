@@ -105,6 +105,8 @@ export function callUser(what: string, run: () => unknown): void {
 /** Time in milliseconds after which an operation that is still waiting logs a warning. */
 const LATE_MS = 10_000
 const MAX_NAMED = 3
+/** The `ifAlone` of each node's waits, by its logger. All its waits use the same one, so that they log one warning. */
+const remarksIfAlone = new WeakMap<Logger, Set<() => string>>()
 
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
@@ -131,10 +133,19 @@ export interface LateWarningOptions {
  * @category Internal
  */
 export function warnWhenLate({ clock, logger, isAlone, bootstrap = [], ifAlone, what }: LateWarningOptions): () => void {
-  return clock.after(LATE_MS, () => {
+  const remarks = remarksIfAlone.get(logger) ?? new Set<() => string>()
+  remarksIfAlone.set(logger, remarks)
+  if (ifAlone !== undefined) remarks.add(ifAlone)
+  const cancel = clock.after(LATE_MS, () => {
     const text = what()
-    if (text !== undefined) warnOnce(logger, isAlone() ? noPeersWarning(bootstrap) + (ifAlone?.() ?? '') : text)
+    if (text === undefined) return
+    const remark = Array.from(remarks, (each) => each()).find((sentence) => sentence !== '') ?? ''
+    warnOnce(logger, isAlone() ? noPeersWarning(bootstrap) + remark : text)
   })
+  return () => {
+    if (ifAlone !== undefined) remarks.delete(ifAlone)
+    cancel()
+  }
 }
 
 function noPeersWarning(bootstrap: readonly string[]): string {
