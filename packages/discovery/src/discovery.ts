@@ -17,7 +17,9 @@ import type {
   KeptTicket,
   MeasureOptions,
   PeerEntry,
+  PeerNeed,
   TicketSource,
+  UndialablePeer,
   UnsignedEntry,
 } from './types.ts'
 import { isHint } from './wire/details.ts'
@@ -239,6 +241,14 @@ class DiscoveryHandle implements Discovery {
 
   advertiseEmptyGroup(id: UniqueId): () => void {
     return this.advertise({ emptyGroup: id })
+  }
+
+  needPeers(need: PeerNeed, peers: () => Iterable<PeerId>): () => void {
+    return this.#node.needed.add(need, peers)
+  }
+
+  get undialable(): readonly UndialablePeer[] {
+    return this.#node.needed.undialable
   }
 
   advertise(what: Advertised): () => void {

@@ -136,6 +136,8 @@ export interface PeerEntry {
   readonly consumed?: ReadonlySet<StreamId>
   /** @internal The groups whose data the node says that it lacks. Missing if there are none. */
   readonly emptyGroups?: ReadonlySet<GroupId>
+  /** @internal `uniqueId` of each peer that the node needs, cannot dial, and asks to dial it. Missing if there are none. */
+  readonly askedToDial?: ReadonlySet<UniqueId>
   readonly tickets: readonly Ticket[]
   /**
    * Human-readable information about the node: its label, its software versions, and the names of its streams and
@@ -242,6 +244,17 @@ export type DiscoveryEvent =
 export type Advertisement =
   | { readonly stream: StreamId; readonly name?: string }
   | { readonly group: GroupId; readonly hint?: string; readonly name?: string; readonly kind?: string }
+
+/** @internal What a node needs a peer as. */
+export type PeerNeed = 'producer' | 'voter' | 'handler'
+
+/** @internal A live peer that a node needs, and cannot connect to. */
+export interface UndialablePeer {
+  readonly peerId: PeerId
+  readonly need: PeerNeed
+  /** Time without a connection, ms. */
+  readonly duration: number
+}
 
 export interface MeasureOptions extends WaitOptions {
   /** Measures only once, without probing the peer in the background afterwards. Default false. */
@@ -388,6 +401,13 @@ export interface Discovery extends AsyncDisposable {
   advertiseConsumer?(id: StreamId): () => void
   /** @internal Like `advertise`, for a joined group whose data this node lacks. */
   advertiseEmptyGroup?(id: GroupId): () => void
+  /**
+   * @internal Says which peers a layer needs now, until the returned function is called. Discovery calls `peers` every
+   * few seconds, and reports those that are live and have no connection. Leave out the peers that refuse this node.
+   */
+  needPeers?(need: PeerNeed, peers: () => Iterable<PeerId>): () => void
+  /** @internal The live peers that this node needs, and has had no connection to for 30 s. */
+  readonly undialable?: readonly UndialablePeer[]
   /**
    * Resolves to the round-trip time to a peer, in ms. If no measurement exists yet, it probes the peer now, and
    * resolves to undefined if there is no reply within 1 s. At most one probe per peer is in flight.

@@ -35,6 +35,11 @@ export interface NodeReport {
    * knows no ticket's expiry, and before release 0.9.
    */
   readonly ticket?: { readonly expiresAt: number; readonly lifetime: number }
+  /**
+   * The running peers that the node needs, and has had no connection to for 30 s, at most 256. `duration` is that time
+   * in ms. Missing if there are none, and before release 0.12.
+   */
+  readonly undialable?: readonly { readonly peerId: PeerId; readonly need: 'producer' | 'voter' | 'handler'; readonly duration: number }[]
   /** Warnings and errors of the last hour, latest first. */
   readonly warnings: readonly WarningReport[]
   /** One item for each file system that holds a log store of this node. */

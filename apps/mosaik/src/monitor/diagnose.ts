@@ -17,6 +17,8 @@ const NOTABLE_DRIFT_MS = 2_000
  */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
 const WARNINGS = 3
+/** Maximum number of pairs of nodes without a connection that are listed. The others are counted. */
+const MAX_PAIRS = 20
 /** Number of zones from which a group can survive the loss of any one. */
 const MIN_ZONES = 3
 
@@ -42,6 +44,7 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
     ...options(overview),
     ...policyFindings(nodes),
     ...ticketFindings(nodes),
+    ...undialablePairs(nodes),
     linkRoutes(nodes),
     ...disks(nodes),
     ...nodes.flatMap(unopenedStores),
@@ -166,6 +169,27 @@ function options(overview: Overview): readonly Finding[] {
   }
   const which = databases.some((each) => isCutShort(each, overview)) ? 'reported collection' : 'collection'
   return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: `every ${which} is defined in one way` }]
+}
+
+/** Lists the pairs of running nodes in which one needs the other, and neither can dial. */
+function undialablePairs(nodes: readonly NodeState[]): readonly Finding[] {
+  const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
+  const pairs = nodes.flatMap(({ name, undialable = [] }) =>
+    undialable.map(({ peerId, need, duration }) => {
+      const peer = `its ${need} ${names.get(peerId) ?? peerId}`
+      return duration === undefined
+        ? `${name} has no connection to ${peer}`
+        : `${name} has had no connection to ${peer} for ${formatDuration(duration)}`
+    }),
+  )
+  const help = 'open the port of either node to the other, or set `relay` on both'
+  const more = pairs.length > MAX_PAIRS ? [`${plural(pairs.length - MAX_PAIRS, 'more pair')} of nodes cannot connect`] : []
+  return [...pairs.slice(0, MAX_PAIRS), ...more].map((text, i, all) => ({
+    check: 'links',
+    verdict: 'warning',
+    text,
+    ...(i === all.length - 1 && { help }),
+  }))
 }
 
 /** Checks how nodes are connected. Relays add latency, and libp2p's own TCP is slower under load than TLS and QUIC. */
@@ -328,8 +352,15 @@ function clients({ clients: all }: Overview): readonly Finding[] {
   return [{ check, verdict: 'warning', text, ...(help !== false && { help }) }]
 }
 
-function streams({ streams: all }: Overview): Finding {
+function streams({ streams: all, nodes }: Overview): Finding {
   const dropping = all.filter(isDropping)
+  const cutOff = nodes.filter(({ undialable }) => undialable?.some(({ need }) => need === 'producer') === true).map(({ name }) => name)
+  if (dropping.length === 0 && cutOff.length > 0)
+    return {
+      check: 'streams',
+      verdict: 'warning',
+      text: `consumers on ${formatList(cutOff)} miss all items of a producer that they cannot reach`,
+    }
   if (dropping.length === 0) return { check: 'streams', verdict: 'ok', text: `${plural(all.length, 'stream')}, none drops items` }
   const text = `consumers miss items of ${formatList(dropping.map(({ name, id }) => name ?? id.slice(0, 10)))}`
   return { check: 'streams', verdict: 'problem', text, help: 'a consumer is too slow: mosaik ls streams shows where items wait' }

@@ -1,6 +1,7 @@
 import { createWatch, MosaikError, type PeerId, sleep, type WaitOptions, type Watch } from '@mosaik/core'
 import { deadline, TRANSIENT_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
+import { awaitedBy } from './connectivity.ts'
 import type { ObservedNode } from './observed-node.ts'
 import { buildOverview } from './overview.ts'
 import { type NodeEventLog, timelineOf } from './timeline.ts'
@@ -101,6 +102,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
         drift,
         report: unreachableSince === undefined ? report : undefined,
         problem,
+        awaited: awaitedBy(entry, discovery.catalog.value),
       }
     })
   const overview = createWatch(buildOverview(networkId, at, observed()))

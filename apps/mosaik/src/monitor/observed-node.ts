@@ -1,6 +1,6 @@
 import type { FunctionId, GroupId, PeerId, StreamId, UniqueId } from '@mosaik/core'
 import type { NodeReport } from '@mosaik/inspect'
-import type { Problem } from './types.ts'
+import type { AwaitedPeer, Problem } from './types.ts'
 
 /** Everything known about one node: its catalog entry and its latest report. */
 export interface ObservedNode {
@@ -22,6 +22,8 @@ export interface ObservedNode {
   readonly drift: number | undefined
   readonly report: NodeReport | undefined
   readonly problem: Problem | undefined
+  /** The peers that the node's entry asks to dial it. */
+  readonly awaited?: readonly AwaitedPeer[]
 }
 
 export type NameOf = (peer: PeerId) => string

@@ -82,7 +82,9 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
   const status = unreachableSince !== undefined ? 'unreachable' : report === undefined ? 'silent' : 'up'
   const facts = { label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem }
   const isClient = observedNode.isTransient === true && (report?.clientOf !== undefined || observedNode.groups.size === 0)
-  return { peerId, name: nameOf(peerId), status, ...facts, ...(isClient && { isClient }) }
+  // A node that its peers cannot dial often cannot be asked for a report either.
+  const undialable = (status === 'silent' && problem !== undefined ? observedNode.awaited : report?.undialable) ?? []
+  return { peerId, name: nameOf(peerId), status, ...facts, ...(isClient && { isClient }), ...(undialable.length > 0 && { undialable }) }
 }
 
 /**

@@ -77,6 +77,14 @@ export interface TimelineEvent {
  */
 export type NodeStatus = 'up' | 'silent' | 'unreachable'
 
+/** A running peer that a node needs, and has no connection to. */
+export interface AwaitedPeer {
+  readonly peerId: PeerId
+  readonly need: 'producer' | 'voter' | 'handler'
+  /** Time without a connection, ms. Missing if the node has not sent a report. */
+  readonly duration?: number
+}
+
 export interface NodeState {
   readonly peerId: PeerId
   /**
@@ -105,6 +113,8 @@ export interface NodeState {
   readonly isVisitor: boolean
   /** Set if the node is a client that can vote in no group. */
   readonly isClient?: boolean
+  /** The peers that the node cannot connect to, by its report or else by its entry. Missing if there are none. */
+  readonly undialable?: readonly AwaitedPeer[]
   /** The node's report from the latest polling round. */
   readonly report: NodeReport | undefined
   /** The reason why the node has no report. */

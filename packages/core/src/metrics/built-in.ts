@@ -16,6 +16,7 @@ const GAUGES = {
   'relay.reservations': 'Number of relays on which this node has a reservation.',
   'discovery.catalog.size': 'Other nodes in the catalog.',
   'discovery.peers.unreachable': 'Nodes in the catalog that are unreachable.',
+  'discovery.peers.undialable': 'Running peers that this node needs, and has had no connection to for 30 s.',
   'discovery.gossip.neighbors': 'Connected peers in the gossip topic.',
   'discovery.ticket.remaining.seconds': "Time until this node's most urgent ticket expires. Negative once it has expired.",
   'discovery.ticket.lifetime.seconds': "Lifetime of this node's most urgent ticket.",

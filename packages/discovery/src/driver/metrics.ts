@@ -9,6 +9,8 @@ export interface DiscoveryMetrics {
   readonly catalogSize: Gauge
   /** Number of peers that are marked as unreachable. */
   readonly unreachable: Gauge
+  /** Number of live peers that this node needs, and cannot connect to. */
+  readonly undialable: Gauge
   readonly neighbours: Gauge
   readonly discovered: Counter
   readonly updated: Counter
@@ -52,6 +54,7 @@ export function createDiscoveryMetrics(metrics: Metrics, networkId: NetworkId): 
   return {
     catalogSize: gauge('catalog.size'),
     unreachable: gauge('peers.unreachable'),
+    undialable: gauge('peers.undialable'),
     neighbours: gauge('gossip.neighbors'),
     discovered: counter('peers.discovered'),
     updated: counter('peers.updated'),

@@ -10,6 +10,7 @@ import { Presenter } from './catalog/presenter.ts'
 import { StatementIngress } from './catalog/statement-ingress.ts'
 import { forEachValue, type DiscoveryContext } from './context.ts'
 import { Connector } from './dial/connector.ts'
+import { NeededPeers } from './dial/needed-peers.ts'
 import { RendezvousClient } from './dial/rendezvous-client.ts'
 import { PeerFailureDetector } from './failure-detection/failure-detector.ts'
 import { createDiscoveryMetrics } from './metrics.ts'
@@ -24,6 +25,7 @@ export class DiscoveryNode {
   readonly ingress: StatementIngress
   readonly pinger: RttPinger
   readonly connector: Connector
+  readonly needed: NeededPeers
   readonly isHidden: boolean
   readonly #node: DiscoveryContext
   readonly #scope: Scope
@@ -59,6 +61,7 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
+    this.needed = new NeededPeers(node)
     // `new Announcer` throws if discovery is already running on this endpoint. It is the first component that joins a
     // gossip topic, and joining fails if the running instance has already joined that topic.
     this.#announcer = new Announcer(node)
@@ -129,6 +132,8 @@ export class DiscoveryNode {
       // Choosing scans the whole catalog, and most updates merely renew an entry.
       if (change.type !== 'updated') connector.changed()
       antiEntropy.changed(change)
+      if (change.type === 'departed') this.needed.departed(change.peerId)
+      else this.needed.onEntry(change.entry)
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)
         antiEntropy.discovered()

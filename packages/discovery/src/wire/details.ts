@@ -41,6 +41,8 @@ const FUNCTIONS = uniqueId('mosaik/functions')
 const CONSUMED = uniqueId('mosaik/consumed')
 /** The class of the ticket that lists the groups whose data a node lacks. */
 const EMPTY_GROUPS = uniqueId('mosaik/empty-groups')
+/** The class of the ticket that lists the peers that a node asks to dial it. */
+const ASKED_TO_DIAL = uniqueId('mosaik/asked-to-dial')
 const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
@@ -131,7 +133,11 @@ export function encodeDetails(details: Details): EncodedDetails {
     { ...details, tickets: [...details.tickets, ...about, ...consumed] },
     details.emptyGroups && createTicket(EMPTY_GROUPS, joinIds(details.emptyGroups)),
   )
-  const tickets = [...details.tickets, ...functions, ...about, ...consumed, ...empty].sort(byId)
+  const asked = ifItFits(
+    { ...details, tickets: [...details.tickets, ...about, ...consumed, ...empty] },
+    details.askedToDial && createTicket(ASKED_TO_DIAL, joinIds(details.askedToDial)),
+  )
+  const tickets = [...details.tickets, ...functions, ...about, ...consumed, ...empty, ...asked].sort(byId)
   const hints = details.hints.size === 0 ? [] : [joinHints(details)]
   const bytes = canonical([
     [...details.addresses],
@@ -165,7 +171,8 @@ export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails
     functions: readIds(all, FUNCTIONS),
     consumed: readIds(all, CONSUMED),
     emptyGroups: readIds(all, EMPTY_GROUPS),
-    tickets: all.filter((ticket) => ![ABOUT, FUNCTIONS, CONSUMED, EMPTY_GROUPS].includes(ticket.class)),
+    askedToDial: readIds(all, ASKED_TO_DIAL),
+    tickets: all.filter((ticket) => ![ABOUT, FUNCTIONS, CONSUMED, EMPTY_GROUPS, ASKED_TO_DIAL].includes(ticket.class)),
     about: about && readAbout(about.data, { streams: new Set(streamIds), groups: new Set(groupIds) }),
   })
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })

@@ -42,11 +42,13 @@ export class NodeReporter {
     const functions = this.#functions()
     const { databases, clientOf } = this.#databases()
     const memory = collections.describeMemory?.()
+    const undialable = discovery.undialable?.slice(0, MAX_ITEMS.links) ?? []
     const warnings = (discovery.endpoint.warnings?.() ?? []).map((warning) => withoutCallDetails(warning, this.#areNamesShown))
     return {
       at: clock.now(),
       node: this.#facts(),
       links,
+      ...(undialable.length > 0 && { undialable }),
       streams: streams.describe().map((stream) => this.#stream(stream)),
       ...(functions.length > 0 && { functions }),
       groups: groups.describe().map((group) => this.#group(group)),

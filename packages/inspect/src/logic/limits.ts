@@ -43,6 +43,7 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
   return {
     ...report,
     links: cut('links', report.links),
+    ...(report.undialable !== undefined && { undialable: report.undialable.slice(0, Math.floor(share * MAX_ITEMS.links)) }),
     streams: cut('streams', report.streams).map((stream) => withFewerPeers(stream, peers)),
     ...(report.functions !== undefined && { functions: cut('functions', report.functions).map((each) => withFewerPeers(each, peers)) }),
     groups: cut('groups', report.groups).map((group) => withFewerClients(withFewerMembers(group, peers), share)),

@@ -60,10 +60,12 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   const memory = amounts(report.record('memory'), ['used', 'limit'])
   const databases = report.list('databases', MAX_ITEMS.databases, readDatabase)
   const clientOf = report.list('clientOf', MAX_ITEMS.clientOf, readClient)
+  const undialable = report.list('undialable', MAX_ITEMS.links, readUndialable)
   return {
     at,
     node,
     links: report.list('links', MAX_ITEMS.links, readLink),
+    ...(undialable.length > 0 && { undialable }),
     streams: report.list('streams', MAX_ITEMS.streams, readStream),
     ...(functions.length > 0 && { functions }),
     groups: report.list('groups', MAX_ITEMS.groups, readGroup),
@@ -353,6 +355,12 @@ function readDisplaced(displaced: ReportFields): DisplacedText | undefined {
   return value === undefined
     ? undefined
     : { key: displaced.text('key', MAX_REPORT_TEXT), kept: displaced.text('kept', MAX_REPORT_TEXT), value }
+}
+
+function readUndialable(peer: ReportFields): NonNullable<NodeReport['undialable']>[number] | undefined {
+  const peerId = peer.peer('peerId')
+  const need = peer.oneOf('need', ['producer', 'voter', 'handler'])
+  return peerId && need && { peerId, need, duration: peer.amount('duration') }
 }
 
 function readWarning(warning: ReportFields): WarningReport | undefined {

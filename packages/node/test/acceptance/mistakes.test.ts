@@ -176,6 +176,54 @@ it('a result that is read before it is there says that `await` is missing', asyn
   await refused
 })
 
+it('a lone member warns once, and says why it starts no group', async () => {
+  await stage('lone', async ({ node, pass }) => {
+    const { logger, warnings } = listener()
+    const network = await node({ logger })
+    warnIfNoPeers(network)
+    await pass(1_000)
+    network.groups.join({ key: groupKey('x'), machine, replicas: 3 })
+    network.streams.consume(defineStream('ticks'))
+    await pass(30_000)
+    expect(warnings).toEqual([expect.stringMatching(/^no other node .* starts no group alone/)])
+  })
+})
+
+it('a call during a clean close succeeds, or rejects with ERR_CLOSED', async () => {
+  await stage('closing', async ({ nodes, pass }) => {
+    const networks = await nodes(3)
+    const groups = networks.map((each) => each.groups.join({ key: groupKey('x'), machine, replicas: 3 }))
+    await Promise.all(groups.map((group) => group.execute(null)))
+    const outcomes = new Set<string>()
+    for (const at of [groups.findIndex(({ isLeader }) => !isLeader), groups.findIndex(({ isLeader }) => isLeader)]) {
+      const closed = networks[at]!.close()
+      for (let ms = 0; ms < 300; ms++) {
+        void codeOf(groups[at]!.execute(null)).then((code) => outcomes.add(code))
+        await pass(1)
+      }
+      await closed
+    }
+    expect([...outcomes].filter((code) => !code.startsWith('no error'))).toEqual(['ERR_CLOSED'])
+  })
+})
+
+it("a consumer that has missed items is not advised to set lagging: 'wait' if the producer has", async () => {
+  await stage('advice', async ({ world, node, pass }) => {
+    const { logger, warnings } = listener()
+    const [source, reader, other] = [await node(), await node({ logger }), await node()]
+    const Ticks = defineStream('ticks')
+    const producer = source.streams.produce(Ticks, { lagging: 'wait' })
+    for (const { streams } of [reader, other]) streams.consume(Ticks)
+    await pass(5_000)
+    const heal = world.partition(reader)
+    await pass(60_000)
+    await producer.send(1)
+    heal()
+    await pass(30_000)
+    expect(warnings).toEqual([expect.stringMatching(/has missed 1 items .*use a Topic if none may be lost$/)])
+  })
+})
+
 it('what waits in vain says so once, and what to do', async () => {
   await stage('late', async ({ world, node, pass }) => {
     const { logger, warnings } = listener()

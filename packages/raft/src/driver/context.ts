@@ -174,6 +174,8 @@ export interface DriverContext {
   readonly ended: Error | undefined
   /** The error with which new calls are refused: `ended`, or that of a store that has yet to be reopened. */
   readonly refusal: Error | undefined
+  /** Whether `close()` has been called. */
+  readonly isClosing: boolean
   /** Whether this member still holds writes of a former lineage. New commands and strong reads wait behind those. */
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */

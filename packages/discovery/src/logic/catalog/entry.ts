@@ -16,7 +16,7 @@ interface EntryParts {
  * too.
  */
 export function createEntry(parts: EntryParts, details: Details): PeerEntry {
-  const { addresses, tags, streams, groups, hints, functions, consumed, emptyGroups, tickets, about } = details
+  const { addresses, tags, streams, groups, hints, functions, consumed, emptyGroups, askedToDial, tickets, about } = details
   return Object.freeze({
     peerId: parts.peerId,
     networkId: parts.networkId,
@@ -28,6 +28,7 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
     ...(functions !== undefined && { functions }),
     ...(consumed !== undefined && { consumed }),
     ...(emptyGroups !== undefined && { emptyGroups }),
+    ...(askedToDial !== undefined && { askedToDial }),
     tickets,
     ...(about !== undefined && { about }),
     startedAt: parts.startedAt,
@@ -60,6 +61,7 @@ export function freezeDetails(parts: {
   readonly functions?: ReadonlySet<UniqueId>
   readonly consumed?: ReadonlySet<UniqueId>
   readonly emptyGroups?: ReadonlySet<UniqueId>
+  readonly askedToDial?: ReadonlySet<UniqueId>
   readonly tickets: Iterable<Details['tickets'][number]>
   readonly about?: About | undefined
 }): Details {
@@ -72,6 +74,7 @@ export function freezeDetails(parts: {
     ...(parts.functions !== undefined && parts.functions.size > 0 && { functions: parts.functions }),
     ...(parts.consumed !== undefined && parts.consumed.size > 0 && { consumed: parts.consumed }),
     ...(parts.emptyGroups !== undefined && parts.emptyGroups.size > 0 && { emptyGroups: parts.emptyGroups }),
+    ...(parts.askedToDial !== undefined && parts.askedToDial.size > 0 && { askedToDial: parts.askedToDial }),
     tickets: Object.freeze([...parts.tickets]),
     ...(parts.about !== undefined && { about: parts.about }),
   })

@@ -104,6 +104,10 @@ export class OwnEntry {
     return !same && this.#change({ addresses }, now)
   }
 
+  setAskedToDial(askedToDial: ReadonlySet<UniqueId>, now: number): boolean {
+    return askedToDial.symmetricDifference(this.#details.askedToDial ?? new Set()).size > 0 && this.#change({ askedToDial }, now)
+  }
+
   addTags(text: readonly string[], now: number): boolean {
     const tags = new Set<Tag>(this.#details.tags)
     for (const one of text) tags.add(uniqueId(one))

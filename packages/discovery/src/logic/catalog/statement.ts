@@ -23,6 +23,8 @@ export interface Details {
   readonly consumed?: ReadonlySet<StreamId>
   /** The groups whose data the node says that it lacks. Missing if there are none. */
   readonly emptyGroups?: ReadonlySet<GroupId>
+  /** `uniqueId` of each peer that the node asks to dial it. Missing if there are none. */
+  readonly askedToDial?: ReadonlySet<UniqueId>
   readonly tickets: readonly Ticket[]
   readonly about?: About
 }

@@ -47,7 +47,9 @@ export class NodeCallers implements DispatcherHost, HandlerNodeHost, PeerFollowe
     const dispatcher = new CallDispatcher(this, parts, settings)
     for (const entry of [...this.roster.entries, this.context.discovery.me]) dispatcher.routes.onEntry(entry.peerId, entry)
     dispatcher.routes.review()
+    const endNeed = this.context.discovery.needPeers?.('handler', () => dispatcher.routes.needed())
     const caller = new CallerHandle(dispatcher, () => {
+      endNeed?.()
       this.#callers.delete(dispatcher)
       this.#count(parts, -1)
     })

@@ -278,6 +278,13 @@ export class CallRoutes {
     if (hasRules(this.settings.rules) && !this.eligible.some(({ peerId }) => peer === undefined || peerId === peer)) this.review()
   }
 
+  /** Returns the handlers whose links are down, unless another handler is eligible. */
+  needed(): PeerId[] {
+    if (this.eligible.length > 0) return []
+    const down = [...this.#offering.values()].filter(({ node, check, view }) => node.isDown && check.refusal(view) === undefined)
+    return down.map(({ peerId }) => peerId)
+  }
+
   /** Explains why no handler has taken a call. */
   whyOffline({ peer }: RouteWish): string {
     const routes = [...this.#offering.values()].filter(({ peerId }) => peer === undefined || peerId === peer)

@@ -348,11 +348,12 @@ export class PendingProposals {
 
   /**
    * Called when the group has forgotten a client session. If it is this member's session, the calls that were already
-   * sent fail, since their outcome can no longer be determined.
+   * sent fail, since their outcome can no longer be determined. A closing member has ended that session itself.
    */
   expired(session: string): void {
     if (session !== this.#session.name) return
-    for (const call of this.#beginSession()) this.#reject(call, unknown("this member's client session has expired", call))
+    for (const call of this.#beginSession())
+      this.#reject(call, this.#context.isClosing ? closed(call) : unknown("this member's client session has expired", call))
   }
 
   /** Fails the calls whose deadline has passed, and retries the proposals that have timed out. */
@@ -589,6 +590,10 @@ function withCaller({ kind, session, number, lowWater, payloads }: CommandsData)
 function unknown(why: string, { commands }: AnyCall): MosaikError {
   const what = commands.length === 1 ? 'a command' : `a batch of ${commands.length} commands`
   return new MosaikError('ERR_UNKNOWN', `${what} may or may not have been applied: ${why}`, { commands })
+}
+
+function closed({ commands }: AnyCall): MosaikError {
+  return new MosaikError('ERR_CLOSED', 'the group was closed before the call had finished; await all calls before close()', { commands })
 }
 
 function appliedElsewhere({ commands }: AnyCall): MosaikError {

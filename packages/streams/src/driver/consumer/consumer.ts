@@ -15,7 +15,7 @@ import type { ConsumerSettings, StreamDefinitionParts } from '../../config.ts'
 import { Bookmarks } from '../../logic/bookmarks.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
-import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
+import { KEEP_MS, MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
 import { ConnectedPeers } from '../connected-peers.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ConsumerMetrics, BatchedCounter } from '../metrics.ts'
@@ -34,6 +34,8 @@ export interface ConsumerParts {
 }
 
 const REMEDY = "read faster, raise bufferSize, or set lagging: 'wait' on the producer"
+/** The cause and remedy of missed items whose producer waits for slow consumers. */
+const AWAY = `it was disconnected for more than ${KEEP_MS / 1_000} s, or its subscription has ended; use a Topic if none may be lost`
 /** Minimum interval between two warnings about invalid items, in ms. */
 const INVALID_WARNING_MS = 60_000
 /**
@@ -74,6 +76,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   #readable: ReceivingStream | undefined
   /** Cancels the scheduled warning that no producer has been found. Called when a producer connects. */
   readonly #cancelLateWarning: () => void
+  readonly #endNeed: (() => void) | undefined
   /** Describes the most recent refusal by a producer. It is included in the warning that no producer has been found. */
   #refusal = ''
   #wasCrowdedOut = false
@@ -107,6 +110,12 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
       isRefused: () => this.#wasCrowdedOut && this.#upstreams.values().some(({ isCrowdedOut }) => isCrowdedOut),
     })
     this.when = this.#connectedPeers.when
+    this.#endNeed = context.discovery.needPeers?.('producer', () =>
+      this.#upstreams
+        .values()
+        .filter(({ isNeeded }) => isNeeded)
+        .map(({ peerId }) => peerId),
+    )
     this.#cancelLateWarning = context.warnIfLate(
       this.id,
       () =>
@@ -254,11 +263,11 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     if (count === 0 || this.#dropped < this.#nextWarning || this.settings.pubSub !== undefined) return
     while (this.#nextWarning <= this.#dropped) this.#nextWarning *= 10
     this.context.logger.warn(
-      'the consumer of %s has missed %d items so far, the last ones from %s: it was disconnected, or reads slower than they are sent; %s',
+      'the consumer of %s has missed %d items so far, the last ones from %s: %s',
       this.#name,
       this.#dropped,
       peerId,
-      REMEDY,
+      this.#upstreams.get(peerId)?.lagging === 'wait' ? AWAY : `it was disconnected, or reads slower than they are sent; ${REMEDY}`,
     )
   }
 
@@ -315,6 +324,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
 
   async #close(reason: CloseReason): Promise<void> {
     this.#onClose()
+    this.#endNeed?.()
     this.#cancelLateWarning()
     this.#connectedPeers.leave()
     this.#dropped += this.#queue.size

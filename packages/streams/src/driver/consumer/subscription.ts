@@ -21,7 +21,7 @@ export interface Subscriber {
    * Called when the subscription starts or resumes. After a resumption, the items that the producer queued in the
    * meantime arrive first. `position` is that of the next item.
    */
-  onStart(position: ItemPosition): void
+  onStart(position: ItemPosition, lagging: Lagging): void
   /** Called when the connection is lost but the subscription can still be resumed. `onStart` or `onEnded` follows. */
   onSuspended(): void
   /**
@@ -131,7 +131,7 @@ export class Subscription {
   join(subscriber: Subscriber): void {
     this.#setSubscribers([...this.#subscribers, subscriber])
     if (this.isConnected) {
-      subscriber.onStart(this.position as ItemPosition)
+      subscriber.onStart(this.position as ItemPosition, this.#lagging as Lagging)
       this.roomChanged()
     }
   }
@@ -301,7 +301,7 @@ export class Subscription {
     //   items. Only that mode supports resuming.
     // - The producer is on this node. An in-process link is never lost.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
-    for (const subscriber of this.#subscribers) subscriber.onStart(this.position as ItemPosition)
+    for (const subscriber of this.#subscribers) subscriber.onStart(this.position as ItemPosition, lagging)
     this.roomChanged()
   }
 

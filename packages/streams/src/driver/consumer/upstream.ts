@@ -63,6 +63,8 @@ export class Upstream implements Subscriber {
   channel: Channel | undefined
   /** Whether the producer has refused the last attempt, because this node has too many filters on the stream. */
   isCrowdedOut = false
+  /** The producer's policy for slow consumers. Undefined until a subscription has started. */
+  lagging: Lagging | undefined
   readonly #host: UpstreamHost
   readonly #retry: RetrySchedule
   #phase: Phase = 'idle'
@@ -83,6 +85,8 @@ export class Upstream implements Subscriber {
   #lost = false
   /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
+  /** Whether the producer's last answer was a refusal. */
+  #isRefused = false
   /** The delays between attempts while either side refuses the other. */
   #refusalDelays: Iterator<number, never> | undefined
   #cancelRetry: () => void = () => {}
@@ -93,6 +97,11 @@ export class Upstream implements Subscriber {
     this.peerId = peerId
     this.bufferSize = host.settings.bufferSize
     this.#retry = host.settings.retry(host.context.prng)
+  }
+
+  /** Whether the consumer wants this producer's items, and neither side refuses the other. */
+  get isNeeded(): boolean {
+    return this.#phase !== 'idle' && !this.#isRefused
   }
 
   get room(): Capacity {
@@ -163,13 +172,15 @@ export class Upstream implements Subscriber {
     } else this.#forgetIfDone()
   }
 
-  onStart(position: ItemPosition): void {
+  onStart(position: ItemPosition, lagging: Lagging): void {
+    this.lagging = lagging
     if (this.#host.isClosed) return // another subscriber's callback may have closed the consumer
     this.#host.skipTo(this.peerId, position)
     this.#host.bookmarks.delete(this.peerId)
     this.#refusalDelays = undefined
     this.#synced = false
     this.#lost = false
+    this.#isRefused = false
     this.isCrowdedOut = false
     this.channel?.connect()
     this.#host.onChannel(1)
@@ -214,6 +225,7 @@ export class Upstream implements Subscriber {
 
   onEnded(reason: CloseReason, lost: boolean): void {
     this.#lost = lost
+    if (!lost) this.#isRefused = reason.code === StreamCloseReasons.NotAllowed.code || reason.code === StreamCloseReasons.NoCapacity.code
     // A producer that closes has reported all that it owed.
     if (reason.code !== CloseReasons.GracefulShutdown.code) this.#bookmark()
     this.#afterEnd(reason, reason)
