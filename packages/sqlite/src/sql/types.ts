@@ -68,7 +68,10 @@ export interface SqlClient extends AsyncDisposable {
     Partial<Omit<Group<never, never, unknown, unknown>, keyof RemoteGroup<never, never, unknown, unknown>>>
   readonly protocol: string
   readonly closed: boolean
-  /** Runs one statement. A read is linearizable, and a write is applied exactly once. */
+  /**
+   * Runs one statement. A read is linearizable, and a write is applied exactly once. `PRAGMA foreign_keys = OFF` holds for this
+   * client's later calls, until `= ON` or `close()`.
+   */
   execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet>
   /** Runs statements atomically. Reads alone, as in the mode `read`, stay out of the log and delay no writer. */
   batch(statements: readonly SqlStatement[], mode?: SqlMode): Promise<SqlResultSet[]>
@@ -84,7 +87,7 @@ export interface SqlClient extends AsyncDisposable {
   transaction(mode?: SqlMode): Promise<SqlTransaction>
   /** Does nothing, because every read is current. */
   sync(): Promise<undefined>
-  /** Rolls back the open transactions, and fails waiting and later calls with `CLIENT_CLOSED`. The node stays in the group. */
+  /** Rolls back the open transactions, switches foreign keys on, and fails waiting and later calls with `CLIENT_CLOSED`. The node stays in the group. */
   close(): void
   /** Opens a closed client again, and returns it. */
   reconnect(): this

@@ -65,7 +65,7 @@ it('refuses mistakes, and changes nothing', () =>
       'BEGIN',
       'commit',
       'SAVEPOINT a',
-      'PRAGMA foreign_keys=OFF',
+      "VACUUM INTO 'copy.db'",
       'SELECT last_insert_rowid()',
       'INSERT INTO t VALUES (last_insert_rowid()) RETURNING v',
       'INSERT INTO t SELECT (SELECT max(v) FROM t) + last_insert_rowid()',

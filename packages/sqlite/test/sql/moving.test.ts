@@ -59,9 +59,20 @@ it('lets a script clear or drop every listed table', async () => {
   const tables = () => column(sql, "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name")
   for (const name of ['_mosaik', '"_mosaik"', 'main.`_MOSAIK`', '"main".[_mosaik];']) await sql.execute(`delete from ${name}`)
   for (const verb of ['DELETE FROM', 'DROP TABLE IF EXISTS']) await sql.batch((await tables()).map((name) => `${verb} "${name}"`))
-  expect(await tables()).toEqual(['_mosaik'])
+  expect(await tables()).toEqual([])
   for (const text of ['DELETE FROM _mosaik RETURNING *', 'UPDATE _mosaik SET rules = 1'])
     await expect(sql.execute(text)).rejects.toThrow('refused')
+})
+
+it('names the cause of a refused VACUUM INTO, and of a script in UTF-16', async () => {
+  const sql = await database()
+  for (const call of [sql.execute('vacuum main into ?', ['a.db']), sql.executeMultiple("SELECT 1; VACUUM INTO'a.db'")].map(messageOf))
+    expect(await call).toContain('use mosaik backup')
+  const little = Buffer.from('\ufeffSELECT 1', 'utf16le')
+  for (const bytes of [little, Buffer.from(little).swap16(), little.subarray(2)])
+    for (const encoding of ['utf8', 'latin1']) await expect(sql.executeMultiple(bytes.toString(encoding))).rejects.toThrow('is in UTF-16')
+  await expect(sql.execute("SELECT 'a\0'")).rejects.toThrow('NUL character')
+  await sql.executeMultiple('PRAGMA read_uncommitted = 0; PRAGMA read_uncommitted')
 })
 
 it('finds parameters as SQLite does', async () => {

@@ -1,9 +1,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { MosaikError, sleep } from '@mosaik/core'
 import { deadline } from '@mosaik/core/internal'
+import { scriptStepOf } from '../../logic/sql-text.ts'
 import { withoutJournalTime } from '../logic/drizzle-journal.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { throwIfFailed } from '../logic/explanations.ts'
+import { endsWithKeysOn, KEYS_STILL_OFF, KeySetting } from '../logic/key-setting.ts'
 import { emptyResult, resultSetsOf } from '../logic/result-sets.ts'
 import { canRunAway } from '../logic/runaways.ts'
 import { checkSelfContained, isRead, NO_STATEMENT, parseInputs } from './statements.ts'
@@ -14,6 +16,7 @@ import { checkedList, checkedMode, SqlCalls } from './calls.ts'
 import { migrateOnce } from './migrate-once.ts'
 import { rehearse } from './rehearsal.ts'
 import { OpenTransaction } from './transaction.ts'
+import { translate } from './translation.ts'
 import { MAX_WAIT_MS, Turns } from './turns.ts'
 
 /** Time for which a disposed client waits until it has left the queue, ms. */
@@ -64,6 +67,7 @@ export class SqlHandle implements SqlClient {
   readonly #turns: Turns
   readonly #origin: Origin
   #siblings: Siblings | undefined
+  readonly #keys = new KeySetting()
   /** The transactions that are open and not known to be evicted. Undefined while the client is closed. */
   #open: Set<OpenTransaction> | undefined = new Set()
 
@@ -102,9 +106,10 @@ export class SqlHandle implements SqlClient {
 
   async #atomically(statements: readonly Statement[], mode?: SqlMode): Promise<SqlResultSet[]> {
     const { intMode } = this.#calls
+    const areKeysOff = this.#keys.areOff
     const reply = await this.#run('write', statements, mode)
     if (reply !== 'large') return resultSetsOf(reply as Outcome, statements, intMode)
-    using transaction = await this.#begin('write')
+    using transaction = await this.#begin('write', areKeysOff)
     const results = resultSetsOf(await transaction.run(statements), statements, intMode)
     await transaction.commit()
     return results
@@ -131,7 +136,7 @@ export class SqlHandle implements SqlClient {
   }
 
   async transaction(mode?: SqlMode): Promise<SqlTransaction> {
-    const begun = this.#begin(checkedMode(mode))
+    const begun = this.#begin(checkedMode(mode), this.#keys.areOff)
     const mark: { transaction?: OpenTransaction } = {}
     ENCLOSING.enterWith(mark)
     return (mark.transaction = await begun)
@@ -144,6 +149,7 @@ export class SqlHandle implements SqlClient {
   close(): void {
     for (const transaction of this.#open ?? []) transaction.close()
     this.#open = undefined
+    this.#keys.switchOn()
     this.#turns.endAll(clientClosed())
   }
 
@@ -165,30 +171,56 @@ export class SqlHandle implements SqlClient {
 
   async #run(type: 'write' | 'script', statements: readonly Statement[], mode?: SqlMode): Promise<SqlReply> {
     if (this.closed) throw clientClosed()
+    if (this.#setsKeys(statements)) return { results: [emptyResult()] }
     const areReads = statements.every(isRead)
     checkSelfContained(statements, areReads)
-    this.#calls.basis.onCall()
-    if (!areReads && mode !== 'read') {
-      if (type === 'write' && statements.some(canRunAway)) await this.#rehearse(statements)
-      return (await this.#inTurn((writer) => [type, writer, statements])).reply
+    const calls = this.#calls
+    const areKeysOff = this.#keys.areOff
+    calls.basis.onCall()
+    if (areReads || mode === 'read') {
+      // Only in a query does SQLite refuse a write. The other statements of the mode 'read' are savepoints, which have nothing to undo.
+      const reads = areReads ? statements : statements.map((one): Statement => (isRead(one) ? one : [NO_STATEMENT, [], one[2], one[3]]))
+      const query = translate(calls, reads, 'query', areKeysOff)
+      for (;;) {
+        const answer = await calls.ask(['read', query.statements])
+        if (answer !== 'resend') return query.restore(answer)
+        if (this.closed) throw clientClosed()
+      }
     }
-    // Only in a query does SQLite refuse a write. The other statements of the mode 'read' are savepoints, which have nothing to undo.
-    const reads = areReads ? statements : statements.map((one): Statement => (isRead(one) ? one : [NO_STATEMENT, [], one[2], one[3]]))
-    const answer = await this.#calls.ask(['read', reads])
-    return answer === 'resend' ? this.#run(type, statements, mode) : answer
+    if (areKeysOff) this.#warnOfKeys()
+    if (areKeysOff && type === 'script' && endsWithKeysOn(statements)) this.#keys.switchOn()
+    const write = translate(calls, statements, 'command', areKeysOff)
+    const refusal = type === 'write' && statements.some(canRunAway) ? await this.#rehearse(write.statements) : undefined
+    const reply = refusal ?? (await this.#inTurn((writer) => [type, writer, write.statements])).reply
+    return typeof reply === 'string' ? reply : write.restore(reply)
   }
 
-  async #rehearse(statements: readonly Statement[]): Promise<void> {
+  /** Carries out a call that is only `PRAGMA foreign_keys = …`, and returns whether it was one. */
+  #setsKeys(statements: readonly Statement[]): boolean {
+    const step = statements.length === 1 ? scriptStepOf((statements[0] as Statement)[0]) : undefined
+    if (step === 'keys off') this.#keys.switchOff(this.#calls.endpoint.clock.monotonic())
+    if (step === 'keys on') this.#keys.switchOn()
+    return step === 'keys off' || step === 'keys on'
+  }
+
+  #warnOfKeys(): void {
+    const { clock, logger } = this.#calls.endpoint
+    if (this.#keys.isWarningDue(clock.monotonic())) logger.warn(KEYS_STILL_OFF)
+  }
+
+  async #rehearse(statements: readonly Statement[]): Promise<Outcome | undefined> {
     const open = this.#open
-    await rehearse(this.#calls, statements)
-    if (open !== this.#open) throw clientClosed()
+    const refusal = await rehearse(this.#calls, statements)
+    if (refusal === undefined && open !== this.#open) throw clientClosed()
+    return refusal
   }
 
-  async #begin(mode: SqlMode): Promise<OpenTransaction> {
+  async #begin(mode: SqlMode, areKeysOff: boolean): Promise<OpenTransaction> {
     const open = this.#open
     if (open === undefined) throw clientClosed()
+    if (areKeysOff && mode !== 'read') this.#warnOfKeys()
     const { writer } = await this.#inTurn((next) => ['begin', next])
-    const transaction: OpenTransaction = new OpenTransaction(this.#calls, writer, mode, () => open.delete(transaction))
+    const transaction: OpenTransaction = new OpenTransaction(this.#calls, writer, mode, areKeysOff, () => open.delete(transaction))
     open.clear() // only one transaction heads the queue
     open.add(transaction)
     if (open === this.#open) return transaction

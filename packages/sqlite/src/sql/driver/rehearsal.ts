@@ -3,8 +3,7 @@ import { MosaikError } from '@mosaik/core'
 import type { GuardedConnection } from '../../driver/connection.ts'
 import type { CommandTerms } from '../../logic/traits.ts'
 import { RESULT_CODES } from '../logic/errors.ts'
-import { throwIfFailed } from '../logic/explanations.ts'
-import type { Rehearsed, Statement } from '../wire/messages.ts'
+import type { Outcome, Rehearsed, Statement } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
 import { runEach, runOne } from './run.ts'
 
@@ -34,15 +33,15 @@ export function runRehearsal(
   return failure !== undefined && EXHAUSTED.has(failure[0] & 255) ? { failure, isLimitOld: isOverLimit && ageMs > FRESH_MS } : 'passed'
 }
 
-/** Runs on the caller's node. Throws if the write must stay out of the log. */
-export async function rehearse(calls: SqlCalls, statements: readonly Statement[]): Promise<void> {
+/** Runs on the caller's node. Returns the failure of a write that must stay out of the log. */
+export async function rehearse(calls: SqlCalls, statements: readonly Statement[]): Promise<Outcome | undefined> {
   let answer = await askMember(calls, statements)
   if (answer !== 'passed' && answer.isLimitOld) {
     // The volumes may have grown since. A command without effect brings the present limit.
     await calls.send(['leave', calls.newWriter()])
     answer = await askMember(calls, statements)
   }
-  if (answer !== 'passed') throwIfFailed({ results: [], failure: answer.failure }, statements, 'batch')
+  return answer === 'passed' ? undefined : { results: [], failure: answer.failure }
 }
 
 async function askMember(calls: SqlCalls, statements: readonly Statement[]): Promise<Rehearsed> {

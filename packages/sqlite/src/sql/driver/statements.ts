@@ -22,6 +22,9 @@ import { type ScannedStatement, statementsIn } from '../logic/scanned-texts.ts'
 export const NO_STATEMENT = ''
 const WRITING_PRAGMA = /=|defer_foreign_keys|(?:user_version|application_id|foreign_keys)\(/i
 const READ_SETTING = /(?:journal_mode|synchronous|auto_vacuum)$/i
+const READ_UNCOMMITTED = /^PRAGMA(?:main\.)?read_uncommitted([=(](?:off|0|false|no)\)?)?$/i
+/** UTF-16 that was decoded in another way has a NUL beside each ASCII character, after an optional byte order mark. */
+const MISREAD_UTF16 = /^[\ufffd\xfe\xff]{0,2}\0?(?:[^\0]\0){3}/
 const EARLIER_WRITE = /\b(?:last_insert_rowid|changes)\s*\(\s*\)/i
 
 export type GivenStatement = readonly [sql: string, args: Statement[1]]
@@ -56,10 +59,15 @@ function withNote(error: Error, note: string): Error {
   return Object.assign(error, { message })
 }
 
-/** Returns at least one statement. Only a script may have several, BEGIN, or keys that are off. */
+/** Returns at least one statement. Only a script may have several, or BEGIN. */
 function parseInput(text: unknown, args: unknown, place: Place): GivenStatement[] {
   if (typeof text !== 'string') throw new TypeError(`the SQL of a statement is of the type ${typeof text}; give a string, or { sql, args }`)
-  if (text.includes('\0')) throw mistake('the SQL has a NUL character; pass such a text as an argument')
+  if (text.includes('\0'))
+    throw mistake(
+      MISREAD_UTF16.test(text)
+        ? "the SQL is in UTF-16, but was read in another encoding; save the file as UTF-8, or decode it with new TextDecoder('utf-16le') or 'utf-16be'"
+        : 'the SQL has a NUL character; pass such a text as an argument',
+    )
   const texts = statementsIn(text)
   if (texts.length > 1 && (place !== 'script' || Object.keys(args ?? []).length > 0))
     throw mistake(`the text has ${texts.length} statements; use batch() with one in each text, or executeMultiple()`)
@@ -70,11 +78,20 @@ function allowedText(sql: string, place: Place): string {
   if (clearsOwnTable(sql) || (place === 'script' && isDumpStep(sql))) return NO_STATEMENT
   const step = scriptStepOf(sql)
   if (step === 'tuning') return READ_SETTING.test(sql) ? sql : NO_STATEMENT
-  if (step === undefined || step === 'read keys' || place === 'script') return sql
+  if (step === undefined) return /^(?:PRAGMA|VACUUM)/i.test(sql) ? connectionText(sql) : sql
+  if (step === 'read keys' || place === 'script') return sql
   // SQLite ignores the pragma within a transaction too.
-  if (step === 'keys on' || (step === 'keys off' && place === 'batch')) return NO_STATEMENT
-  const instead = step === 'keys off' ? "the client's migrate() or executeMultiple()" : 'transaction(), with its commit() and rollback()'
-  throw mistake(`${sql} is refused, because calls share no connection; use ${instead}`)
+  if (step === 'keys on' || step === 'keys off') return place === 'batch' ? NO_STATEMENT : sql
+  throw mistake(`${sql} is refused, because calls share no connection; use transaction(), with its commit() and rollback()`)
+}
+
+/** Answers for the statements about the connection or its file that a member would refuse without a helpful reason. */
+function connectionText(sql: string): string {
+  if (/^VACUUM\b[^]*\bINTO\b/i.test(masked(sql)))
+    throw mistake('VACUUM INTO is refused, because every member would write the file; use mosaik backup, or group.backup() on a member')
+  const setting = READ_UNCOMMITTED.exec(withoutLayout(sql))
+  if (setting === null) return sql
+  return setting[1] === undefined ? 'SELECT 0 AS read_uncommitted' : NO_STATEMENT
 }
 
 /** Throws for a call outside a transaction that counts on an earlier or a later call. */

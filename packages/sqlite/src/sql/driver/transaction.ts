@@ -9,6 +9,7 @@ import type { SqlArguments, SqlMode, SqlResultSet, SqlStatement, SqlTransaction 
 import type { Outcome, SqlAnswers, SqlReply, Statement, TrialQuery, Writer } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
 import { IDLE_MS } from './stalls.ts'
+import { isKeyStep, keysOff, translate } from './translation.ts'
 
 /** Interval between the beats of a transaction, ms. */
 export const BEAT_MS = 1_000
@@ -29,9 +30,10 @@ export class OpenTransaction implements SqlTransaction {
   readonly #calls: SqlCalls
   readonly #writer: Writer
   readonly #mode: SqlMode
+  readonly #areKeysOff: boolean
   readonly #onClosed: () => void
   #phase: 'open' | 'committing' | 'ended' = 'open'
-  #writes: Statement[] = []
+  #writes: Statement[]
   #bytes = 0
   #last: Promise<unknown> = Promise.resolve()
   #pending = 0
@@ -40,10 +42,12 @@ export class OpenTransaction implements SqlTransaction {
   #idleBeats = 0
   #cancelBeat: (() => void) | undefined
 
-  constructor(calls: SqlCalls, writer: Writer, mode: SqlMode, onClosed: () => void) {
+  constructor(calls: SqlCalls, writer: Writer, mode: SqlMode, areKeysOff: boolean, onClosed: () => void) {
     this.#calls = calls
     this.#writer = writer
     this.#mode = mode
+    this.#areKeysOff = areKeysOff
+    this.#writes = areKeysOff ? keysOff(calls) : []
     this.#onClosed = onClosed
     this.#beatSoon()
   }
@@ -67,10 +71,11 @@ export class OpenTransaction implements SqlTransaction {
     throwIfFailed(await this.run(statements), statements, 'batch')
   }
 
-  run(statements: readonly Statement[]): Promise<Outcome> {
+  run(given: readonly Statement[]): Promise<Outcome> {
     if (this.#pending >= MAX_PENDING_STEPS)
       throw new SqlError(RESULT_CODES.BUSY, `${MAX_PENDING_STEPS} calls of this transaction are pending; await some of them`)
-    return this.#inOrder(() => this.#step(statements).catch((error: Error) => this.#fail(statements, error)))
+    const { statements, restore } = translate(this.#calls, given, 'trial', this.#areKeysOff)
+    return this.#inOrder(() => this.#step(statements).then(restore, (error: Error) => this.#fail(statements, error)))
   }
 
   /** Compiles a statement on the schema that the earlier writes have left. */
@@ -103,7 +108,7 @@ export class OpenTransaction implements SqlTransaction {
 
   /** Without writes there is nothing to wait for: all reads have seen one committed state, which was current after the start. */
   async #sendWrites(): Promise<SqlReply> {
-    if (this.#writes.length > 0) return this.#calls.send(['commit', this.#writer, this.#writes])
+    if (!this.#writes.every(isKeyStep)) return this.#calls.send(['commit', this.#writer, this.#writes])
     this.#calls.leave(this.#writer)
     return { results: [] }
   }

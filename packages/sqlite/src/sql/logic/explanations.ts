@@ -33,7 +33,7 @@ function adviceFor(message: string, sql: string, call: CallKind): string | undef
     return 'That is an extension of libSQL, and Mosaik runs plain SQLite; do without it'
   if (call === 'batch')
     return /^DROP TABLE .* is refused: ON DELETE/.test(message)
-      ? "A batch and a transaction ignore that pragma, so rebuild the table with the client's migrate()"
+      ? "A batch and a transaction ignore that pragma, so execute it on its own before them, or rebuild the table with the client's migrate()"
       : undefined
   if (/^INSERT\s+INTO\s+sqlite_(?:schema|master)\b/i.test(sql))
     return `A dump cannot create a virtual table, such as FTS5. ${RESTORE_ADVICE}`

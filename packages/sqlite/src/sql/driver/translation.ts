@@ -1,0 +1,54 @@
+/** Makes the members, which all clients share, act as one client's own connection. The commands and queries stay those of 0.11. */
+import { keyNeedOf } from '../../logic/key-clauses.ts'
+import { mayReadCatalog, rewriteRead, type RewrittenRead } from '../logic/user-catalog.ts'
+import type { Outcome, Statement, StatementResult } from '../wire/messages.ts'
+import type { SqlCalls } from './calls.ts'
+import { isRead } from './statements.ts'
+
+const KEYS_OFF = 'PRAGMA foreign_keys = OFF'
+/**
+ * A member switches keys off by hiding them in the schema's text, and shows them to a command's statement that reads them. The reads
+ * of a transaction are queries, so this statement does that for them. It has no rows, and counts as a write because of its `=`.
+ */
+const SHOW_KEYS = 'PRAGMA foreign_key_list = _mosaik'
+
+/** The statements to send for a call. */
+export interface Translation {
+  readonly statements: readonly Statement[]
+  /** Returns the outcome with the positions and the names of the given statements. */
+  readonly restore: (outcome: Outcome) => Outcome
+}
+
+/** How the statements run: in a `query`, in a `command` of their own, or in the `trial` of a transaction that has begun with `keysOff`. */
+type Route = 'query' | 'command' | 'trial'
+
+export const keysOff = (calls: SqlCalls): Statement[] => calls.stamped([[KEYS_OFF, []]])
+export const isKeyStep = ([sql]: Statement): boolean => sql === KEYS_OFF || sql === SHOW_KEYS
+
+const unchanged = (outcome: Outcome): Outcome => outcome
+const isCatalogRead = (one: Statement): boolean => mayReadCatalog(one[0]) && (/^PRAGMA/i.test(one[0]) || isRead(one))
+
+export function translate(calls: SqlCalls, given: readonly Statement[], route: Route, areKeysOff: boolean): Translation {
+  if (!areKeysOff && !given.some(isCatalogRead)) return { statements: given, restore: unchanged }
+  const statements = areKeysOff && route === 'command' ? keysOff(calls) : []
+  const places = given.map((one) => {
+    const [sql, args, now, seed] = one
+    const rewritten = isCatalogRead(one) ? rewriteRead(sql, areKeysOff) : undefined
+    if (areKeysOff && route === 'trial' && readsKeys(one)) statements.push(...calls.stamped([[SHOW_KEYS, []]]))
+    return { at: statements.push(rewritten === undefined ? one : [rewritten.sql, args, now, seed]) - 1, rewritten }
+  })
+  function restore({ results, failure }: Outcome): Outcome {
+    const own = places.filter(({ at }) => at < results.length).map(({ at, rewritten }) => named(results[at] as StatementResult, rewritten))
+    if (failure === undefined) return { results: own }
+    const [code, message, failed] = failure
+    return { results: own, failure: [code, message, failed === null ? null : places.findIndex(({ at }) => at >= failed)] }
+  }
+  return { statements, restore }
+}
+
+const readsKeys = (one: Statement): boolean => isRead(one) && keyNeedOf(one[0], /^PRAGMA/i.test(one[0]) ? 'pragma' : 'read') === 'shown'
+
+function named(result: StatementResult, rewritten: RewrittenRead | undefined): StatementResult {
+  const [columns, ...others] = result
+  return rewritten === undefined ? result : [columns.map(rewritten.givenName), ...others]
+}
