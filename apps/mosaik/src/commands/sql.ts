@@ -17,6 +17,10 @@ import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { plural } from '../terminal/units.ts'
 
+const LACKS_PARENT = /^\w+: (?:no such table: main\.|FOREIGN KEY constraint failed)/
+const CHILD_FIRST =
+  '. If the script fills a table before its parent, make PRAGMA foreign_keys = OFF; its first line, and run PRAGMA foreign_key_check afterwards'
+
 interface SqlFlags {
   readonly statement?: string
   readonly groupSecret?: string
@@ -94,7 +98,11 @@ function explainFailure({ options, signal }: Run<SqlFlags>, statements: readonly
   const { name, code, message, statementIndex = -1 } = cause as SqlError
   if (name !== 'SqlError') return withTicketAdvice(cause)
   const lacksFlag = code === 'SQLITE_READONLY' && options.write !== true
-  return scriptError(statements[statementIndex], lacksFlag ? 'the statement would change the database; allow that with --write' : message)
+  const failed = statements[statementIndex]
+  if (lacksFlag) return scriptError(failed, 'the statement would change the database; allow that with --write')
+  const mayPrecedeParent = statements.length > 1 && /^INSERT\b/i.test(failed?.sql ?? '') && LACKS_PARENT.test(message)
+  // The client's own advice names a method, which a command line cannot call.
+  return scriptError(failed, mayPrecedeParent ? message.replace(/\. If the script fills .*/, '') + CHILD_FIRST : message)
 }
 
 async function printRows({ options, output, signal }: Run<SqlFlags>, tables: readonly SqlResultSet[]): Promise<void> {

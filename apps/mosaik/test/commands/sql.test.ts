@@ -29,6 +29,17 @@ it('runs a script whole or not at all, and names the line that fails', () =>
     expect(await sql('BEGIN; DELETE FROM t WHERE v = 3; SELECT * FROM t; COMMIT', '--write')).toEqual([{ v: 1 }, { v: 4 }])
   }))
 
+it('says how to load a dump whose child table comes first', () =>
+  withDatabase(async (sql) => {
+    const dump = 'CREATE TABLE a (b REFERENCES b); INSERT INTO a VALUES (1); CREATE TABLE b (id PRIMARY KEY); INSERT INTO b VALUES (1);'
+    for (const script of [dump, `BEGIN; ${dump} COMMIT`, `BEGIN; ${dump} COMMIT; ANALYZE`])
+      await expect(sql(script, '--write')).rejects.toThrow(
+        /\)\. If the script fills a table before its parent, make PRAGMA foreign_keys = OFF;/,
+      )
+    await sql(`PRAGMA foreign_keys = OFF;\nBEGIN; ${dump} COMMIT`, '--write')
+    expect(await sql('SELECT * FROM a')).toEqual([{ b: 1 }])
+  }))
+
 it('loses no column and no digit in JSON', () =>
   withDatabase(async (sql) => {
     expect(await sql("SELECT 9007199254740993 AS a, x'ff' AS a, NULL AS length, 0.5 AS '0'")).toEqual([
