@@ -98,3 +98,22 @@ it.each([
   const sql = ofClient.openSql(client, { key: ofClient.groupKey('tried') })
   expect((await sql.execute('INSERT INTO t SELECT 3 FROM t, t AS other')).rowsAffected).toBe(4)
 })
+
+it('a replica of the previous release serves a client that hides the own table, and has its keys off', async () => {
+  const options = { listen: [LOOPBACK.tls], zeroConfig: 'off' }
+  await using replica = await previous.createNetwork('tools', { ...options, dataDir: temporary(), replicas: 1 })
+  await using client = await current.createNetwork('tools', { ...options, client: true, bootstrap: replica.local.addresses })
+  const schema = ['CREATE TABLE parent (id PRIMARY KEY)', 'CREATE TABLE child (id REFERENCES parent)']
+  await previous.openSql(replica, { key: previous.groupKey('tools') }).batch(schema)
+  const sql = current.openSql(client, { key: current.groupKey('tools') })
+  await sql.execute('PRAGMA foreign_keys = OFF')
+  await sql.execute('INSERT INTO child VALUES (1)')
+  using tx = await sql.transaction()
+  const [, texts, orphans] = await tx.batch([
+    'INSERT INTO child VALUES (2)',
+    'SELECT sql FROM sqlite_master WHERE sql NOTNULL',
+    'PRAGMA foreign_key_check',
+  ])
+  await tx.commit()
+  expect([texts.rows.map((row) => row[0]), orphans.rows.length]).toEqual([schema, 2])
+})

@@ -36,7 +36,7 @@ const READS = [
   'SELECT count(*) FROM zoo, pragma_table_list()',
   "SELECT * FROM pragma_table_list('_mosaik')",
   ['SELECT name, ? FROM pragma_table_list(?) WHERE name != ?', [1, 'zoo', 'ape']],
-  ['SELECT name FROM sqlite_master WHERE name != :from', { from: 'ape' }],
+  ['SELECT name FROM sqlite_master WHERE name != :join', { join: 'ape' }],
   'PRAGMA temp.table_list',
   'pragma "table_list"(\'ZOO\')',
   'PRAGMA main.table_list = _mosaik',
