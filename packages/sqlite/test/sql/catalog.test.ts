@@ -42,6 +42,7 @@ const READS = [
   'PRAGMA main.table_list = _mosaik',
   'PRAGMA read_uncommitted',
   'SELECT * FROM sqlite_master WHER name = 1',
+  'SELECT * FROM sqlite_master INDEXED BY by_zoo',
   'SELECT * FROM zoo, sqlite_master AS',
   'SELECT name FROM zoo, sqlite_master',
   'SELECT missing FROM sqlite_master',
