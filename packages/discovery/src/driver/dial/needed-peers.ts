@@ -194,7 +194,10 @@ export class NeededPeers {
   }
 }
 
-function listAddresses(addresses: readonly string[]): string {
+/** Lists loopback addresses last, since a long list is cut. */
+function listAddresses(all: readonly string[]): string {
+  const isLoopback = (address: string): number => Number(/^\/(?:ip4\/127\.|ip6\/::1\/)/.test(address))
+  const addresses = all.toSorted((a, b) => isLoopback(a) - isLoopback(b))
   const more = addresses.length > MAX_NAMED_ADDRESSES ? ` and ${addresses.length - MAX_NAMED_ADDRESSES} more` : ''
   return addresses.length === 0 ? 'none, since it does not listen' : addresses.slice(0, MAX_NAMED_ADDRESSES).join(', ') + more
 }
