@@ -207,3 +207,35 @@ it.each(['BEGIN', 'COMMIT'])('an iterator that is open at %s reads all its rows,
   })
   expect(reply).toEqual([1, 2, 3, 3])
 })
+
+describe('a virtual table that is gone does not fail the next checkpoint', () => {
+  const FAILS = 'DELETE FROM absent'
+  const FILL = "INSERT INTO s VALUES ('red hat'); SAVEPOINT flush; RELEASE flush;"
+
+  it.each(['fts3', 'fts4', 'fts5'])('after a migration with %s has failed twice', (module) => {
+    const machine = opened()
+    for (const _ of [1, 2])
+      expect(
+        machine.run(`CREATE VIRTUAL TABLE IF NOT EXISTS s USING ${module} (v); INSERT INTO s VALUES ('red'); ${FAILS}`).message,
+      ).toMatch('absent')
+    machine.save()
+    expect(machine.query("SELECT count(*) FROM sqlite_schema WHERE name GLOB 's*' AND name NOT GLOB 'sqlite*'")).toEqual([0])
+  })
+
+  it.each(['fts3', 'fts4'])('after a failed migration that has set automerge of %s', (module) => {
+    const machine = opened()
+    const migration = `CREATE VIRTUAL TABLE s USING ${module} (v); INSERT INTO s (s) VALUES ('automerge=4'); ${FILL.repeat(9)} ${FAILS}`
+    expect(machine.run(migration).message).toMatch('absent')
+    machine.save(2)
+    expect(machine.restart()).toBe(2)
+  })
+
+  it('after it was optimized, and then dropped', () => {
+    const machine = opened(`CREATE VIRTUAL TABLE s USING fts4 (v); ${FILL.repeat(2)}`)
+    machine.save()
+    machine.restart()
+    for (const sql of ["INSERT INTO s (s) VALUES ('optimize')", 'ANALYZE', 'DROP TABLE s']) expect(machine.run(sql)).toBeUndefined()
+    machine.save(2)
+    expect(machine.restart()).toBe(2)
+  })
+})

@@ -34,6 +34,8 @@ export interface CompiledStatement {
   readonly keyNeed?: KeyNeed
   readonly writesVirtualTable?: boolean
   readonly createsVirtualTable?: boolean
+  /** The virtual table to which it gives a special command, such as 'optimize'. */
+  readonly commandedTable?: string | undefined
   /** Whether it may take room that the digest does not count as rows. */
   readonly grows?: boolean
   /** Whether it `grows` only by its text, because its object exists. */

@@ -14,6 +14,7 @@ import {
   withoutRollbacks,
 } from '../logic/sql-text.ts'
 import { changeColumn, planColumnChange } from './alter-column.ts'
+import { isSpecialCommand } from './automerge.ts'
 import type { ChangeDigest } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, Footprint, StatementCompiler } from './compiler.ts'
@@ -169,6 +170,7 @@ export class StatementPreparer {
       grows: writesVirtualTable ? !/^DELETE|'delete'/i.test(text) : fillsNewObject(scanned),
       createsNothing: scope.room !== undefined && this.#createsNothing(text),
       createsVirtualTable: compiled.createsVirtualTable,
+      commandedTable: compiled.commandedTable,
       drops: !actions.isDisjointFrom(DROPS),
       changesStatistics: /^ANALYZE/i.test(text) || written.keys().some((table) => table.startsWith('sqlite_stat')),
       pure: kind === 'write' || kind === 'schema' ? this.#functions.pureCallsOf(text) : undefined,
@@ -201,7 +203,8 @@ export class StatementPreparer {
     scope: CommandScope,
     text: string,
     kind: StatementKind,
-  ): CompiledStatement & Footprint & { writesVirtualTable: boolean; createsVirtualTable: boolean; virtual: string[] } {
+  ): CompiledStatement &
+    Footprint & { writesVirtualTable: boolean; createsVirtualTable: boolean; commandedTable: string | undefined; virtual: string[] } {
     if (kind === 'schema' && !this.#createsNothing(text)) this.forgetSchema(scope)
     this.#replacing(() => this.#functions.expect(withoutParameters(text, scope.traits), kind === 'schema'))
     const compiled = this.#compiler.compile(text)
@@ -209,7 +212,8 @@ export class StatementPreparer {
     const virtual = kind === 'schema' ? [] : [...compiled.written.keys()].filter((table) => this.#changes.watch(table))
     const writesVirtualTable = kind === 'write' && virtual.some((table) => compiled.written.get(table))
     const createsVirtualTable = kind === 'schema' && compiled.actions.has(sqlite.constants.SQLITE_CREATE_VTABLE)
-    return { ...compiled, kind, virtual, writesVirtualTable, createsVirtualTable }
+    const commandedTable = writesVirtualTable && isSpecialCommand(text) ? virtual[0] : undefined
+    return { ...compiled, kind, virtual, writesVirtualTable, createsVirtualTable, commandedTable }
   }
 
   /** A cached query that calls a newly replaced function must replace its others too. */

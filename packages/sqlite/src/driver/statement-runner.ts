@@ -1,6 +1,7 @@
 import type { DatabaseSync, StatementColumnMetadata, StatementSync } from 'node:sqlite'
 import { splitStatements, statementKind, type StatementKind } from '../logic/sql-text.ts'
 import type { Traits } from '../logic/traits.ts'
+import { stopAutomerge } from './automerge.ts'
 import { type ChangeDigest, parametersChecksum } from './change-digest.ts'
 import type { CommandScope } from './command-scope.ts'
 import type { CompiledStatement, StatementCompiler } from './compiler.ts'
@@ -70,8 +71,7 @@ export class StatementRunner {
         if (scope !== undefined && compiled.writesVirtualTable === true)
           scope.checksum = (scope.checksum + parametersChecksum(parameters)) | 0
         if (undoes) scope?.onUndone()
-        // SQLite tells a new virtual table of no older savepoint, so its pending changes would outlive an undo. A reloaded one is told.
-        if (compiled.createsVirtualTable === true && !this.#isIterating()) reloadSchema(this.#db)
+        if (scope !== undefined) this.#settleVirtualTable(scope, compiled)
         hasRun = true
         return result
       } finally {
@@ -140,6 +140,15 @@ export class StatementRunner {
     this.#functions.run = run
     this.#changes.onStatement()
     return this.#compiler.guarded(work)
+  }
+
+  /** Keeps a virtual table from acting on its own after its command has ended. */
+  #settleVirtualTable(scope: CommandScope, { createsVirtualTable, commandedTable }: CompiledStatement): void {
+    if (commandedTable !== undefined) stopAutomerge(this.#db, commandedTable)
+    if (createsVirtualTable !== true || this.#isIterating()) return
+    // SQLite tells a new virtual table of no older savepoint, so its pending changes would outlive an undo. A reloaded one is told.
+    scope.hasEditedSchema = true
+    reloadSchema(this.#db)
   }
 
   #afterStatement(scope: CommandScope, { kind, changesStatistics, lastIds }: CompiledStatement): void {
