@@ -14,7 +14,7 @@ const layers: Record<string, readonly string[]> = {
   collections: ['core', 'discovery', 'raft'],
   inspect: ['core', 'discovery', 'streams', 'functions', 'raft', 'collections'],
   adapters: ['core', 'streams', 'collections'],
-  sqlite: ['core', 'raft'],
+  sqlite: ['core', 'functions', 'raft'],
   tee: ['core'],
   'tee-image': ['core', 'tee'],
   node: ['core', 'libp2p', 'discovery', 'streams', 'functions', 'raft', 'collections', 'inspect', 'tee'],

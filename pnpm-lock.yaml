@@ -981,6 +981,9 @@ importers:
       '@mosaik/core':
         specifier: workspace:^
         version: link:../core
+      '@mosaik/functions':
+        specifier: workspace:^
+        version: link:../functions
       '@mosaik/raft':
         specifier: workspace:^
         version: link:../raft

@@ -19,6 +19,22 @@ export function parameterNames(sql: string): string[] {
     : []
 }
 
+/** Returns the name of each parameter by its number, up to `max`. A plain `?` has none, and neither has a number that is left out. */
+export function parameterSlots(sql: string, max: number): (string | null)[] {
+  const names = new Map<number, string>()
+  const seen = new Set<string>()
+  let count = 0
+  for (const [text] of sql.matchAll(new RegExp(String.raw`\?\d*|${PARAMETER_OR_SKIPPED.source}`, 'g'))) {
+    if (!/^[?:@$#]/.test(text) || seen.has(text)) continue
+    const number = /^\?\d/.test(text) ? Number(text.slice(1)) : count + 1
+    count = Math.max(count, number)
+    if (text === '?') continue
+    seen.add(text)
+    if (!names.has(number)) names.set(number, text)
+  }
+  return Array.from({ length: Math.min(count, max) }, (_, i) => names.get(i + 1) ?? null)
+}
+
 /**
  * Blanks out comments, strings and quoted names, so that patterns find only keywords. Every position stays the same. A text that may
  * have parameters goes through `withoutParameters` first.

@@ -1,0 +1,62 @@
+import { withoutContext } from '@mosaik/core/internal'
+import type { Functions } from '@mosaik/functions'
+import { SqlHandle } from '../../sql/driver/client.ts'
+import { readBaton, type StreamPlace } from '../wire/batons.ts'
+import { batonIn, type BodyKind, parseBody, requestsIn } from '../wire/requests.ts'
+import type { Reply } from '../wire/responses.ts'
+import { StreamRelay } from './relay.ts'
+import { type StreamCall, StreamTable } from './stream-table.ts'
+
+/** A node can serve a function only once, so the handlers of one client share their service. */
+const services = new WeakMap<SqlHandle, SqlService>()
+
+export function serviceOf(client: SqlHandle): SqlService {
+  const service = services.get(client) ?? withoutContext(() => new SqlService(client))
+  services.set(client, service)
+  return service
+}
+
+/** Finds the stream of an authorized request, on this node or another. */
+export class SqlService {
+  readonly #table: StreamTable
+  /** Undefined for `openTestSql`, which has no node. */
+  readonly #relay: StreamRelay | undefined
+
+  constructor(client: SqlHandle) {
+    const siblings = SqlHandle.siblingsOf(client)
+    const { functions } = Object(siblings.network) as { functions?: Functions }
+    this.#table = new StreamTable(siblings)
+    this.#relay = functions && new StreamRelay(this.#table, functions, client.group.id)
+    siblings.ending.signal.addEventListener('abort', () => this.#table.stop())
+  }
+
+  /** Rejects with the error for an HTTP status. `signal` aborts if the caller disconnects. */
+  async run(kind: BodyKind, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
+    const body = parseBody(bytes)
+    const baton = readBaton(batonIn(body))
+    const place = typeof baton.state === 'string' ? undefined : baton.state
+    // The protocol ends a stream with an HTTP error. A caller that has gone never gets the next baton.
+    const abandon = (): void => place && this.#abandon(place)
+    signal.addEventListener('abort', abandon)
+    try {
+      const call: StreamCall = { kind, requests: requestsIn(body, kind), signal }
+      return (place && (await this.#continue(place, call, bytes))) ?? (await this.#table.runNew(baton, call))
+    } catch (error) {
+      if (!signal.aborted) abandon()
+      throw error
+    }
+  }
+
+  #isHere({ peer }: StreamPlace): boolean {
+    return peer === this.#table.siblings.calls.endpoint.id
+  }
+
+  async #continue(place: StreamPlace, call: StreamCall, bytes: Uint8Array): Promise<Reply | undefined> {
+    return await (this.#isHere(place) ? this.#table.continue(place, () => call) : this.#relay?.pass(place, call.kind, bytes, call.signal))
+  }
+
+  #abandon(place: StreamPlace): void {
+    if (this.#isHere(place)) this.#table.abandon(place)
+    else this.#relay?.abandon(place)
+  }
+}

@@ -1,0 +1,100 @@
+import { hash, timingSafeEqual } from 'node:crypto'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { MosaikError } from '@mosaik/core'
+import { check } from '@mosaik/core/internal'
+import { SqlHandle } from '../sql/driver/client.ts'
+import type { SqlClient } from '../sql/types.ts'
+import { Bodies } from './driver/bodies.ts'
+import { serviceOf } from './driver/service.ts'
+import { ProtocolError } from './logic/errors.ts'
+import type { BodyKind } from './wire/requests.ts'
+import { refusalOf, type Reply } from './wire/responses.ts'
+
+/** The options of `sqlHandler`. */
+export interface SqlHandlerOptions {
+  /**
+   * The text that clients send as their `authToken`, which allows every statement: at least 16 printable ASCII characters, without
+   * spaces. With a list, each of its texts is accepted, so that a token can be replaced.
+   */
+  token: string | readonly string[]
+}
+
+const ROUTES = new Map<string, BodyKind | 'version'>([
+  ['/v2', 'version'],
+  ['/v3', 'version'],
+  ['/v2/pipeline', 'pipeline'],
+  ['/v3/pipeline', 'pipeline'],
+  ['/v3/cursor', 'cursor'],
+])
+/** Any origin is allowed, because no cookie authorizes a request. libSQL's client compares the whole content type. */
+const HEADERS = {
+  'content-type': 'application/json',
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+  'access-control-allow-origin': '*',
+}
+const PREFLIGHT = {
+  'access-control-allow-methods': 'GET, POST',
+  'access-control-allow-headers': 'authorization, *',
+  'access-control-max-age': '7200',
+}
+const EMPTY: Reply = { status: 200, body: '' }
+const NOT_FOUND = "this server has libSQL's protocol in JSON, at /v2/pipeline, /v3/pipeline and /v3/cursor; give the client a URL with http or https"
+const UNAUTHORIZED = 'the request has no valid token; give the client its authToken, or send the header "Authorization: Bearer TOKEN"'
+
+/**
+ * Returns a request handler for `node:http` or Express that serves the database of `client` with libSQL's protocol, Hrana 2 and 3
+ * in JSON. It passes other paths to `next`, or responds with 404 if there is no `next`. Throws `ERR_INVALID_OPTION`.
+ *
+ * `client` comes from `openSql` or `openTestSql`. The callers share no state with it, or with each other. A balancer in front of
+ * several handlers needs no affinity, but must not repeat a POST.
+ */
+export function sqlHandler(
+  client: SqlClient,
+  options: SqlHandlerOptions,
+): (request: IncomingMessage, response: ServerResponse, next?: () => void) => void {
+  if (!(client instanceof SqlHandle))
+    throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of sqlHandler is not a client; give the result of openSql()')
+  for (const name of Object.keys(check.options('options', options))) check.oneOf('an option of sqlHandler', name, ['token'])
+  const isAuthorized = tokenCheck(options?.token)
+  const service = serviceOf(client)
+  const { clock, logger } = SqlHandle.siblingsOf(client).calls.endpoint
+  const bodies = new Bodies(clock)
+  return (request, response, next) => {
+    const { method, url = '', headers } = request
+    const route = ROUTES.get(url.split('?', 1)[0] as string)
+    if (route === undefined && next !== undefined) return next()
+    const send = (reply: Reply, more?: Record<string, string>): void => bodies.send(request, response, reply, { ...HEADERS, ...more })
+    const refuse = (status: number, code: string, message: string, more?: Record<string, string>): void =>
+      send(refusalOf(new ProtocolError(code, message, status)), more)
+    if (route === undefined) return refuse(404, 'ERR_NOT_FOUND', NOT_FOUND)
+    if (method === 'OPTIONS') return send(EMPTY, PREFLIGHT)
+    const allowed = route === 'version' ? ['GET', 'HEAD'] : ['POST']
+    if (!allowed.includes(method ?? '')) return refuse(405, 'ERR_UNSUPPORTED', `this path takes only ${allowed[0]}`, { allow: allowed.join(', ') })
+    if (route === 'version') return send(EMPTY)
+    if (!isAuthorized(headers.authorization)) return refuse(401, 'UNAUTHORIZED', UNAUTHORIZED, { 'www-authenticate': 'Bearer' })
+    const gone = new AbortController()
+    response.on('close', () => response.writableEnded || gone.abort())
+    bodies
+      .withBody(request, (body) => service.run(route, body, gone.signal))
+      .catch(refusalOf)
+      .then((reply) => send(reply, route === 'cursor' && reply.status === 200 ? { 'content-type': 'text/plain; charset=utf-8' } : {}))
+      .catch((error: unknown) => logger.warn('the response to an SQL request is lost: %o', error))
+  }
+}
+
+/** No message has a token. Hashes have one length, so that comparing them reveals neither the length nor a prefix. */
+function tokenCheck(token: unknown): (header: string | undefined) => boolean {
+  const tokens: unknown[] = [token].flat()
+  if (tokens.length === 0 || !tokens.every((one) => typeof one === 'string' && /^[!-~]{16,}$/.test(one)))
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'token must be a text of at least 16 printable ASCII characters without spaces, or a list of such texts; make one with "openssl rand -hex 32"',
+    )
+  const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer')
+  const digests = (tokens as string[]).map(digestOf)
+  return (header = '') => {
+    const given = digestOf(/^Bearer +(\S+)$/i.exec(header)?.[1] ?? '')
+    return digests.filter((digest) => timingSafeEqual(digest, given)).length > 0
+  }
+}

@@ -1,0 +1,24 @@
+/** An error that only the HTTP interface has. `status` applies if it fails the whole request. */
+export class ProtocolError extends Error {
+  readonly code: string
+  readonly status: number
+
+  constructor(code: string, message: string, status = 400) {
+    super(message)
+    this.code = code
+    this.status = status
+  }
+}
+
+export interface ErrorFields {
+  readonly message: string
+  readonly code: string
+  readonly extended_code: string
+}
+
+/** Clients put the code before the message themselves. The client of `openSql` refuses arguments with JavaScript's own errors. */
+export function errorFields(error: Error): ErrorFields {
+  const otherwise = error instanceof TypeError || error instanceof RangeError ? 'ARGS_INVALID' : 'INTERNAL_ERROR'
+  const { code = otherwise, extendedCode = code, message } = error as Error & { code?: string; extendedCode?: string }
+  return { message: message.startsWith(`${code}: `) ? message.slice(code.length + 2) : message, code, extended_code: extendedCode }
+}

@@ -1,0 +1,126 @@
+/** Writes the JSON of responses. Each result becomes text as soon as its statement has run, so that its size is known. */
+import type { SqlResultSet, SqlValue } from '../../sql/types.ts'
+import { errorFields, ProtocolError } from '../logic/errors.ts'
+import type { BodyKind } from './requests.ts'
+
+const MAX_RESULTS_BYTES = 16 * 2 ** 20
+/** Bytes around a row. */
+const ROW_FRAME = { pipeline: ','.length, cursor: '{"type":"row","row":}\n'.length }
+/** Characters of a message in a response that has reached its limit. */
+const SHORT_MESSAGE = 100
+
+export interface Reply {
+  readonly status: number
+  readonly body: string | Uint8Array
+}
+
+/** The JSON of a result's parts. `counts` has two fields without their braces. */
+interface ResultParts {
+  readonly cols: string
+  readonly rows: readonly string[]
+  readonly counts: string
+}
+
+/** What a step has given. It is undefined if the step was skipped. */
+export type StepJson = ResultParts | { readonly error: string } | undefined
+
+export const tooLarge = (limit: string): ProtocolError =>
+  new ProtocolError('RESPONSE_TOO_LARGE', `the statement has run, but the results exceed ${limit}; read fewer rows at a time`)
+
+export const columnsJson = (names: readonly string[], types: readonly string[]): string =>
+  JSON.stringify(names.map((name, i) => ({ name, decltype: types[i] === '' ? null : types[i] })))
+
+/** Go's client reads a blob with padding as NULL. */
+function valueJson(value: SqlValue): string {
+  if (value === null) return '{"type":"null"}'
+  if (typeof value === 'bigint') return `{"type":"integer","value":"${value}"}`
+  if (typeof value === 'object') return `{"type":"blob","base64":"${Buffer.from(value).toString('base64').replace(/={1,2}$/, '')}"}`
+  return `{"type":"${typeof value === 'number' ? 'float' : 'text'}","value":${JSON.stringify(value)}}`
+}
+
+const lengthOf = (value: SqlValue): number => (typeof value === 'string' ? value.length : value instanceof ArrayBuffer ? value.byteLength : 0)
+
+/** Encodes the results and errors of one response, within its limit. */
+export class ResultEncoder {
+  readonly #rowFrame: number
+  #left = MAX_RESULTS_BYTES
+
+  constructor(kind: BodyKind) {
+    this.#rowFrame = ROW_FRAME[kind]
+  }
+
+  /** Counts a text, or throws `RESPONSE_TOO_LARGE`. */
+  counted(json: string, frame = 0): string {
+    const bytes = Buffer.byteLength(json) + frame
+    this.#checkRoom(bytes)
+    this.#left -= bytes
+    return json
+  }
+
+  /** A result without columns always fits, so that a write or a COMMIT is reported as it was. */
+  result({ columns, columnTypes, rows, rowsAffected, lastInsertRowid }: SqlResultSet, wantsRows: boolean): StepJson {
+    const counts = `"affected_row_count":${rowsAffected},"last_insert_rowid":${lastInsertRowid === undefined ? null : `"${lastInsertRowid}"`}`
+    if (columns.length === 0) return { cols: '[]', rows: [], counts }
+    const left = this.#left
+    try {
+      const cols = this.counted(columnsJson(columns, columnTypes))
+      return { cols, rows: wantsRows ? rows.map((row) => this.#row(Array.from(row))) : [], counts }
+    } catch (error) {
+      this.#left = left
+      return this.error(error as Error)
+    }
+  }
+
+  error(error: Error): { readonly error: string } {
+    const fields = errorFields(error)
+    if (fields.message.length > SHORT_MESSAGE) this.#left -= Buffer.byteLength(fields.message)
+    return { error: JSON.stringify(this.#left < 0 ? { ...fields, message: fields.message.slice(0, SHORT_MESSAGE).toWellFormed() } : fields) }
+  }
+
+  #row(values: readonly SqlValue[]): string {
+    this.#checkRoom(values.reduce<number>((sum, value) => sum + lengthOf(value), 0))
+    return this.counted(`[${values.map(valueJson).join(',')}]`, this.#rowFrame)
+  }
+
+  #checkRoom(bytes: number): void {
+    if (bytes > this.#left) throw tooLarge('16 MiB of JSON')
+  }
+}
+
+const resultJson = ({ cols, rows, counts }: ResultParts): string => `{"cols":${cols},"rows":[${rows.join(',')}],${counts}}`
+
+export const okJson = (type: string, fields = ''): string => `{"type":"ok","response":{"type":"${type}"${fields === '' ? '' : ','}${fields}}}`
+
+export const failedJson = ({ error }: { readonly error: string }): string => `{"type":"error","error":${error}}`
+
+export const executeJson = (step: NonNullable<StepJson>): string =>
+  'error' in step ? failedJson(step) : okJson('execute', `"result":${resultJson(step)}`)
+
+export function batchJson(steps: readonly StepJson[]): string {
+  const results = steps.map((step) => (step === undefined || 'error' in step ? 'null' : resultJson(step)))
+  const errors = steps.map((step) => (step !== undefined && 'error' in step ? step.error : 'null'))
+  return okJson('batch', `"result":{"step_results":[${results.join(',')}],"step_errors":[${errors.join(',')}]}`)
+}
+
+/** Returns the lines of a cursor after its first one. */
+export function cursorJson(steps: readonly StepJson[]): string {
+  const lines = steps.flatMap((step, i) => {
+    if (step === undefined) return []
+    if ('error' in step) return [`{"type":"step_error","step":${i},"error":${step.error}}`]
+    const rows = step.rows.map((row) => `{"type":"row","row":${row}}`)
+    return [`{"type":"step_begin","step":${i},"cols":${step.cols}}`, ...rows, `{"type":"step_end",${step.counts}}`]
+  })
+  return [...lines, '{"type":"replication_index","replication_index":null}'].join('\n')
+}
+
+/** `base_url` is always null, because clients would keep that address after its process has died. */
+export function replyOf(kind: BodyKind, baton: string | null, results: readonly string[]): Reply {
+  const start = `{"baton":${JSON.stringify(baton)},"base_url":null`
+  return { status: 200, body: kind === 'cursor' ? `${start}}\n${results.join('')}\n` : `${start},"results":[${results.join(',')}]}` }
+}
+
+/** Go's client reads `error`, and the others `message`. */
+export function refusalOf(error: Error): Reply {
+  const fields = errorFields(error)
+  return { status: error instanceof ProtocolError ? error.status : 500, body: JSON.stringify({ ...fields, error: fields.message }) }
+}
