@@ -1000,6 +1000,12 @@ importers:
       drizzle-orm:
         specifier: 'catalog:'
         version: 0.45.4(@libsql/client@0.18.0)(@opentelemetry/api@1.10.0)(@types/pg@8.23.1)(kysely@0.29.10)(pg@8.23.1)
+      express:
+        specifier: 'catalog:'
+        version: 5.3.0(supports-color@10.2.2)
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
       kysely:
         specifier: 'catalog:'
         version: 0.29.10

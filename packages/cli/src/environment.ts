@@ -22,7 +22,7 @@ const SHARED: ReadonlySet<string> = new Set([
   'context',
 ])
 
-/** Variables that the library reads by itself, or that `mosaik locks` sets. A program need not have a flag for them. */
+/** Variables that the library reads by itself, that `mosaik locks` sets, or that `mosaik serve` reads. A program need not have a flag for them. */
 export const LIBRARY_VARIABLES: readonly string[] = [
   'MOSAIK_REPLICAS',
   'MOSAIK_QUORUM',
@@ -35,6 +35,7 @@ export const LIBRARY_VARIABLES: readonly string[] = [
   'MOSAIK_MACHINE_DIR',
   'MOSAIK_DATA_DIR',
   'MOSAIK_LOCK_TOKEN',
+  'MOSAIK_SQL_TOKEN',
 ]
 
 /**

@@ -1,4 +1,4 @@
-import { hash, timingSafeEqual } from 'node:crypto'
+// oxlint-disable-next-line no-restricted-imports -- these are only types; the program owns the server
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
@@ -6,6 +6,7 @@ import { SqlHandle } from '../sql/driver/client.ts'
 import type { SqlClient } from '../sql/types.ts'
 import { Bodies } from './driver/bodies.ts'
 import { serviceOf } from './driver/service.ts'
+import { bearerCheck, checkedTokens } from './driver/tokens.ts'
 import { ProtocolError } from './logic/errors.ts'
 import type { BodyKind } from './wire/requests.ts'
 import { refusalOf, type Reply } from './wire/responses.ts'
@@ -13,8 +14,8 @@ import { refusalOf, type Reply } from './wire/responses.ts'
 /** The options of `sqlHandler`. */
 export interface SqlHandlerOptions {
   /**
-   * The text that clients send as their `authToken`, which allows every statement: at least 16 printable ASCII characters, without
-   * spaces. With a list, each of its texts is accepted, so that a token can be replaced.
+   * The text that clients send as their `authToken`, which allows every statement: at least 16 printable ASCII characters.
+   * With a list, each of its texts is accepted, so that a token can be replaced.
    */
   token: string | readonly string[]
 }
@@ -39,7 +40,8 @@ const PREFLIGHT = {
   'access-control-max-age': '7200',
 }
 const EMPTY: Reply = { status: 200, body: '' }
-const NOT_FOUND = "this server has libSQL's protocol in JSON, at /v2/pipeline, /v3/pipeline and /v3/cursor; give the client a URL with http or https"
+const NOT_FOUND =
+  "this server has libSQL's protocol in JSON, at /v2/pipeline, /v3/pipeline and /v3/cursor; give the client a URL with http or https"
 const UNAUTHORIZED = 'the request has no valid token; give the client its authToken, or send the header "Authorization: Bearer TOKEN"'
 
 /**
@@ -56,7 +58,7 @@ export function sqlHandler(
   if (!(client instanceof SqlHandle))
     throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of sqlHandler is not a client; give the result of openSql()')
   for (const name of Object.keys(check.options('options', options))) check.oneOf('an option of sqlHandler', name, ['token'])
-  const isAuthorized = tokenCheck(options?.token)
+  const isAuthorized = bearerCheck(checkedTokens('token', options?.token))
   const service = serviceOf(client)
   const { clock, logger } = SqlHandle.siblingsOf(client).calls.endpoint
   const bodies = new Bodies(clock)
@@ -70,7 +72,8 @@ export function sqlHandler(
     if (route === undefined) return refuse(404, 'ERR_NOT_FOUND', NOT_FOUND)
     if (method === 'OPTIONS') return send(EMPTY, PREFLIGHT)
     const allowed = route === 'version' ? ['GET', 'HEAD'] : ['POST']
-    if (!allowed.includes(method ?? '')) return refuse(405, 'ERR_UNSUPPORTED', `this path takes only ${allowed[0]}`, { allow: allowed.join(', ') })
+    if (!allowed.includes(method ?? ''))
+      return refuse(405, 'ERR_UNSUPPORTED', `this path takes only ${allowed[0]}`, { allow: allowed.join(', ') })
     if (route === 'version') return send(EMPTY)
     if (!isAuthorized(headers.authorization)) return refuse(401, 'UNAUTHORIZED', UNAUTHORIZED, { 'www-authenticate': 'Bearer' })
     const gone = new AbortController()
@@ -80,21 +83,5 @@ export function sqlHandler(
       .catch(refusalOf)
       .then((reply) => send(reply, route === 'cursor' && reply.status === 200 ? { 'content-type': 'text/plain; charset=utf-8' } : {}))
       .catch((error: unknown) => logger.warn('the response to an SQL request is lost: %o', error))
-  }
-}
-
-/** No message has a token. Hashes have one length, so that comparing them reveals neither the length nor a prefix. */
-function tokenCheck(token: unknown): (header: string | undefined) => boolean {
-  const tokens: unknown[] = [token].flat()
-  if (tokens.length === 0 || !tokens.every((one) => typeof one === 'string' && /^[!-~]{16,}$/.test(one)))
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      'token must be a text of at least 16 printable ASCII characters without spaces, or a list of such texts; make one with "openssl rand -hex 32"',
-    )
-  const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer')
-  const digests = (tokens as string[]).map(digestOf)
-  return (header = '') => {
-    const given = digestOf(/^Bearer +(\S+)$/i.exec(header)?.[1] ?? '')
-    return digests.filter((digest) => timingSafeEqual(digest, given)).length > 0
   }
 }

@@ -3,5 +3,6 @@
  *
  * @module
  */
+export { checkedTokens } from '../http/driver/tokens.ts'
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
 export { QUERY } from '../logic/traits.ts'

@@ -1,4 +1,5 @@
 /** Reads requests and writes responses within limits of size, time and memory. */
+// oxlint-disable-next-line no-restricted-imports -- these are only types; the program owns the server
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@mosaik/core'
 import { ProtocolError } from '../logic/errors.ts'

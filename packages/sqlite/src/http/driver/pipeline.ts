@@ -63,9 +63,12 @@ async function runSequence(stream: SqlStream, script: string): Promise<void> {
   const texts = splitStatements(script)
   if (texts.length > MAX_STEPS)
     throw new SqlError(RESULT_CODES.TOOBIG, `the sequence has ${texts.length} statements, and the limit is ${MAX_STEPS}; split it`)
-  const steps = texts.map(
-    (source, i): GivenStep => ({ source, args: [], wantsRows: false, condition: i === 0 ? undefined : { type: 'ok', step: i - 1 } }),
-  )
+  const steps = texts.map((source, i): GivenStep => ({
+    source,
+    args: [],
+    wantsRows: false,
+    condition: i === 0 ? undefined : { type: 'ok', step: i - 1 },
+  }))
   let failure: Error | undefined
   await runBatch(stream, steps, (_, outcome) => {
     if (Error.isError(outcome)) failure = outcome

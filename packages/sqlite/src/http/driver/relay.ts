@@ -51,11 +51,14 @@ export class StreamRelay {
         () => ending.abort(new Error('the node has left')),
         () => {}, // the call has ended
       )
-      const pieces = await Array.fromAsync(this.#caller.call([batonText({ state: place, areKeysOff: false }), kind, body], { peer, signal: within }))
+      const passed: Passed = [batonText({ state: place, areKeysOff: false }), kind, body]
+      const pieces: Uint8Array[] = []
+      for await (const piece of this.#caller.call(passed, { peer, signal: within })) pieces.push(piece)
       return pieces.length === 0 ? undefined : { status: 200, body: Buffer.concat(pieces) }
     } catch (error) {
       if (!isSent || NOT_RUN.includes((error as MosaikError).code)) return undefined
-      if (MosaikError.is(error, 'ERR_TOO_LARGE')) throw new ProtocolError('SQLITE_TOOBIG', 'the body and its baton exceed 16 MiB; split it', 413)
+      if (MosaikError.is(error, 'ERR_TOO_LARGE'))
+        throw new ProtocolError('SQLITE_TOOBIG', 'the body and its baton exceed 16 MiB; split it', 413)
       const message = `the node ${peer} was lost with the stream (${(error as Error).message}); read whether the request has run`
       throw new ProtocolError('ERR_UNKNOWN', message, 502)
     } finally {
@@ -75,7 +78,10 @@ export class StreamRelay {
 
   async #appears(peer: PeerId, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#table.siblings.calls.endpoint
-    return await Promise.race([this.#untilListed(peer, true, signal).then(() => true), sleep(clock, GRACE_MS, { signal }).then(() => false)])
+    return await Promise.race([
+      this.#untilListed(peer, true, signal).then(() => true),
+      sleep(clock, GRACE_MS, { signal }).then(() => false),
+    ])
   }
 
   /** A call with `peer` would wait for that peer until its deadline. */

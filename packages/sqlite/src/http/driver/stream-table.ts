@@ -88,7 +88,8 @@ export class StreamTable implements StreamHost {
     const { id: peer, clock, prng, logger } = this.siblings.calls.endpoint
     const characters = stream.texts.values().reduce((sum, text) => sum + text.length, 0)
     const isCrowded =
-      (stream.isAutocommit && last === undefined && this.#held.size >= MAX_HELD.streams) || this.#characters + characters > MAX_HELD.characters
+      (stream.isAutocommit && last === undefined && this.#held.size >= MAX_HELD.streams) ||
+      this.#characters + characters > MAX_HELD.characters
     if (isCrowded) warnOnce(logger, CROWDED)
     if (isCrowded || this.isStopping) {
       stream.lose()

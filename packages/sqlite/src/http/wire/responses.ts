@@ -34,11 +34,15 @@ export const columnsJson = (names: readonly string[], types: readonly string[]):
 function valueJson(value: SqlValue): string {
   if (value === null) return '{"type":"null"}'
   if (typeof value === 'bigint') return `{"type":"integer","value":"${value}"}`
-  if (typeof value === 'object') return `{"type":"blob","base64":"${Buffer.from(value).toString('base64').replace(/={1,2}$/, '')}"}`
+  if (typeof value === 'object')
+    return `{"type":"blob","base64":"${Buffer.from(value)
+      .toString('base64')
+      .replace(/={1,2}$/, '')}"}`
   return `{"type":"${typeof value === 'number' ? 'float' : 'text'}","value":${JSON.stringify(value)}}`
 }
 
-const lengthOf = (value: SqlValue): number => (typeof value === 'string' ? value.length : value instanceof ArrayBuffer ? value.byteLength : 0)
+const lengthOf = (value: SqlValue): number =>
+  typeof value === 'string' ? value.length : value instanceof ArrayBuffer ? value.byteLength : 0
 
 /** Encodes the results and errors of one response, within its limit. */
 export class ResultEncoder {
@@ -74,7 +78,9 @@ export class ResultEncoder {
   error(error: Error): { readonly error: string } {
     const fields = errorFields(error)
     if (fields.message.length > SHORT_MESSAGE) this.#left -= Buffer.byteLength(fields.message)
-    return { error: JSON.stringify(this.#left < 0 ? { ...fields, message: fields.message.slice(0, SHORT_MESSAGE).toWellFormed() } : fields) }
+    return {
+      error: JSON.stringify(this.#left < 0 ? { ...fields, message: fields.message.slice(0, SHORT_MESSAGE).toWellFormed() } : fields),
+    }
   }
 
   #row(values: readonly SqlValue[]): string {
@@ -89,7 +95,8 @@ export class ResultEncoder {
 
 const resultJson = ({ cols, rows, counts }: ResultParts): string => `{"cols":${cols},"rows":[${rows.join(',')}],${counts}}`
 
-export const okJson = (type: string, fields = ''): string => `{"type":"ok","response":{"type":"${type}"${fields === '' ? '' : ','}${fields}}}`
+export const okJson = (type: string, fields = ''): string =>
+  `{"type":"ok","response":{"type":"${type}"${fields === '' ? '' : ','}${fields}}}`
 
 export const failedJson = ({ error }: { readonly error: string }): string => `{"type":"error","error":${error}}`
 

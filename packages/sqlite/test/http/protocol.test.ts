@@ -1,0 +1,288 @@
+import { describe, expect, it } from 'vitest'
+import { sqlHandler } from '../../src/http/index.ts'
+import { openTestSql } from '../../src/testing/index.ts'
+import { column } from '../sql/pods.ts'
+import { batch, begin, chain, execute, ok, post, streamOn, token } from './support.ts'
+
+const AUTOCOMMIT = { type: 'get_autocommit' }
+const OFF = 'PRAGMA foreign_keys=off'
+const MIB = 2 ** 20
+
+async function start() {
+  const client = openTestSql({ intMode: 'string' })
+  await client.executeMultiple(`CREATE TABLE t (v UNIQUE); CREATE TABLE parents (id INTEGER PRIMARY KEY); INSERT INTO parents VALUES (1);
+    CREATE TABLE children (parent REFERENCES parents ON DELETE CASCADE); INSERT INTO children VALUES (1)`)
+  const handler = sqlHandler(client, { token: ['the token before this one', token] })
+  return { client, handler, stream: streamOn(handler) }
+}
+
+describe('access', () => {
+  it.each([undefined, '', 'fifteen letters', [], [token, 'short'], `${token}\n`, 7])('refuses the token %j without showing it', (given) => {
+    const create = () => sqlHandler(openTestSql(), { token: given as string })
+    expect(create).toThrow(/^token must be one or more texts of at least 16 printable ASCII characters[^]*rand -hex 32"$/)
+  })
+
+  it('refuses another client, and an unknown option', () => {
+    expect(() => sqlHandler({} as never, { token })).toThrow(/not a client/)
+    expect(() => sqlHandler(openTestSql(), { token, readOnly: true } as never)).toThrow(/readOnly/)
+  })
+
+  it.each([undefined, 'Bearer', `Bearer ${token}x`, `Basic ${token}`, token])('refuses %j before the body', async (authorization) => {
+    const { request, done } = begin((await start()).handler, '/v2/pipeline', { authorization })
+    const { status, text } = await done
+    request.end()
+    expect(status).toBe(401)
+    expect(JSON.parse(text)).toMatchObject({ code: 'UNAUTHORIZED', error: JSON.parse(text).message })
+    expect(text).not.toContain(token)
+  })
+
+  it('answers each path and method', async () => {
+    const { handler } = await start()
+    const ask = async (method: string, url: string, authorization?: string) => {
+      const { request, done } = begin(handler, url, { authorization }, method)
+      request.end('{"requests":[]}')
+      return await done
+    }
+    expect(await ask('POST', '/v2/pipeline?x', 'bearer the token before this one')).toMatchObject({ status: 200 })
+    for (const url of ['/v2', '/v3']) expect(await ask('GET', url)).toMatchObject({ status: 200 })
+    for (const url of ['/', '/v1', '/v3-protobuf', '/dump']) expect(await ask('GET', url)).toMatchObject({ status: 404 })
+    expect(await ask('GET', '/v3/cursor')).toMatchObject({ status: 405, headers: { allow: 'POST' } })
+    expect((await ask('OPTIONS', '/v3/pipeline')).headers).toMatchObject({
+      'access-control-allow-origin': '*',
+      'access-control-allow-headers': 'authorization, *',
+    })
+  })
+})
+
+describe('statements', () => {
+  it('keep the type of each value', async () => {
+    const values = [
+      { type: 'null' },
+      { type: 'integer', value: '-9223372036854775808' },
+      { type: 'float', value: 2 },
+      { type: 'text', value: '"żółw"\n' },
+      { type: 'blob', base64: 'AP8BAg' },
+    ]
+    const args = [...values, { type: 'blob', base64: 'AA==' }]
+    const { results } = await post((await start()).handler, { requests: [execute('SELECT ?, ?, ?, ?, ?, ?, 1e999', { args })] })
+    expect(results[0].response.result.rows).toEqual([[...values, { type: 'blob', base64: 'AA' }, { type: 'float', value: null }]])
+  })
+
+  it('report their counts and errors, and a failure stops no later request', async () => {
+    const insert = execute('INSERT INTO t VALUES (:v) RETURNING v', {
+      named_args: [{ name: 'v', value: { type: 'text', value: 'a' } }],
+      want_rows: false,
+    })
+    const requests = [insert, insert, execute('SELECT :missing', { named_args: insert.stmt.named_args }), { type: 'close' }, insert]
+    const { baton, base_url: base, results } = await post((await start()).handler, { requests })
+    expect([baton, base]).toEqual([null, null])
+    expect(results).toMatchObject([
+      { response: { result: { cols: [{ name: 'v', decltype: null }], rows: [], affected_row_count: 1, last_insert_rowid: '1' } } },
+      { error: { message: 'UNIQUE constraint failed: t.v', code: 'SQLITE_CONSTRAINT', extended_code: 'SQLITE_CONSTRAINT_UNIQUE' } },
+      { error: { code: 'ARGS_INVALID' } },
+      { response: { type: 'close' } },
+      { error: { code: 'STREAM_CLOSED' } },
+    ])
+  })
+
+  it('come as lines from a cursor', async () => {
+    const steps = [...chain('SELECT 1 AS one', 'SELECT * FROM missing', 'SELECT 2')]
+    const reply = await post((await start()).handler, { baton: null, batch: { steps } }, '/v3/cursor')
+    expect(reply.baton).not.toBeNull()
+    expect(reply.entries).toMatchObject([
+      { type: 'step_begin', step: 0, cols: [{ name: 'one' }] },
+      { type: 'row', row: [{ type: 'integer', value: '1' }] },
+      { type: 'step_end', affected_row_count: 0, last_insert_rowid: null },
+      { type: 'step_error', step: 1, error: { code: 'SQLITE_ERROR' } },
+      { type: 'replication_index' },
+    ])
+  })
+
+  it('are described without running, on the schema of their transaction', async () => {
+    const { client, stream } = await start()
+    const about = (sql: string) => ({ type: 'describe', sql })
+    const insert = about("INSERT INTO parents SELECT ? + :a + ?5 + :a + length('?') + ? RETURNING id")
+    expect(await stream.send(insert, about('EXPLAIN SELECT 1'), about('SELECT * FROM drafts'), about('DROP TABLE children'))).toMatchObject(
+      [
+        {
+          params: [null, ':a', null, null, '?5', null].map((name) => ({ name })),
+          cols: [{ name: 'id' }],
+          is_explain: false,
+          is_readonly: false,
+        },
+        { is_explain: true, is_readonly: true },
+        'SQLITE_ERROR',
+        { cols: [], is_readonly: false },
+      ],
+    )
+    await stream.send('BEGIN', 'CREATE TABLE drafts (text TEXT)')
+    const inTransaction = await stream.send(about('SELECT * FROM drafts'), about('DELETE FROM children'), about('SELECT x'), 'COMMIT')
+    expect(inTransaction).toMatchObject([{ cols: [{ name: 'text', decltype: 'TEXT' }] }, { cols: [] }, 'SQLITE_ERROR', 'ok'])
+    expect(await column(client, 'SELECT count(*) FROM children UNION ALL SELECT count(*) FROM parents')).toEqual(['1', '1'])
+  })
+
+  it('can be stored in their stream alone, up to a limit', async () => {
+    const { handler, stream } = await start()
+    const store = (id: number) => ({ type: 'store_sql', sql_id: id, sql: `SELECT ${id}` })
+    const stored = { type: 'execute', stmt: { sql_id: 7 } }
+    const outcomes = await stream.send(...Array.from({ length: 257 }, (_, id) => store(id)))
+    expect(outcomes.slice(-2)).toEqual(['ok', 'SQL_STORE_TOO_MANY'])
+    expect(await streamOn(handler).send(stored)).toEqual(['SQL_NOT_FOUND'])
+    expect(await stream.send(stored, store(7), { type: 'close_sql', sql_id: 7 }, stored, { type: 'close' })).toEqual([
+      ['7'],
+      'SQL_ID_IN_USE',
+      'ok',
+      'SQL_NOT_FOUND',
+      'ok',
+    ])
+  })
+})
+
+describe('units', () => {
+  it('a failed transaction in one batch blames its step, and leaves the stream lost until ROLLBACK', async () => {
+    const { client, stream } = await start()
+    const steps = chain('BEGIN', 'INSERT INTO t VALUES (1)', 'INSERT INTO t VALUES (1)', 'SELECT 1', 'COMMIT')
+    expect(await stream.send(batch(steps))).toEqual([['ok', 'ok', 'SQLITE_CONSTRAINT', null, null]])
+    expect(await stream.send('INSERT INTO t VALUES (2)', AUTOCOMMIT, 'ROLLBACK', AUTOCOMMIT)).toEqual(['SQLITE_BUSY', false, 'ok', true])
+    expect(await stream.send(batch(chain('BEGIN TRANSACTION READONLY', 'DELETE FROM t', 'COMMIT')), 'ROLLBACK')).toEqual([
+      ['ok', 'SQLITE_READONLY', null],
+      'ok',
+    ])
+    expect(await column(client, 'SELECT v FROM t')).toEqual([])
+  })
+
+  it('reads in one batch do not wait for a transaction', async () => {
+    const { client, stream } = await start()
+    using _ = await client.transaction()
+    expect(await stream.send(batch(chain('BEGIN', 'SELECT 1', 'COMMIT')))).toEqual([['ok', 'ok', 'ok']])
+  })
+
+  it('steps that do not need each other continue after an error, as does a sequence up to it', async () => {
+    const { client, stream } = await start()
+    const steps = ['BEGIN', 'INSERT INTO t VALUES (1)', 'INSERT INTO t VALUES (1)', 'COMMIT'].map((sql) => ({ stmt: { sql } }))
+    const sequence = { type: 'sequence', sql: 'INSERT INTO t VALUES (2); INSERT INTO t VALUES (2); INSERT INTO t VALUES (3)' }
+    expect(await stream.send(batch(steps), sequence)).toEqual([['ok', 'ok', 'SQLITE_CONSTRAINT', 'ok'], 'SQLITE_CONSTRAINT'])
+    expect(await column(client, 'SELECT v FROM t')).toEqual(['1', '2'])
+  })
+
+  const migration = (...texts: string[]) => {
+    const steps = [...chain(OFF, 'BEGIN', ...texts, 'COMMIT')]
+    const rollback = { stmt: { sql: 'ROLLBACK' }, condition: { type: 'not', cond: ok(steps.length - 1) } }
+    return batch([...steps, rollback, { stmt: { sql: 'PRAGMA foreign_keys=on' } }])
+  }
+
+  it('a migration that was undone runs again, whatever others have read', async () => {
+    const { client, handler, stream } = await start()
+    await streamOn(handler).send('SELECT 1')
+    for (const sql of ['CREATE TABLE u (v)', 'DROP TABLE u', 'CREATE TABLE u (v)'])
+      expect(await stream.send(migration(sql), 'PRAGMA foreign_keys')).toEqual([['ok', 'ok', 'ok', 'ok', null, 'ok'], ['1']])
+    expect(await column(client, 'SELECT count(*) FROM u')).toEqual(['0'])
+  })
+
+  it('a failed migration blames its step, or else COMMIT', async () => {
+    const { client, stream } = await start()
+    expect(
+      await stream.send(migration('DELETE FROM children; SELECT 1', 'SELECT x', 'SELECT 1'), migration('DELETE FROM parents')),
+    ).toEqual([
+      ['ok', 'ok', 'ok', 'SQLITE_ERROR', null, null, 'ok', 'ok'],
+      ['ok', 'ok', 'ok', 'SQLITE_CONSTRAINT', 'ok', 'ok'],
+    ])
+    expect(await column(client, 'SELECT count(*) FROM children JOIN parents')).toEqual(['1'])
+  })
+
+  it('a migration says that it has dropped large results', async () => {
+    const { stream } = await start()
+    expect(await stream.send(migration('INSERT INTO t VALUES (zeroblob(70000)) RETURNING v'), 'SELECT count(*) FROM t')).toEqual([
+      ['ok', 'ok', 'RESPONSE_TOO_LARGE', 'ok', null, 'ok'],
+      ['1'],
+    ])
+  })
+
+  it('steps with the keys off that leave their transaction open commit nothing', async () => {
+    const { client, stream } = await start()
+    expect(await stream.send(batch(chain(OFF, 'BEGIN', 'INSERT INTO t VALUES (1)')), 'ROLLBACK')).toEqual([['ok', 'ok', 'ok'], 'ok'])
+    expect(await column(client, 'SELECT v FROM t')).toEqual([])
+  })
+})
+
+describe('foreign keys', () => {
+  it('are off for one stream, also on another handler and after it was lost', async () => {
+    const { client, handler, stream } = await start()
+    await stream.send(batch(chain(OFF, 'INSERT INTO t VALUES (1)')))
+    const orphan = 'INSERT INTO children VALUES (9)'
+    expect(await streamOn(handler).send(orphan)).toEqual(['SQLITE_CONSTRAINT'])
+    await expect(client.execute(orphan)).rejects.toThrow(/FOREIGN KEY/)
+    expect(await stream.send(orphan, 'BEGIN', orphan, 'PRAGMA foreign_keys=on')).toEqual(['ok', 'ok', 'ok', 'ok'])
+    const other = streamOn(sqlHandler(client, { token }))
+    other.baton = stream.baton
+    expect(await stream.send('SELECT 1')).toEqual([['1']])
+    expect(await other.send('SELECT 1')).toEqual(['SQLITE_BUSY'])
+    expect(await other.send('ROLLBACK', 'PRAGMA foreign_keys', 'PRAGMA foreign_keys=on', orphan)).toEqual([
+      'ok',
+      ['0'],
+      'ok',
+      'SQLITE_CONSTRAINT',
+    ])
+  })
+
+  it("ignore the setting of the handler's client", async () => {
+    const { client, stream } = await start()
+    await client.execute(OFF)
+    expect(await stream.send('INSERT INTO children VALUES (9)')).toEqual(['SQLITE_CONSTRAINT'])
+  })
+})
+
+describe('limits', () => {
+  const deep = Array.from({ length: 64 }).reduce((cond) => ({ type: 'not', cond }), { type: 'is_autocommit' })
+  it.each([
+    '{',
+    '[]',
+    Buffer.from('{"requests":[],"x":"\xff"}', 'latin1'),
+    { baton: 7, requests: [] },
+    { requests: [{ type: 'open_stream' }] },
+    { requests: [execute('SELECT 1', { sql_id: 1 })] },
+    { requests: [execute('SELECT ?', { args: [{ type: 'integer', value: '0x1' }] })] },
+    { requests: [execute('SELECT ?', { args: [{ type: 'blob', base64: 'a b' }] })] },
+    { requests: [batch([{ stmt: { sql: 'SELECT 1' }, condition: ok(0) }])] },
+    { requests: [batch([{ stmt: { sql: 'SELECT 1' }, condition: deep }])] },
+  ])('the malformed body %# gets 400', async (body) => {
+    expect(await post((await start()).handler, body)).toMatchObject({ status: 400, code: 'MALFORMED_REQUEST' })
+  })
+
+  it('a body over 16 MiB gets 413, by its header or while it arrives', async () => {
+    const { handler } = await start()
+    const announced = begin(handler, '/v2/pipeline', { 'content-length': `${16 * MIB + 1}` })
+    expect(await announced.done).toMatchObject({ status: 413 })
+    announced.request.end()
+    expect(await post(handler, Buffer.alloc(16 * MIB + 1))).toMatchObject({ status: 413, code: 'SQLITE_TOOBIG' })
+    const requests = Array.from({ length: 262_145 }, () => AUTOCOMMIT)
+    expect(await post(handler, { requests })).toMatchObject({ status: 413 })
+  })
+
+  it('bodies that fill 128 MiB refuse further ones until they end', async () => {
+    const { handler, stream } = await start()
+    const piece = Buffer.alloc(16 * MIB)
+    const slow = Array.from({ length: 8 }, () => begin(handler))
+    for (const { request } of slow) request.write(piece)
+    expect(await stream.send('SELECT 1')).toEqual([503, 'ERR_BUSY'])
+    for (const { request } of slow) request.destroy(new Error('reset'))
+    await Promise.all(slow.map(({ done }) => done))
+    expect(await stream.send('SELECT 1')).toEqual([['1']])
+  })
+
+  it('results over 16 MiB say that their statement has run, and the steps after them run', async () => {
+    const { stream } = await start()
+    const large = `SELECT zeroblob(${7 * MIB})`
+    expect(await stream.send(batch(chain(large, large, 'INSERT INTO t VALUES (1)')), 'SELECT v FROM t')).toEqual([
+      ['ok', 'RESPONSE_TOO_LARGE', 'ok'],
+      ['1'],
+    ])
+  })
+
+  it('a batch cannot repeat a stored text beyond 64 MiB', async () => {
+    const { stream } = await start()
+    const steps = Array.from({ length: 65 }, () => ({ stmt: { sql_id: 1 } }))
+    const store = { type: 'store_sql', sql_id: 1, sql: 'SELECT 1'.padEnd(MIB) }
+    expect(await stream.send(store, batch(steps), { type: 'close' })).toEqual(['ok', 'SQLITE_TOOBIG', 'ok'])
+  })
+})

@@ -1,0 +1,184 @@
+import { defineStreamingFunction } from '@mosaik/functions'
+import { expect, it } from 'vitest'
+import { sqlHandler } from '../../src/http/index.ts'
+import { column, type Pod, withPods } from '../sql/pods.ts'
+import { begin, execute, type Handler, streamOn, token } from './support.ts'
+
+type World = Parameters<Parameters<typeof withPods>[0]>[0]
+interface Served extends World {
+  pods: [Pod, Pod, Pod, Pod]
+  handlers: [Handler, Handler, Handler, Handler]
+  /** Fails unless a write passes long before an eviction would let it. */
+  expectUnlocked(): Promise<void>
+  values(): Promise<unknown[]>
+}
+
+const INSERT = 'INSERT INTO t VALUES (1)'
+const AUTOCOMMIT = { type: 'get_autocommit' }
+
+/** Three replicas and a client, each with a handler. */
+const withHandlers = (work: (served: Served) => Promise<void>) =>
+  withPods(async (world) => {
+    const pods = (await world.start()) as Served['pods']
+    const handlers = pods.map(({ sql }) => sqlHandler(sql, { token })) as Served['handlers']
+    const { sql } = pods[2]
+    await sql.executeMultiple('CREATE TABLE t (v); CREATE TABLE probes (v)')
+    await world.wait(5_000)
+    const expectUnlocked = async () => {
+      const began = world.world.clock.monotonic()
+      await sql.execute('INSERT INTO probes VALUES (1)')
+      expect(world.world.clock.monotonic() - began).toBeLessThan(500)
+    }
+    await work({ ...world, pods, handlers, expectUnlocked, values: () => column(sql, 'SELECT v FROM t') })
+    expect(world.logged.join('\n')).not.toContain(token)
+  })
+
+it('a transaction continues on any node, also with a result that exceeds one message', () =>
+  withHandlers(async ({ handlers, values }) => {
+    for (const order of [handlers, handlers.toReversed()]) {
+      const stream = streamOn(...order)
+      for (const sql of ['BEGIN', INSERT, INSERT]) expect(await stream.send(sql)).toEqual(['ok'])
+      expect((await stream.send("SELECT printf('%.3000000c', 'x')"))[0][0]).toHaveLength(3_000_000)
+      expect(await stream.send({ type: 'describe', sql: 'SELECT v FROM t' })).toMatchObject([{ cols: [{ name: 'v' }] }])
+      expect(await stream.send('COMMIT', AUTOCOMMIT)).toEqual(['ok', true])
+    }
+    expect(await values()).toHaveLength(4)
+  }))
+
+it('a used baton rolls its transaction back, and both of its holders find the stream lost', () =>
+  withHandlers(async ({ handlers: [a, b], expectUnlocked, values }) => {
+    for (const repeater of [streamOn(a), streamOn(b)]) {
+      const stream = streamOn(a)
+      await stream.send('BEGIN')
+      repeater.baton = stream.baton
+      await stream.send(INSERT)
+      expect(await repeater.send(INSERT, AUTOCOMMIT)).toEqual(['SQLITE_BUSY', false])
+      await expectUnlocked()
+      expect(await repeater.send('BEGIN', { type: 'describe', sql: 'ROLLBACK' }, 'ROLLBACK', 'SELECT 1')).toMatchObject([
+        'SQLITE_BUSY',
+        { cols: [] },
+        'ok',
+        ['1'],
+      ])
+      expect(await stream.send('COMMIT', AUTOCOMMIT)).toEqual(['ERR_UNKNOWN', true])
+    }
+    expect(await values()).toEqual([])
+  }))
+
+it('a malformed request ends its stream on any node', () =>
+  withHandlers(async ({ handlers: [a, b], expectUnlocked }) => {
+    for (const stream of [streamOn(a), streamOn(a, b)]) {
+      await stream.send('BEGIN', INSERT)
+      expect(await stream.send({ type: 'unknown' })).toEqual([400, 'MALFORMED_REQUEST'])
+      await expectUnlocked()
+      expect(await stream.send(INSERT)).toEqual(['SQLITE_BUSY'])
+    }
+  }))
+
+it('a caller that disconnects leaves no transaction, whether that waits or runs on another node', () =>
+  withHandlers(async ({ handlers: [a, b], wait, expectUnlocked, values }) => {
+    const first = streamOn(a)
+    await first.send('BEGIN', INSERT)
+    const send = (baton: string | null, ...texts: string[]) => {
+      const { request, response } = begin(b)
+      request.end(JSON.stringify({ baton, requests: texts.map((sql) => execute(sql)) }))
+      return response
+    }
+    const waiting = send(null, 'BEGIN', 'ROLLBACK', INSERT, 'BEGIN')
+    await wait(100)
+    waiting.destroy()
+    const passed = send(first.baton, INSERT)
+    await wait(1)
+    passed.destroy()
+    await expectUnlocked()
+    expect(await values()).toEqual([])
+  }))
+
+it('an abandoned transaction is evicted, its stream expires, and one without state does not', () =>
+  withHandlers(async ({ handlers: [a, b], pods, wait, world, values }) => {
+    const [idle, evicted, stored] = [streamOn(a, b), streamOn(a, b), streamOn(a, b)]
+    await idle.send('SELECT 1')
+    await stored.send({ type: 'store_sql', sql_id: 1, sql: INSERT })
+    await evicted.send('BEGIN', INSERT)
+    const began = world.clock.monotonic()
+    await pods[2].sql.execute('INSERT INTO t VALUES (2)')
+    expect(world.clock.monotonic() - began).toBeLessThan(8_000)
+    expect(await evicted.send(INSERT, AUTOCOMMIT, 'COMMIT')).toEqual(['SQLITE_BUSY', false, 'SQLITE_BUSY'])
+    await wait(30_000)
+    expect(await stored.send({ type: 'execute', stmt: { sql_id: 1 } })).toEqual(['SQLITE_BUSY'])
+    expect(await idle.send('SELECT 1')).toEqual([['1']])
+    expect(await values()).toEqual([2])
+  }))
+
+it('a node that begins to stop rolls back at once, and begins no further transaction', () =>
+  withHandlers(async ({ handlers: [a, b], pods, expectUnlocked }) => {
+    const stream = streamOn(a, b)
+    await stream.send('BEGIN', INSERT)
+    await pods[0].network.functions.drain?.()
+    await expectUnlocked()
+    expect(await streamOn(a).send('SELECT 1', 'BEGIN', AUTOCOMMIT)).toEqual([['1'], 'SQLITE_BUSY', false])
+    expect(await stream.send(INSERT)).toEqual(['SQLITE_BUSY'])
+  }))
+
+it('a disposed client rolls back, and its node can serve the database again', () =>
+  withHandlers(async ({ handlers: [, b, , x], pods: [, , , client], open, wait, expectUnlocked }) => {
+    await streamOn(x).send('BEGIN', INSERT)
+    await client.sql[Symbol.asyncDispose]()
+    await expectUnlocked()
+    const stream = streamOn(sqlHandler(open(client.network), { token }), b)
+    await wait(1_000)
+    expect([await stream.send('BEGIN', INSERT), await stream.send('COMMIT')]).toEqual([['ok', 'ok'], ['ok']])
+  }))
+
+it('a request whose node dies gets 502, and later ones find the stream lost', () =>
+  withHandlers(async ({ handlers: [a, b], pods, kill, world, values }) => {
+    const stream = streamOn(a, b)
+    await stream.send('BEGIN', INSERT)
+    const began = world.clock.monotonic()
+    const sent = stream.send('COMMIT')
+    kill(pods[0])
+    expect(await sent).toEqual([502, 'ERR_UNKNOWN'])
+    expect(world.clock.monotonic() - began).toBeLessThan(15_000)
+    const later = Object.assign(streamOn(b), { baton: stream.baton })
+    expect(await later.send(INSERT, 'ROLLBACK', 'SELECT 1')).toEqual(['SQLITE_BUSY', 'ok', ['1']])
+    expect(await values()).toEqual([])
+  }))
+
+it('a node without the token and the key runs nothing through the function', () =>
+  withHandlers(async ({ handlers: [a], pods, world, values }) => {
+    const stream = streamOn(a)
+    await stream.send('BEGIN')
+    const holder = pods[0].network
+    const outsider = await world.node('shop', { bootstrap: [...holder.local.addresses] })
+    const name = holder.functions.describe().find(({ role }) => role === 'handler')?.name as string
+    const caller = outsider.functions.caller(defineStreamingFunction<unknown, unknown>(name))
+    const peer = holder.local.id
+    const body = Buffer.from(JSON.stringify({ baton: null, requests: ['ROLLBACK', INSERT, 'COMMIT'].map((sql) => execute(sql)) }))
+    for (const baton of [null, '', 'idle', 'idle.keys-off', 'lost', `${peer}.${'0'.repeat(32)}.1`])
+      expect(await Array.fromAsync(caller.call([baton, 'pipeline', body], { peer }))).toEqual([])
+    expect(await stream.send('COMMIT')).toEqual(['ok'])
+    expect(await values()).toEqual([])
+  }))
+
+it('a node holds 1 024 streams with texts, and loses a further one', () =>
+  withHandlers(async ({ handlers: [a], logged }) => {
+    const store = { type: 'store_sql', sql_id: 1, sql: 'SELECT 1' }
+    const streams = Array.from({ length: 1_025 }, () => streamOn(a))
+    for (const stream of streams) await stream.send(store)
+    const stored = { type: 'execute', stmt: { sql_id: 1 } }
+    expect([await streams[0]?.send(stored), await streams[1_024]?.send(stored)]).toEqual([[['1']], ['SQLITE_BUSY']])
+    const transaction = streamOn(a)
+    expect([await transaction.send(store, 'BEGIN'), await transaction.send('COMMIT')]).toEqual([['ok', 'ok'], ['ok']])
+    expect(logged.filter((line) => line.includes('an SQL stream is lost'))).toHaveLength(1)
+  }))
+
+it('a slow body gets 408 after 10 s, and its connection ends soon after', () =>
+  withHandlers(async ({ handlers: [a], wait }) => {
+    const { request, response, done } = begin(a)
+    request.write('{')
+    await wait(9_900)
+    expect(response.writableEnded).toBe(false)
+    expect(await done).toMatchObject({ status: 408 })
+    await wait(5_100)
+    expect(request.destroyed).toBe(true)
+  }))
