@@ -33,6 +33,7 @@ async function buildRoles(dist: string): Promise<Build> {
     '@mosaik/node': built('index.js'),
     '@mosaik/libp2p': built('libp2p.js'),
     '@mosaik/sqlite': built('sqlite.js'),
+    '@mosaik/sqlite/http': built('sqlite-http.js'),
     '@mosaik/adapters/bullmq': built('adapters-bullmq.js'),
   }
   await build({

@@ -20,6 +20,7 @@ import { networkSize } from './rows/network-size.ts'
 import { original } from './rows/original.ts'
 import { asDeployed } from './rows/service.ts'
 import { simulatedClients } from './rows/simulated-clients.ts'
+import { sqlHttp } from './rows/sql-http.ts'
 import { sqlite } from './rows/sqlite.ts'
 import { failed, markdown, progress, type Bench, type Settings, type Table, grid } from './table.ts'
 
@@ -49,7 +50,19 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const TABLES = ['deployed', 'adapters', 'bullmq', 'real clients', 'large', 'sqlite', 'drizzle', 'functions', 'coordination', 'network size']
+const TABLES = [
+  'deployed',
+  'adapters',
+  'bullmq',
+  'real clients',
+  'large',
+  'sqlite',
+  'drizzle',
+  'http',
+  'functions',
+  'coordination',
+  'network size',
+]
 const WRITTEN = values.quick ? [''] : TABLES
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
   throw new Error(`--write replaces a whole table: use it with --quick alone, or with --only and one of: ${TABLES.join(', ')}`)
@@ -68,6 +81,7 @@ const allBenches: readonly Bench[] = [
   largeState,
   sqlite,
   drizzle,
+  sqlHttp,
   functions,
   coordination,
   ...(settings.only === '' ? [] : [networkSize]), // it takes an hour

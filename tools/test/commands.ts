@@ -73,6 +73,25 @@ export const COMMANDS: readonly Command[] = [
     'npx mosaik restore shop.gz --replace --network-id shop',
     'npx mosaik jobs reminders counts --network-id shop',
   ].map((command) => ({ command, elsewhere: 'examples/sqlite.process.test.ts' })),
+  ...[
+    'export MOSAIK_NETWORK_ID=shop MOSAIK_ZERO_CONFIG=machine MOSAIK_LISTEN=127.0.0.1:0',
+    "export MOSAIK_CLI_GROUP_SECRET='shop key' MOSAIK_SQL_TOKEN=$(openssl rand -hex 32)",
+    'for n in 1 2 3; do MOSAIK_REPLICAS=3 MOSAIK_DATA_DIR=data/$n node_modules/.bin/mosaik serve --sql 808$n --node-label replica-$n & echo $! > $n.pid; done',
+    ...['group sql transfer replica-1', "sql 'SELECT item FROM orders'", 'backup shop.db --only sql'].map((verb) => `npx mosaik ${verb}`),
+    'kill -9 $(cat 1.pid)',
+    'kill $(cat 2.pid 3.pid)',
+  ].map((command) => ({ command, elsewhere: 'examples/sqlite-http.process.test.ts' })),
+  ...[
+    'npm install drizzle-orm @libsql/client drizzle-kit',
+    'python3 -m venv venv && venv/bin/pip install libsql',
+    'npx drizzle-kit push --dialect turso --schema schema.ts --url http://127.0.0.1:8081 --auth-token $MOSAIK_SQL_TOKEN',
+    "cat > order.py <<'END'",
+    ...['hat', 'scarf'].map((item) => `venv/bin/python order.py ${item}`),
+  ].map((command) => ({
+    command,
+    elsewhere:
+      "the workspace lacks drizzle-kit and Python's client, so the tutorial's test takes these steps with libSQL's client for Node",
+  })),
   { command: 'npm install drizzle-orm @libsql/client fastify', elsewhere: 'the workspace has these packages' },
   ...['npm install --save-dev drizzle-kit', 'npx drizzle-kit generate --dialect sqlite --schema schema.ts --name shop'].map((command) => ({
     command,

@@ -1,0 +1,54 @@
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { createClient } from '@libsql/client/http'
+import { createNetwork, groupKey } from '@mosaik/node'
+import { openSql } from '@mosaik/sqlite'
+import { sqlHandler } from '@mosaik/sqlite/http'
+import { LISTEN } from '../listen.ts'
+import { serveLoads } from './load.ts'
+import { cpuSeconds, tell, told } from './role.ts'
+
+/** A replica with the handler, or a caller of the replica at `url`. */
+export type SqlHttpOptions = { readonly dataDir: string; readonly bootstrap: readonly string[] } | { readonly url: string }
+
+interface Executes {
+  execute(sql: string, args: (string | number)[]): Promise<unknown>
+}
+
+const TOKEN = 'the-token-of-the-benchmark'
+const ROWS = 1_000
+const SCHEMA = `CREATE TABLE model (key TEXT UNIQUE, value TEXT);
+  CREATE TABLE accounts (id INTEGER PRIMARY KEY, cents INTEGER);
+  INSERT INTO accounts VALUES ${Array.from({ length: ROWS }, (_, id) => `(${id}, 0)`).join()}`
+const VALUE = randomBytes(512).toString('hex')
+
+async function startReplica(dataDir: string, bootstrap: readonly string[]): Promise<Executes> {
+  const network = await createNetwork('bench', { listen: LISTEN, discovery: { bootstrap }, dataDir, replicas: 3 })
+  const client = openSql(network, { key: groupKey('http') })
+  const server = createServer({ keepAliveTimeout: 0 }, sqlHandler(client, { token: TOKEN })).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  tell({ type: 'listening', addresses: network.local.addresses, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` })
+  await network.ready()
+  if (bootstrap.length === 0) await client.executeMultiple(SCHEMA)
+  return client
+}
+
+export async function run(options: SqlHttpOptions): Promise<void> {
+  const client: Executes =
+    'url' in options
+      ? createClient({ url: options.url, authToken: TOKEN, concurrency: 64 })
+      : await startReplica(options.dataDir, options.bootstrap)
+  let calls = 0
+  const call: Executes['execute'] = (sql, args) => client.execute(sql, args).then(() => calls++)
+  serveLoads({
+    write: () => call('INSERT INTO model (key, value) VALUES (?, ?)', [randomUUID(), VALUE]),
+    read: () => call('SELECT id, cents FROM accounts WHERE id = ?', [randomInt(ROWS)]),
+  })
+  tell({ type: 'ready' })
+  for (;;) {
+    await told('count')
+    tell({ type: 'counted', calls, cpu: cpuSeconds() })
+  }
+}
