@@ -25,9 +25,10 @@ const CHECK_TIMEOUT = 10_000
 const ASK_INTERVAL = 10_000
 /**
  * Interval between this node's requests to be dialled back, ms. It applies while the node's public IP address stays the
- * same. After a failure, `RETRY_INTERVAL` applies instead.
+ * same, and all its ports are reached.
  */
 const CHECK_INTERVAL = 30 * 60_000
+/** Pause after a check that failed or missed a port, ms. It doubles with each further miss, up to `CHECK_INTERVAL`. */
 const RETRY_INTERVAL = 90_000
 /**
  * Minimum time between two dial-backs to the same peer, ms. In a dial-back, this node dials a peer at that peer's
@@ -46,6 +47,8 @@ interface Observation {
   readonly reached: Reached
   /** Time at which the next dial-back is due. */
   readonly dueAt: number
+  /** Pause that follows the next dial-back if it misses a port, ms. */
+  readonly retry: number
 }
 
 const NONE_REACHED: Reached = new Map()
@@ -147,12 +150,16 @@ class DialBack {
     const last = this.#observations.get(family)
     if (last?.host === host && now < last.dueAt) return last.dueAt - now
     const before = last?.host === host ? last.reached : NONE_REACHED
-    this.#learn(family, { host, reached: before, dueAt: now })
+    const retry = last?.host === host ? last.retry : RETRY_INTERVAL
+    this.#learn(family, { host, reached: before, dueAt: now, retry })
     const ports = this.#has(host, before) ? [] : this.#ports(family)
     const answers = ports.length === 0 ? [] : await askToDial(connection, ports, signal)
     const reached = afterCheck(before, new Map(ports.map((port, i) => [`${family}${host}/${port}`, answers[i] === true])))
-    const pause = [...reached.values()].some((failures) => failures > 0) ? RETRY_INTERVAL : CHECK_INTERVAL
-    this.#learn(family, { host, reached, dueAt: now + pause })
+    const isFailing = [...reached.values()].some((failures) => failures > 0)
+    const hasMissed = isFailing || reached.size < ports.length
+    // An announced address that has just failed is checked again soon, however long another port has been closed.
+    const pause = isFailing ? RETRY_INTERVAL : hasMissed ? retry : CHECK_INTERVAL
+    this.#learn(family, { host, reached, dueAt: now + pause, retry: hasMissed ? Math.min(2 * pause, CHECK_INTERVAL) : RETRY_INTERVAL })
     if (ports.length > 0) this.#count(reached.size > 0 ? 'reached' : 'unreached')
     this.#logger.debug('peers see this node at %s, and can reach %d of its %d ports there', host, reached.size, ports.length)
     return pause
