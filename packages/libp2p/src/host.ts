@@ -4,7 +4,20 @@ import type { Connection, Listener, PeerDiscovery, PeerId as Libp2pPeerId, Priva
 import type { KadDHTComponents } from '@libp2p/kad-dht'
 import type { PingComponents } from '@libp2p/ping'
 import type { UPnPNATComponents } from '@libp2p/upnp-nat'
-import type { Clock, Gossip, Labels, Logger, Metrics, NetworkId, PeerId, Prng, Rendezvous, WaitOptions, Watch } from '@mosaik/core'
+import type {
+  Clock,
+  Gossip,
+  Labels,
+  Logger,
+  Metrics,
+  NetworkId,
+  PeerId,
+  Prng,
+  Rendezvous,
+  WaitOptions,
+  Watch,
+  WatchSource,
+} from '@mosaik/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p, Libp2pOptions } from 'libp2p'
 import type { ResolvedOptions } from './options.ts'
@@ -72,7 +85,7 @@ export interface ServiceHost {
   onBroken(listener: (peer: PeerId, connection: Connection) => void): () => void
 
   /** Dialable addresses of the endpoint, each ending in `/p2p/<id>`. */
-  readonly addresses: Watch<readonly string[]>
+  readonly addresses: Omit<WatchSource<readonly string[]>, 'set' | 'close'>
   /**
    * Advertises addresses in addition to those of the listeners, such as relay addresses. They replace the addresses
    * that `source` announced before.

@@ -157,6 +157,8 @@ export function resolveOptions(given: EndpointInput | undefined): ResolvedOption
   )
   const { logger, warnings } = rememberWarnings(loggerOf(options.logger), systemClock)
   warnUnknownOptions(logger, ENDPOINT, options)
+  if (options.mdns === true && !sources.mdns)
+    logger.info("ignoring mdns: true, because MOSAIK_ZERO_CONFIG does not allow it; set that variable to 'lan', or unset it")
   return {
     secretKey,
     id,

@@ -56,13 +56,17 @@ export async function createMdnsPeers(host: ServiceHost, open: typeof openMultic
     const direct = host.addresses.value.filter((address) => !address.includes('/p2p-circuit'))
     if (direct.length > 0) multicast?.send(encodeResponse(service, name, direct))
   }
+  let stopWatching = (): void => {}
   const ask = (): void => {
+    cancel()
     cancel = host.clock.after(INTERVAL, ask)
     multicast?.send(encodeQuery(service))
   }
   try {
     multicast = await open(onPacket, logger)
     ask()
+    // An interface that has just come up, or had no carrier at the start, would otherwise wait for the next interval.
+    stopWatching = host.addresses.listen(ask)
   } catch (error) {
     logger.warn('cannot open the mDNS socket, so peers on the local network will not be found: %s', error)
   }
@@ -71,6 +75,7 @@ export async function createMdnsPeers(host: ServiceHost, open: typeof openMultic
     onLocalPeer: (found) => listeners.add(found, remembered.values()),
     async close() {
       listeners.clear()
+      stopWatching()
       cancel()
       await multicast?.close()
     },

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { setImmediate as turn } from 'node:timers/promises'
 import { createWatch, silentLogger, uniqueId } from '@mosaik/core'
 import { systemClock as clock, systemPrng as prng } from '@mosaik/core/system'
 import { type Answer, encode } from 'dns-packet'
@@ -16,6 +17,7 @@ interface Lan {
   readonly local: PeerSource
   readonly sent: Uint8Array[]
   hear(packet: Uint8Array): void
+  setAddresses(addresses: string[]): void
 }
 
 async function join(...addresses: string[]): Promise<Lan> {
@@ -26,7 +28,7 @@ async function join(...addresses: string[]): Promise<Lan> {
     hear = onPacket
     return { send: (packet) => void sent.push(packet), close: async () => {} }
   })
-  return { local, sent, hear: (packet) => hear(packet) }
+  return { local, sent, hear: (packet) => hear(packet), setAddresses: (next) => host.addresses.set(next) }
 }
 
 test('the service tag names the network without showing it, and fits in a label', () => {
@@ -62,6 +64,16 @@ test('a node asks at once, and answers with the addresses that need no relay, pr
   hear(encodeQuery(serviceTagOf(uniqueId('other lan'))))
   expect(sent.slice(1).map((packet) => decodeMdnsMessage(SERVICE, packet))).toEqual([{ type: 'peer', id: ME, addresses: direct }])
   await local.close()
+})
+
+test('a node queries at once when its addresses change, until it closes', async () => {
+  const { local, sent, setAddresses } = await join(at('127.0.0.1', ME))
+  setAddresses([at('127.0.0.1', ME), at('10.0.0.2', ME)])
+  await turn()
+  await local.close()
+  setAddresses([])
+  await turn()
+  expect(sent.map((packet) => decodeMdnsMessage(SERVICE, packet))).toEqual([{ type: 'question' }, { type: 'question' }])
 })
 
 test('neither a listener that throws nor an unavailable socket causes a failure', async () => {
