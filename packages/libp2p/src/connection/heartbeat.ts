@@ -33,9 +33,19 @@ export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: Hea
     arm()
     for (const conn of conns()) {
       if (!conn.usable) continue
-      if (beats && conn.connection.direction === 'outbound') conn.control?.send({ type: 'beat' })
+      const hasData = conn.noteData(now - late - TICK_MS)
+      // The acceptor also replies to data. On a slow link the dialer's heartbeats wait behind that data, and the dialer
+      // would otherwise hear nothing meanwhile.
+      if (conn.connection.direction === 'outbound' ? beats : hasData) conn.control?.send({ type: 'beat' })
+      checkControl(conn, now, late)
       checkConnection(conn, now, late)
     }
+  }
+  // Data shows that the peer is alive, but only a reply to a heartbeat shows that the path works in both directions.
+  const checkControl = (conn: PeerConnection, now: number, late: number): void => {
+    const [liveness, verdict] = checkLiveness(conn.controlLiveness, now, late)
+    conn.controlLiveness = liveness
+    if (verdict === 'suspect') onSuspect?.(conn)
   }
   const checkConnection = (conn: PeerConnection, now: number, late: number): void => {
     const [liveness, verdict] = checkLiveness(conn.liveness, now, late)
@@ -44,7 +54,6 @@ export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: Hea
     if (verdict === 'suspect') {
       metrics.suspects.add()
       logger.info('peer %s has been silent for %d ms', conn.peer, silence)
-      onSuspect?.(conn)
     } else if (verdict === 'recovered') {
       logger.info('%s is responding again', conn.peer)
     } else if (verdict === 'dead') {

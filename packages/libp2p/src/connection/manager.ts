@@ -73,7 +73,7 @@ export interface ConnectionManagerInit extends HelloExchangeInit {
   readonly selector: TransportSelector
   /** Called when a peer announces that it is shutting down. */
   readonly onShutdown: (peer: PeerId) => void
-  /** Called when a peer has been silent on a connection for `SUSPECT_MS`. */
+  /** Called when a peer has sent no control frame on a connection for `SUSPECT_MS`. */
   readonly onSuspect?: (conn: PeerConnection) => void
   /** Called with each inbound stream of a verified peer, to pass it to the protocol's handler. */
   readonly onStream: (conn: PeerConnection, protocol: string, stream: Stream) => void
@@ -241,12 +241,13 @@ export class ConnectionManager {
   }
 
   /**
-   * Closes the connection to a peer gracefully if it is unused: this node dialled it, it has no open streams, and no
-   * service (such as the relay client or a DHT) needs the peer.
+   * Closes the connection to a peer gracefully if it is unused: this node dialled it, it carries no open stream and no
+   * relayed connection, and no service (such as the relay client or a DHT) needs the peer.
    */
   release(peer: PeerId): void {
     const conn = this.current(peer)
-    if (conn === undefined || conn.connection.direction !== 'outbound' || conn.streams.size > 0 || this.#isTolerated(conn)) return
+    if (conn === undefined || conn.connection.direction !== 'outbound' || conn.streams.size > 0) return
+    if (conn.carriesRelayed || this.#isTolerated(conn)) return
     void this.goodbye(conn, CloseReasons.Success)
   }
 
@@ -270,8 +271,14 @@ export class ConnectionManager {
    */
   async close(reason: MosaikError): Promise<void> {
     this.#closing = reason
-    const goodbyes = [...this.#conns.values()].map((conn) => this.goodbye(conn, CloseReasons.GracefulShutdown))
-    await Promise.all(goodbyes)
+    const conns = [...this.#conns.values()]
+    const goodbye = (conn: PeerConnection): Promise<void> => this.goodbye(conn, CloseReasons.GracefulShutdown)
+    // The last data and the goodbye of a relayed connection need the connection to the relay, so that one ends later.
+    const relayed = conns.filter((conn) => conn.isRelayed).map(goodbye)
+    const direct = conns
+      .filter((conn) => !conn.isRelayed)
+      .map((conn) => (relayed.length > 0 && conn.carriesRelayed ? Promise.all(relayed).then(() => goodbye(conn)) : goodbye(conn)))
+    await Promise.all([...relayed, ...direct])
     this.#stopWatching()
     this.#departed.close()
     this.verified.close(reason)
@@ -359,7 +366,7 @@ export class ConnectionManager {
 
   #onFrame(conn: PeerConnection, frame: ControlFrame): void {
     const now = this.#init.clock.monotonic()
-    conn.liveness = { ...conn.liveness, lastReceivedAt: now }
+    conn.noteFrame(now)
     const dialled = conn.connection.direction === 'outbound'
     switch (frame.type) {
       case 'hello':

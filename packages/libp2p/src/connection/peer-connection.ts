@@ -4,6 +4,7 @@ import type { Connection, Stream } from '@libp2p/interface'
 import type { ControlChannel } from './control-stream.ts'
 import type { AckFields } from './hello.ts'
 import type { Liveness } from './logic/liveness.ts'
+import { distance } from '../dial/logic/dial-order.ts'
 import { sourceFor } from '../system.ts'
 import type { OpenStream } from '../stream/byte-stream.ts'
 
@@ -58,12 +59,16 @@ export class PeerConnection {
   prober: HostProber | undefined
   /** True once this node has sent a goodbye frame, which announces a graceful close. */
   hasSentBye = false
+  /** The peer's silence, which any control frame or stream data ends. */
   liveness: Liveness
+  /** The peer's silence on the control stream alone. */
+  controlLiveness: Liveness
   /** Time at which this node last replied to a heartbeat from the peer that dialled this connection. */
   answeredAt: number = Number.NEGATIVE_INFINITY
   /** Cancels the timeout that is currently running for this connection, such as the handshake timeout. */
   cancelDeadline: () => void = () => undefined
   readonly #closing: (() => void)[] = []
+  #notedBytes = 0
 
   constructor(connection: Connection, clock: Clock) {
     this.key = connection.id
@@ -71,6 +76,7 @@ export class PeerConnection {
     this.connection = connection
     this.source = sourceFor(connection.remoteAddr.toString())
     this.liveness = { lastReceivedAt: clock.monotonic(), suspect: false }
+    this.controlLiveness = this.liveness
     this.outcome.promise.catch(() => undefined) // Avoids an unhandled rejection; callers that await it still get the error.
   }
 
@@ -82,6 +88,39 @@ export class PeerConnection {
   /** True if the handshake has succeeded and the connection has not ended. */
   get isProven(): boolean {
     return this.usable || this.state === 'leaving'
+  }
+
+  get isRelayed(): boolean {
+    return distance(this.connection.remoteAddr.toString()) === 'relay'
+  }
+
+  /** True if a relayed connection runs over this one. */
+  get carriesRelayed(): boolean {
+    return this.connection.streams.some(({ protocol }) => protocol.startsWith('/libp2p/circuit/relay/'))
+  }
+
+  /** Records a control frame as a sign of life. */
+  noteFrame(now: number): void {
+    this.#notedBytes = this.#arrivedBytes
+    this.liveness = { ...this.liveness, lastReceivedAt: now }
+    this.controlLiveness = { ...this.controlLiveness, lastReceivedAt: now }
+  }
+
+  /**
+   * Records as a sign of life the data that has arrived on any stream since the last call or control frame. `since` is the
+   * time of the last call. Returns false if there is no such data.
+   */
+  noteData(since: number): boolean {
+    if (this.#arrivedBytes === this.#notedBytes) return false
+    this.#notedBytes = this.#arrivedBytes
+    this.liveness = { ...this.liveness, lastReceivedAt: Math.max(this.liveness.lastReceivedAt, since) }
+    return true
+  }
+
+  /** Bytes that have arrived on all streams, including those of gossip and relays. QUIC counts only Mosaik's streams. */
+  get #arrivedBytes(): number {
+    const { muxer } = this.connection as unknown as { readonly muxer?: { readonly arrivedBytes?: number } }
+    return muxer?.arrivedBytes ?? this.receivedBytes
   }
 
   /** Resolves when the connection has closed. */

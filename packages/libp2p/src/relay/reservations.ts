@@ -4,7 +4,7 @@ import { createWatch, type Gauge, type Logger, MosaikError, sleep, type Watch, t
 import { componentLogger } from '@mosaik/core/internal'
 import { multiaddr } from '@multiformats/multiaddr'
 import { varint } from 'multiformats'
-import { isTlsText, spreadByDistance } from '../dial/logic/dial-order.ts'
+import { spreadByDistance } from '../dial/logic/dial-order.ts'
 import type { ServiceHost } from '../host.ts'
 
 const RESERVE_TIMEOUT = 10_000
@@ -82,12 +82,12 @@ function openConnection(host: ServiceHost, last: Connection): Connection | undef
 
 /**
  * Returns the addresses at which peers can reach this node through a relay. They are built from the address at which
- * this node knows the relay, and from the addresses that the relay advertises. Advertised TLS addresses are left out,
- * because nodes of earlier releases cannot dial them.
+ * this node knows the relay, and from the addresses that the relay advertises. A relay lists its TLS addresses last, so
+ * they do not displace the others, which are the only ones that nodes of 0.11.0 can dial.
  */
 function relayedAddresses(host: ServiceHost, server: string, { remotePeer }: Connection, given: readonly string[]): readonly string[] {
   const suffix = `/p2p/${remotePeer}`
-  const whole = [server, ...given.filter((text) => !isTlsText(text))].map((text) => (text.endsWith(suffix) ? text : `${text}${suffix}`))
+  const whole = [server, ...given].map((text) => (text.endsWith(suffix) ? text : `${text}${suffix}`))
   return spreadByDistance(whole, MAX_ADDRESSES).map((text) => `${text}/p2p-circuit/p2p/${host.id}`)
 }
 

@@ -13,8 +13,10 @@ import { AbstractStream } from '@libp2p/utils'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { type DuplexSink, type Pipe, PipeResetError } from './duplex.ts'
 
-/** A connection of the QUIC or TLS transport, as a source of streams. */
+/** A QUIC, TLS or relayed connection, as a source of streams. */
 export interface PipeSource {
+  /** Bytes of stream data that have arrived, whether or not they have been read. QUIC's binary does not report them. */
+  readonly arrivedBytes?: number
   /** Opens a stream. Waits while too many are open; rejects with the signal's reason. */
   open(signal: AbortSignal | undefined): Promise<Pipe>
   /** Calls `onPipe` for each stream that the peer opens, including those opened before this call. */
@@ -30,8 +32,8 @@ export interface PipeMuxerInit {
 }
 
 /**
- * Presents the streams (`Pipe`) of a QUIC or TLS connection to libp2p as a stream muxer. All streams close when the
- * connection does.
+ * Presents the streams (`Pipe`) of a QUIC, TLS or relayed connection to libp2p as a stream muxer. All streams close
+ * when the connection does.
  */
 export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>> implements StreamMuxer<PipedStream> {
   readonly protocol: string
@@ -47,6 +49,10 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
     this.#source = source
     this.#log = log
     connection.addEventListener('close', (event) => this.abort(event.error ?? new Error('the connection is closed')), { once: true })
+  }
+
+  get arrivedBytes(): number | undefined {
+    return this.#source.arrivedBytes
   }
 
   // Overridden to start accepting inbound streams when the first `stream` listener is added. Until then, inbound

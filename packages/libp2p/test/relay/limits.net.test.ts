@@ -1,3 +1,5 @@
+import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
+import { identify } from '@libp2p/identify'
 import { silentLogger } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, expect, test } from 'vitest'
@@ -67,6 +69,23 @@ test('a relay refuses the slot and the connection beyond its limits, and gives t
 
   await holder.libp2p.stop()
   await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
+})
+
+test("a relayed connection has Mosaik's multiplexer, and yamux if either end has only that, as in 0.11.0", async () => {
+  const { relay, holder } = await relayed()
+  const stock = await rawHost({ parts: { transports: [circuitRelayTransport()], services: { identify: identify() } } })
+  cleanups.push(stock.stop)
+  await takeSlot(stock, relay).held.until((held) => held.size === 1)
+  const dialer = await start()
+  const multiplexer = async (from: ServiceHost, to: ServiceHost): Promise<string | undefined> => {
+    await to.libp2p.handle('/test/1.0', (stream) => stream.close(), { force: true })
+    const connection = await from.libp2p.dial(multiaddr(`${relay}/p2p-circuit/p2p/${to.id}`))
+    await connection.newStream('/test/1.0')
+    return connection.multiplexer
+  }
+  expect(await multiplexer(dialer, holder)).toBe('/mosaik/mux/1.0')
+  expect(await multiplexer(dialer, stock)).toBe('/yamux/1.0.0')
+  expect(await multiplexer(stock, holder)).toBe('/yamux/1.0.0')
 })
 
 test('a slot is held at a relay whose clock is far behind', async () => {

@@ -66,6 +66,16 @@ test('two nodes that listen only through a relay exchange bytes', async () => {
   expect(await roundTrip(stream, new Uint8Array(1_000_000))).toBe(1_000_000)
 })
 
+test('release keeps the connection to a relay while it carries a relayed connection', async () => {
+  const relay = await endpoint({ listen: [QUIC], relay: { serve: true } })
+  const [holder, dialer] = [await endpoint({ listen: [], relay: { servers: relay.addresses } }), await endpoint({ listen: [] })]
+  await holder.online.until((is) => is)
+  const stream = await dialer.open(holder.addresses[0]!, ECHO)
+  await dialer.connections.until((peers) => peers.has(relay.id))
+  dialer.release(relay.id)
+  expect(await roundTrip(stream, new Uint8Array(1_000_000))).toBe(1_000_000)
+})
+
 test('a relay that is killed and comes back on its port is used again', async () => {
   const secretKey = generateSecretKey()
   const first = await endpoint({ listen: [QUIC], relay: { serve: true }, secretKey })

@@ -210,6 +210,12 @@ describe('bulk on the same connection', () => {
     expect(after(NO_FLIGHT, [0.2, ...Array.from({ length: 40 }, () => 5)]).limit).toBe(MIN_FLIGHT_BYTES)
     expect(afterEcho(NO_FLIGHT, 100, false).limit).toBe(MIN_FLIGHT_BYTES)
   })
+
+  it('has no more under way on a link of 2 Mbit/s, however long that stays full', () => {
+    let flight = NO_FLIGHT
+    for (let echo = 0; echo < 1000; echo++) flight = afterEcho(flight, flight.limit / 250, true)
+    expect(flight.limit).toBe(MIN_FLIGHT_BYTES)
+  })
 })
 
 describe('limits', () => {

@@ -13,7 +13,7 @@ export const SUSPECT_MS = 7500
 export const DEAD_MS = 15_000
 
 export interface Liveness {
-  /** Time at which the last frame was received, by this node's monotonic clock. */
+  /** Time at which the last sign of life was received, by this node's monotonic clock. */
   readonly lastReceivedAt: number
   readonly suspect: boolean
 }

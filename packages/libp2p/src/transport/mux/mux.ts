@@ -25,6 +25,7 @@ export interface MuxInit extends MuxWriter {
 /** Multiplexes streams over one reliable connection. Frames and rules: docs/protocol/tls.md. */
 export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly now: () => number
+  arrivedBytes = 0
   readonly #reader: MuxFrameReader = new MuxFrameReader(this)
   readonly #sender: MuxSender
   readonly #onFailure: (error: Error) => void
@@ -101,6 +102,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   }
 
   onData(stream: number, piece: Uint8Array): void {
+    this.arrivedBytes += piece.length
     const pipe = this.#pipes.get(stream) ?? this.#opened(stream)
     pipe?.onData(piece)
   }

@@ -27,6 +27,11 @@ const TOLERATED_MS = 1
  * forget a minimum that is out of date because the route has changed.
  */
 const FORGET = 1.01
+/**
+ * Round-trip time that counts as slow on any path, ms. On a link that is always full, even the shortest round trip
+ * includes the queue, so the comparison with it alone would let that queue grow without end.
+ */
+const SLOW_MS = 1000
 
 export interface Flight {
   readonly limit: number
@@ -43,7 +48,7 @@ export const NO_FLIGHT: Flight = Object.freeze({ limit: MIN_FLIGHT_BYTES, quicke
  */
 export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean): Flight {
   const best = Math.min(quickest * FORGET, ms)
-  if (ms > 2 * best + 2 * TOLERATED_MS) return { limit: Math.max(MIN_FLIGHT_BYTES, limit * 0.8), quickest: best }
+  if (ms > Math.min(SLOW_MS, 2 * best + 2 * TOLERATED_MS)) return { limit: Math.max(MIN_FLIGHT_BYTES, limit * 0.8), quickest: best }
   const grows = full && ms < 1.5 * best + TOLERATED_MS
   return { limit: grows ? Math.min(MAX_FLIGHT_BYTES, limit * 1.25) : limit, quickest: best }
 }

@@ -33,7 +33,7 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
     const { host, port, family } = socketAddressOf(address)
     const place = { host, port, ipv6Only: family === 6 }
     // Node 26.4 and later can bind an IP address without a lookup. A process's first lookup takes 5 ms.
-    if (family !== 0 && net.BoundSocket !== undefined) server.listen(new net.BoundSocket(place), BACKLOG)
+    if (net.isIP(host) !== 0 && net.BoundSocket !== undefined) server.listen(new net.BoundSocket(place), BACKLOG)
     // `exclusive` keeps the socket in this process. In a node:cluster worker, it would otherwise be shared through the
     // primary process.
     else server.listen({ ...place, exclusive: true, backlog: BACKLOG })
