@@ -11,7 +11,8 @@ import { roomFor } from './groups/contenders.ts'
 
 const WORKLOADS = { write: 'inserts of 1 kB', read: 'point reads' }
 const CALLERS = [1, 64]
-const WARM_UPS = 2
+/** Number of each caller's calls of each workload before the measurement. V8 optimizes by counts, and not by time. */
+const WARM_CALLS = 5_000
 
 async function rateOf(caller: Child, what: string, concurrency: number, ms: number): Promise<number> {
   caller.tell({ type: 'load', what, concurrency, ms })
@@ -21,6 +22,11 @@ async function rateOf(caller: Child, what: string, concurrency: number, ms: numb
 function counts(child: Child): Promise<{ calls: number; cpu: number }> {
   child.tell({ type: 'count' })
   return child.next('counted')
+}
+
+async function warm(caller: Child, what: string): Promise<void> {
+  const goal = (await counts(caller)).calls + WARM_CALLS
+  while ((await counts(caller)).calls < goal) await rateOf(caller, what, 16, 1_000)
 }
 
 /** Returns the CPU time that the replicas together spend on each call of one caller, ms. */
@@ -58,12 +64,12 @@ const requests: Section = {
     await Promise.all([...replicas, callers.http].map((child) => child.next('ready')))
     const all: Record<string, () => Promise<number>> = {}
     for (const what of Object.keys(WORKLOADS)) {
+      if (context.wanted.some((name) => name.includes(what))) for (const caller of Object.values(callers)) await warm(caller, what)
       for (const [name, caller] of Object.entries(callers))
         for (const count of CALLERS) all[`${name} ${what} ${count}`] = () => rateOf(caller, what, count, ms)
       all[`added ${what}`] = async () =>
         (await cpuPerCall(replicas, callers.http, what, ms)) - (await cpuPerCall(replicas, callers.direct, what, ms))
     }
-    await alternate(`${this.title}, warming up`, WARM_UPS, select(context, all))
     return await alternate(this.title, runs, select(context, all))
   },
 }

@@ -198,6 +198,12 @@ describe('units', () => {
     ])
   })
 
+  it('reads with the keys off are no migration, so they neither wait nor lose their rows', async () => {
+    const { client, stream } = await start()
+    using _ = await client.transaction()
+    expect(await stream.send(batch(chain(OFF, 'SELECT zeroblob(70000)', 'PRAGMA foreign_keys')))).toEqual([['ok', 'ok', 'ok']])
+  })
+
   it('steps with the keys off that leave their transaction open commit nothing', async () => {
     const { client, stream } = await start()
     expect(await stream.send(batch(chain(OFF, 'BEGIN', 'INSERT INTO t VALUES (1)')), 'ROLLBACK')).toEqual([['ok', 'ok', 'ok'], 'ok'])
@@ -277,6 +283,18 @@ describe('limits', () => {
       ['ok', 'RESPONSE_TOO_LARGE', 'ok'],
       ['1'],
     ])
+  })
+
+  it('stored texts beyond 64 MiB lose their stream', async () => {
+    const { stream } = await start()
+    const sql = ' '.repeat(13 * MIB)
+    for (const id of [1, 2, 3, 4]) await stream.send({ type: 'store_sql', sql_id: id, sql })
+    expect(await stream.send('SELECT 1', { type: 'store_sql', sql_id: 5, sql })).toEqual([['1'], 'ok'])
+    expect(await stream.send('SELECT 1')).toEqual(['SQLITE_BUSY'])
+  })
+
+  it('a sequence has at most 262 144 statements', async () => {
+    expect(await (await start()).stream.send({ type: 'sequence', sql: 'END;'.repeat(262_145) })).toEqual(['SQLITE_TOOBIG'])
   })
 
   it('a batch cannot repeat a stored text beyond 64 MiB', async () => {

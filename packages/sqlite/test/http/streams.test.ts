@@ -110,14 +110,25 @@ it('an abandoned transaction is evicted, its stream expires, and one without sta
     expect(await values()).toEqual([2])
   }))
 
-it('a node that begins to stop rolls back at once, and begins no further transaction', () =>
-  withHandlers(async ({ handlers: [a, b], pods, expectUnlocked }) => {
-    const stream = streamOn(a, b)
-    await stream.send('BEGIN', INSERT)
-    await pods[0].network.functions.drain?.()
-    await expectUnlocked()
-    expect(await streamOn(a).send('SELECT 1', 'BEGIN', AUTOCOMMIT)).toEqual([['1'], 'SQLITE_BUSY', false])
-    expect(await stream.send(INSERT)).toEqual(['SQLITE_BUSY'])
+it('a replica or a client that begins to stop rolls back at once, and begins no further transaction', () =>
+  withHandlers(async ({ handlers, pods, wait, expectUnlocked }) => {
+    for (const i of [0, 3] as const) {
+      const stream = streamOn(handlers[i], handlers[1])
+      await stream.send('BEGIN', INSERT)
+      const waiting = streamOn(handlers[i]).send('BEGIN', INSERT)
+      await wait(100)
+      await pods[i].network.functions.drain?.()
+      expect(await waiting).toEqual(['SQLITE_BUSY', 'SQLITE_BUSY'])
+      await expectUnlocked()
+      expect(await streamOn(handlers[i]).send('SELECT 1', 'BEGIN', AUTOCOMMIT)).toEqual([['1'], 'SQLITE_BUSY', false])
+      expect(await stream.send(INSERT)).toEqual(['SQLITE_BUSY'])
+    }
+  }))
+
+it('a client that has just started holds streams for the other nodes', () =>
+  withHandlers(async ({ handlers: [a], add }) => {
+    const stream = streamOn(sqlHandler((await add('y')).sql, { token }), a)
+    expect([await stream.send('BEGIN', INSERT), await stream.send('COMMIT')]).toEqual([['ok', 'ok'], ['ok']])
   }))
 
 it('a disposed client rolls back, and its node can serve the database again', () =>
@@ -181,4 +192,15 @@ it('a slow body gets 408 after 10 s, and its connection ends soon after', () =>
     expect(await done).toMatchObject({ status: 408 })
     await wait(5_100)
     expect(request.destroyed).toBe(true)
+  }))
+
+it('a caller that does not read its response is disconnected', () =>
+  withHandlers(async ({ handlers: [a], wait }) => {
+    const { request, response } = begin(a)
+    response._write = () => {}
+    request.end('{"requests":[]}')
+    await wait(9_900)
+    expect(response.destroyed).toBe(false)
+    await wait(200)
+    expect(response.destroyed).toBe(true)
   }))

@@ -22,13 +22,16 @@ export async function runBatch(stream: SqlStream, given: readonly GivenStep[], o
     states[position] = Error.isError(outcome) ? 'error' : 'ok'
     onStep(position, outcome)
   }
+  /** Whether the keys are off by a pragma that has begun no unit. A search from each repetition would take quadratic time. */
+  let hasSearched = false
   for (let i = 0; i < steps.length; i++) {
     const step = steps[i] as Step
     if (!holds(step.condition, (earlier) => states[earlier], stream.isAutocommit)) continue
-    // A pragma that changes nothing is left out, so that a run of them is searched only once.
-    const isRepeated = step.control === 'keys off' && steps[i - 1]?.control === 'keys off' && states[i - 1] === 'ok'
-    const unit = stream.isAutocommit && !isRepeated ? unitAt(steps, i, states) : undefined
+    hasSearched &&= stream.areKeysOff
+    const isPragma = step.control === 'keys off' && stream.isAutocommit
+    const unit = stream.isAutocommit && !(isPragma && hasSearched) ? unitAt(steps, i, states) : undefined
     if (unit === undefined) {
+      hasSearched ||= isPragma
       report(i, await stream.execute(step).catch((error: Error) => error))
       continue
     }

@@ -70,15 +70,19 @@ export class Bodies {
   send(request: IncomingMessage, response: ServerResponse, { status, body }: Reply, headers: Readonly<Record<string, string>>): void {
     if (response.destroyed) return
     const bytes = Buffer.byteLength(body)
+    response.writeHead(status, { ...headers, 'content-length': bytes }).end(body)
+    if (response.writableLength > 0) this.#awaitReader(response, bytes)
+    if (request.complete) return
+    const stopLingering = this.#clock.after(LINGER_MS, () => request.destroy())
+    request.on('close', stopLingering).resume()
+  }
+
+  #awaitReader(response: ServerResponse, bytes: number): void {
     this.#total += bytes
-    const cancel = this.#clock.after(PACE.ms * Math.ceil((bytes + 1) / PACE.bytes), () => response.destroy())
+    const cancel = this.#clock.after(PACE.ms * (1 + Math.floor(bytes / PACE.bytes)), () => response.destroy())
     response.on('close', () => {
       cancel()
       this.#total -= bytes
     })
-    response.writeHead(status, { ...headers, 'content-length': bytes }).end(body)
-    if (request.complete) return
-    const stopLingering = this.#clock.after(LINGER_MS, () => request.destroy())
-    request.on('close', stopLingering).resume()
   }
 }

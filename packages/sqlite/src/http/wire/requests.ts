@@ -4,6 +4,7 @@ import { ProtocolError } from '../logic/errors.ts'
 /** Most requests and steps in one body, and most statements in a sequence. One command of 16 MiB holds fewer. */
 export const MAX_STEPS = 262_144
 const MAX_CONDITION_DEPTH = 64
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 export type BodyKind = 'pipeline' | 'cursor'
 type Argument = null | string | number | bigint | Uint8Array
@@ -46,7 +47,7 @@ const idAt = (value: unknown): number => (Number.isSafeInteger(value) ? (value a
 export function parseBody(bytes: Uint8Array): JsonObject {
   let body: unknown
   try {
-    body = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+    body = JSON.parse(UTF8.decode(bytes))
   } catch {
     malformed('the body', 'JSON in UTF-8')
   }
