@@ -171,9 +171,8 @@ describe('units', () => {
     return batch([...steps, rollback, { stmt: { sql: 'PRAGMA foreign_keys=on' } }])
   }
 
-  it('a migration that was undone runs again, whatever others have read', async () => {
-    const { client, handler, stream } = await start()
-    await streamOn(handler).send('SELECT 1')
+  it('each of a series of migrations runs, and leaves the keys on', async () => {
+    const { client, stream } = await start()
     for (const sql of ['CREATE TABLE u (v)', 'DROP TABLE u', 'CREATE TABLE u (v)'])
       expect(await stream.send(migration(sql), 'PRAGMA foreign_keys')).toEqual([['ok', 'ok', 'ok', 'ok', null, 'ok'], ['1']])
     expect(await column(client, 'SELECT count(*) FROM u')).toEqual(['0'])

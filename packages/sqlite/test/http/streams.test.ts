@@ -2,7 +2,7 @@ import { defineStreamingFunction } from '@mosaik/functions'
 import { expect, it } from 'vitest'
 import { sqlHandler } from '../../src/http/index.ts'
 import { column, type Pod, withPods } from '../sql/pods.ts'
-import { begin, execute, type Handler, streamOn, token } from './support.ts'
+import { batch, begin, chain, execute, type Handler, streamOn, token } from './support.ts'
 
 type World = Parameters<Parameters<typeof withPods>[0]>[0]
 interface Served extends World {
@@ -43,6 +43,14 @@ it('a transaction continues on any node, also with a result that exceeds one mes
       expect(await stream.send('COMMIT', AUTOCOMMIT)).toEqual(['ok', true])
     }
     expect(await values()).toHaveLength(4)
+  }))
+
+it('a migration that another node has undone runs again, whatever other callers have read', () =>
+  withHandlers(async ({ handlers: [a, b] }) => {
+    const migration = (sql: string) => batch(chain('PRAGMA foreign_keys=off', sql))
+    await streamOn(a).send('SELECT 1')
+    await streamOn(b).send(migration('CREATE TABLE u (v)'), migration('DROP TABLE u'))
+    expect(await streamOn(a).send(migration('CREATE TABLE u (v)'), 'SELECT count(*) FROM u')).toEqual([['ok', 'ok'], ['0']])
   }))
 
 it('a used baton rolls its transaction back, and both of its holders find the stream lost', () =>
@@ -125,9 +133,11 @@ it('a replica or a client that begins to stop rolls back at once, and begins no 
     }
   }))
 
-it('a client that has just started holds streams for the other nodes', () =>
+it('a handler that has just started holds streams for the other nodes', () =>
   withHandlers(async ({ handlers: [a], add }) => {
-    const stream = streamOn(sqlHandler((await add('y')).sql, { token }), a)
+    const { sql } = await add('y')
+    await sql.execute('SELECT 1')
+    const stream = streamOn(sqlHandler(sql, { token }), a)
     expect([await stream.send('BEGIN', INSERT), await stream.send('COMMIT')]).toEqual([['ok', 'ok'], ['ok']])
   }))
 
