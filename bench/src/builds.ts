@@ -34,6 +34,7 @@ async function buildRoles(dist: string): Promise<Build> {
     '@mosaik/libp2p': built('libp2p.js'),
     '@mosaik/sqlite': built('sqlite.js'),
     '@mosaik/sqlite/http': built('sqlite-http.js'),
+    '@mosaik/sqlite/testing': built('sqlite-testing.js'),
     '@mosaik/adapters/bullmq': built('adapters-bullmq.js'),
   }
   await build({
