@@ -1,22 +1,18 @@
-import { expect, it, vi } from 'vitest'
-import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'
-import { withoutLeftListeners } from '../src/abort-listeners.ts'
-import { usesDatabase } from '../src/form.ts'
-import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
-import { MUTATIONS } from '../src/mutations/list.ts'
-import type { WorldName } from '../src/outcome.ts'
-import { PRESSURE_COUNTS } from '../src/pressure/run.ts'
-import { CHANGE_COUNTS, isOfChanges } from '../src/releases/changes/run.ts'
-import { drawFleetPlan, FIRST_FLEET_SEED, isFleet } from '../src/releases/fleets/plan.ts'
-import { FLEET_COUNTS } from '../src/releases/fleets/run.ts'
-import { ISSUER_COUNTS } from '../src/releases/issuers/run.ts'
-import { failureReport } from '../src/report.ts'
-import { WORLDS } from '../src/worlds.ts'
+/** The seeds that CI plays. Each world has a test file of its own, so that the worlds run side by side. */
+import { expect } from 'vitest'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { withoutLeftListeners } from '../../src/abort-listeners.ts'
+import { MUTATIONS } from '../../src/mutations/list.ts'
+import type { WorldName } from '../../src/outcome.ts'
+import { isOfChanges } from '../../src/releases/changes/run.ts'
+import { FIRST_FLEET_SEED, isFleet } from '../../src/releases/fleets/plan.ts'
+import { failureReport } from '../../src/report.ts'
+import { WORLDS } from '../../src/worlds.ts'
 
-vi.setConfig({ testTimeout: 120_000 * TIME_FACTOR })
+export const PLAYING = { timeout: 120_000 * TIME_FACTOR }
 
 /** Seeds that once found a bug, or that reach a rare situation. */
-const KEPT = {
+const KEPT: Partial<Record<WorldName, number[]>> = {
   groups: [
     161, // a snapshot names the parent for entries that only the child has committed
     345, // a new leader and a snapshot overtake a member's first call
@@ -77,7 +73,7 @@ const KEPT = {
   releases: [108, 115, 120, 182, 316, 702, 825, 5003, 6030, 7159],
 }
 /** A seed of each kind of run that the others lack. The campaign plays the seeds of the mutations instead. */
-const SAMPLES = {
+const SAMPLES: Partial<Record<WorldName, number[]>> = {
   releases: [312, 432, 558, 600, 900, 901], // fleets in both forms, distances, changes, and an imperfect issuer and vendor
   // Machines on disk with a forced recovery, and a state set aside. In 5460, a merge meets the batches of clients. 7017 and 7041 use time, 7402 and 7422 have
   // bad days, and 7501 has resizes. 9009 combines those with clients, and ends in a conflict.
@@ -95,41 +91,11 @@ const FIRST_ISSUERS = Array.from({ length: sized(0, 20) }, (_, i) => 900 + i)
 /** Seeds that keep their collections in a database. The first and every second one also place orders. */
 const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 + 2 * i)
 /** The worlds that have no collections, or only a database. */
-const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'network'])
+export const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'network'])
 
-const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
-const BAD_DAYS = ['failed migrations', 'verdicts of a later leader', 'damaged states', 'rejected entries']
-const CONFLICTS = ['conflicts that the operator has ended', 'acknowledged changes in removed directories']
-const OPERATIONS = [
-  'timed writes',
-  'bursts',
-  'calls gathered',
-  'forks',
-  'lineage changes',
-  'displaced values',
-  'snapshots installed',
-  'kills during a merge',
-  'closes during a merge',
-  'recoveries by hand',
-]
-const RELEASES = [
-  'in place',
-  'surge',
-  'blue/green',
-  'drain',
-  'outage',
-  'rollbacks',
-  'second faults',
-  'refused disk writes',
-  'failed syncs',
-  'busy files',
-  'restarts by the liveness probe',
-  ...CHANGE_COUNTS,
-  ...ISSUER_COUNTS,
-  ...FLEET_COUNTS.filter((name) => name !== 'writes that no survivor had' && name !== 'recoveries by hand'),
-]
+export const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
 
-function seedsOf(world: WorldName): string[] {
+export function seedsOf(world: WorldName): string[] {
   const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
   const seeds = [
     ...FIRST,
@@ -141,7 +107,7 @@ function seedsOf(world: WorldName): string[] {
 }
 
 /** Checks the seeds of some worlds, and returns how often they have reached each situation. */
-async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
+export async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
   const totals = new Map<string, number>()
   for (const world of worlds) {
     for (const seed of seedsOf(world)) {
@@ -153,55 +119,8 @@ async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
   return totals
 }
 
-it.each(Object.keys(WORLDS).filter((world) => !WITH_ONE_FORM.has(world)))('%s is played in both forms', (world) => {
-  const seeds = seedsOf(world).filter((seed) => world !== 'releases' || !isFleet(seed))
-  expect(new Set(seeds.map(usesDatabase))).toEqual(new Set([false, true]))
-})
-
-it('fleets are played in both forms', () => {
-  const fleets = seedsOf('releases').filter(isFleet)
-  expect(fleets.map((seed) => drawFleetPlan(seed).service.form)).toEqual(expect.arrayContaining(['collection', 'database']))
-})
-
-it.each([
-  ['network', []],
-  ['database', ['transfers', 'completions', 'drops', 'checks of derived state']],
-  ['bullmq', ['flows', 'completions', 'killed leaders', 'scheduled jobs', 'merges']],
-  [
-    'groups',
-    [
-      ...GATHERED,
-      'answers to clients',
-      'power cuts before an install',
-      'power cuts after a checkpoint',
-      'slow views',
-      ...BAD_DAYS,
-      ...CONFLICTS,
-    ],
-  ],
-  ['collections', GATHERED],
-  ['operations', sized([], OPERATIONS)],
-  ['releases', sized([], RELEASES)],
-  ['functions', sized([], FUNCTION_COUNTS)],
-  ['pressure', sized([], PRESSURE_COUNTS)],
-])('%s: the seeds pass, and reach their situations', async (world, situations) => {
+/** Checks the seeds of a world, and returns the `situations` that they have not reached. */
+export async function missedIn(world: WorldName, situations: readonly string[]): Promise<string[]> {
   const totals = await play(world)
-  expect(situations.filter((name) => !totals.get(name))).toEqual([])
-})
-
-it('map, locks, jobs and topic: the seeds pass, and reach their situations', async () => {
-  const totals = await play('map', 'locks', 'jobs', 'topic')
-  expect(sized([], [...totals.keys()]).filter((name) => !totals.get(name))).toEqual([])
-})
-
-it.each([
-  ['operations', '3', {}, /w1\w* debug: [^]*: leader w[^]*: acknowledged/],
-  ['releases', '3', {}, /debug: /],
-  ['functions', '3', { nodes: 3 }, /call 0 of \S+ from n\S+ begins[^]*call 0 of \S+ from n\S+ ends/],
-  ['jobs', '13', { nodes: 2 }, /starts attempt 1 of job 0/],
-])('%s plays the same run for a seed, with and without logs', async (world, seed, options, logged) => {
-  const lines: string[] = []
-  const { hash, events, counts } = await WORLDS[world](seed, options)
-  expect(await WORLDS[world](seed, { ...options, onDetail: (line) => lines.push(line) })).toMatchObject({ hash, events, counts })
-  expect(lines.join('\n')).toMatch(logged)
-})
+  return situations.filter((name) => !totals.get(name))
+}
